@@ -48,6 +48,48 @@ public abstract class DialerSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
+    public async Task The_runtime_does_not_watch_a_dialed_socket()
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        using var socket = await DialAsync("127.0.0.1", ListenEcho().Endpoint.Port);
+
+        // Each epoll instance lists the descriptors that it watches (proc_pid_fdinfo(5)).
+        var watched = Directory.GetFiles("/proc/self/fdinfo").SelectMany(LinesOf).Where(line => line.StartsWith("tfd:", StringComparison.Ordinal))
+            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1]).ToArray();
+
+        Assert.DoesNotContain($"{socket.SafeHandle.DangerousGetHandle()}", watched);
+
+        static string[] LinesOf(string path)
+        {
+            try
+            {
+                return File.ReadAllLines(path);
+            }
+            catch (IOException)
+            {
+                return []; // closed meanwhile
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_far_end_that_answers_late_is_waited_for()
+    {
+        using var full = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        full.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        full.Listen(0);
+        using var occupant = await TcpPeer.ConnectAsync((IPEndPoint)full.LocalEndPoint!);
+        var dialing = DialAsync("127.0.0.1", ((IPEndPoint)full.LocalEndPoint!).Port);
+        Assert.False(dialing.IsCompleted);
+
+        using var first = await full.AcceptAsync();
+
+        using var socket = await dialing;
+        Assert.Equal(full.LocalEndPoint, socket.RemoteEndPoint);
+    }
+
+    [Fact]
     public async Task Where_nobody_listens_it_is_refused()
     {
         var failure = await Assert.ThrowsAsync<SocketException>(() => DialAsync("127.0.0.1", FreePort.Next()));
