@@ -1,10 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Hashing;
 using System.Numerics;
-using System.Runtime.ExceptionServices;
 using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
@@ -17,7 +15,7 @@ namespace ClusterActors.Actors.Backup;
 /// </summary>
 /// <param name="disk">The store.</param>
 /// <param name="lives">When entries are over.</param>
-internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives) : IDisposable
+internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
 {
     private const int ManyWrites = 1024;
     private const int ManyBytes = 512 * 1024;
@@ -25,7 +23,7 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives) : IDi
     // So many times as much may come while others are applied.
     private const int MostTimes = 8;
 
-    private readonly EntryApplier _applier = new(disk.Entries);
+    private readonly EntryApplier _applier = disk.Applier;
     private NewestWrites _newest = new();
     private NewestWrites _applying = new();
     private List<RecordGroup> _groups = [];
@@ -83,9 +81,6 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives) : IDi
             Volatile.Write(ref _applying, new NewestWrites());
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _applier.Dispose();
-
     private void BeginToApply()
     {
         // In this order: whoever looks for a write meanwhile finds it in one or the other.
@@ -138,90 +133,6 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives) : IDi
         while (count < Math.Min(limit, keys.Length) && (count == 0 || bytes + keys[count].Length <= maxBytes))
             bytes += keys[count++].Length;
         return count;
-    }
-}
-
-/// <summary>
-/// Applies committed groups to the entries of a store on a thread of its own, since RocksDB may have to wait for the disk. For one user, who does not change the
-/// entries meanwhile.
-/// </summary>
-internal sealed class EntryApplier(EntryStore entries) : IDisposable
-{
-    private readonly WakeUpEvent _begun = new();
-    private readonly WakeUpEvent _done = new();
-    private List<RecordGroup>? _groups;
-    private Exception? _failure;
-    private Thread? _thread;
-    private volatile bool _isOver;
-
-    /// <summary>Whether it is at it.</summary>
-    public bool IsBusy => Volatile.Read(ref _groups) is not null;
-
-    /// <summary>Begins with groups that follow those before them. It must not be busy.</summary>
-    /// <exception cref="IOException">The disk refused what came before.</exception>
-    public void Begin(List<RecordGroup> groups)
-    {
-        ThrowFailure();
-        if (_thread is null)
-        {
-            _thread = new Thread(Run) { Name = "entries", IsBackground = true };
-            _thread.Start();
-        }
-
-        Volatile.Write(ref _groups, groups);
-        _begun.Ring();
-    }
-
-    /// <summary>Returns when it is not busy.</summary>
-    /// <exception cref="IOException">The disk refused.</exception>
-    public void Wait()
-    {
-        WaitUntilDone();
-        ThrowFailure();
-    }
-
-    /// <summary>Ends it once it is not busy, so that the entries can be closed.</summary>
-    public void Dispose()
-    {
-        WaitUntilDone();
-        _isOver = true;
-        _begun.Ring();
-    }
-
-    private void Run()
-    {
-        while (!_isOver || IsBusy)
-        {
-            if (Volatile.Read(ref _groups) is not { } groups)
-            {
-                _begun.Wait(() => !IsBusy && !_isOver);
-                continue;
-            }
-
-            try
-            {
-                entries.Apply(groups);
-            }
-            catch (Exception failure)
-            {
-                Volatile.Write(ref _failure, failure);
-            }
-
-            Volatile.Write(ref _groups, null);
-            _done.Ring();
-        }
-    }
-
-    private void WaitUntilDone()
-    {
-        while (IsBusy)
-            _done.Wait(() => IsBusy);
-    }
-
-    private void ThrowFailure()
-    {
-        if (Volatile.Read(ref _failure) is { } failure)
-            ExceptionDispatchInfo.Throw(failure);
     }
 }
 

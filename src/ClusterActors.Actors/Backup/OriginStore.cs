@@ -280,11 +280,7 @@ internal sealed class OpenOrigin : IDisposable
     public void Sync() => Disk.Log.Sync();
 
     /// <inheritdoc/>
-    public void Dispose()
-    {
-        Entries.Dispose();
-        Disk.Dispose();
-    }
+    public void Dispose() => Disk.Dispose();
 }
 
 /// <summary>

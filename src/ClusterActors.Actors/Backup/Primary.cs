@@ -171,7 +171,6 @@ internal sealed class Primary
     {
         _writing.End(refusal);
         TryApply();
-        _origin.Entries.Dispose();
         _scrub?.Dispose();
         _reading.Dispose();
         _copies.Dispose();

@@ -15,7 +15,10 @@ internal sealed class PrimaryDisk : IDisposable
     private const int ApplyBytes = 4 * 1024 * 1024;
 
     private readonly DurableFile _file;
+
+    // Files of the log that were there when the last flush of the entries began, and still are.
     private int _segments;
+    private bool _isFlushing;
 
     private PrimaryDisk(DiskPlan plan, PrimaryFile file, OriginLog log, EntryStore entries, bool isTorn = false)
     {
@@ -25,6 +28,7 @@ internal sealed class PrimaryDisk : IDisposable
         File = file;
         Log = log;
         Entries = entries;
+        Applier = new EntryApplier(entries);
     }
 
     /// <summary>Where it stands.</summary>
@@ -44,6 +48,9 @@ internal sealed class PrimaryDisk : IDisposable
 
     /// <summary>What is committed, as far as it was applied.</summary>
     public EntryStore Entries { get; }
+
+    /// <summary>Changes the entries beside the thread that writes the log.</summary>
+    public EntryApplier Applier { get; }
 
     /// <summary>Opens what is there; everything found in the log is synced, and nothing of it applied.</summary>
     /// <returns><see langword="null"/> when there is nothing.</returns>
@@ -100,13 +107,23 @@ internal sealed class PrimaryDisk : IDisposable
     /// <exception cref="LogDamagedException">A record that was whole is not any more.</exception>
     public void ApplyThrough(long committed)
     {
+        if (Entries.Applied.Sequence < committed)
+            Applier.Wait();
         while (Entries.Applied.Sequence < committed && Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes) is { } group)
             Entries.Apply(group.Through(committed));
     }
 
+    /// <summary>Has the next part of that applied on another thread, unless that is busy.</summary>
+    /// <inheritdoc cref="ApplyThrough"/>
+    public void BeginToApplyThrough(long committed)
+    {
+        if (!Applier.IsBusy && Entries.Applied.Sequence < committed && Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes) is { } group)
+            Applier.Begin([group.Through(committed)]);
+    }
+
     /// <summary>
     /// Deletes the files of the log that hold only what the entries have on the disk, and nobody else needs; to be called every now and then, also for the sake
-    /// of <see cref="OriginLog.Flush"/>.
+    /// of <see cref="OriginLog.Flush"/>. One call has the entries flushed on another thread, while writes go on, and the next one deletes.
     /// </summary>
     /// <param name="needed">The first record that somebody else needs.</param>
     /// <param name="free">Free bytes on the disk. The entries take some to be written; without them the log stays as it is, rather than that the store fails.</param>
@@ -114,10 +131,19 @@ internal sealed class PrimaryDisk : IDisposable
     public void DropBefore(long needed, long free)
     {
         Log.Flush();
-        if (Log.SegmentCount <= Math.Max(_segments, 1) || free < Plan.MemoryBytes / 2)
+        Applier.Wait();
+        if (_isFlushing)
+        {
+            var before = Log.SegmentCount;
+            Log.DropBefore(Math.Min(needed, Entries.Flushed.Sequence + 1));
+            _segments -= before - Log.SegmentCount;
+        }
+
+        _isFlushing = Log.SegmentCount > Math.Max(_segments, 1) && free >= Plan.MemoryBytes / 2;
+        if (!_isFlushing)
             return;
-        Log.DropBefore(Math.Min(needed, Entries.Flush().Sequence + 1));
         _segments = Log.SegmentCount;
+        Applier.BeginFlush();
     }
 
     /// <summary>
@@ -145,6 +171,7 @@ internal sealed class PrimaryDisk : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        Applier.Dispose();
         Entries.Dispose();
         Log.Dispose();
     }

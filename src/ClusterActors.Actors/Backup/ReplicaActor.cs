@@ -31,8 +31,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         public static LookAround Instance { get; } = new();
     }
 
-    // What is committed is applied in pieces, since nobody reads it here; the owner waits while that is done, so they are small.
-    private const long MostUnapplied = 500;
+    // What is committed is applied in pieces, since nobody reads it here, and on another thread, so that the owner does not wait for that.
+    private const long MostUnapplied = 1024;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 
@@ -288,7 +288,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _state = ReplicaRules.Share(_state, append.Commit, _through);
         _owner.Tell(new PeerLinkCommands.Send(new BackupMessage.Ack(append.Term, _state.Store, _through, append.Sent)));
         if (_state.Committed - _disk.Entries.Applied.Sequence >= MostUnapplied)
-            _disk.ApplyThrough(_state.Committed);
+            _disk.BeginToApplyThrough(_state.Committed);
     }
 
     private void HandleSnapshot(IActorRef link, BackupMessage.Snapshot part)

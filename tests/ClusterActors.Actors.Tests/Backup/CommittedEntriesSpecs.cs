@@ -171,6 +171,47 @@ public sealed class CommittedEntriesSpecs : IDisposable
     }
 
     [Fact]
+    public void A_file_of_the_log_is_deleted_only_after_the_entries_have_flushed_past_it()
+    {
+        var disk = _origin.Disk;
+        var value = new string('v', 900_000);
+        void FillFile()
+        {
+            for (var files = disk.Log.SegmentCount; disk.Log.SegmentCount == files;)
+                Commit(group => group.Put(Put("key", value), 0));
+            _origin.Sync();
+            _origin.Entries.Apply();
+        }
+
+        FillFile();
+        disk.DropBefore(long.MaxValue, long.MaxValue);
+        Assert.Equal(2, disk.Log.SegmentCount);
+
+        // The second file ends with records that came behind the flush.
+        FillFile();
+        disk.DropBefore(long.MaxValue, long.MaxValue);
+        Assert.Equal(2, disk.Log.SegmentCount);
+
+        disk.DropBefore(long.MaxValue, long.MaxValue);
+        Assert.Equal(1, disk.Log.SegmentCount);
+        Assert.Equal(disk.Log.Index.Last, disk.Entries.Flushed);
+    }
+
+    [Fact]
+    public void A_copy_applies_beside_its_writes_and_no_further_than_is_committed()
+    {
+        var group = _origin.NextGroup();
+        var committed = group.Put(Put("committed", "yes"), 0).Sequence;
+        group.Put(Put("written", "only"), 0);
+        _origin.Write(group.Finish());
+
+        _origin.Disk.BeginToApplyThrough(committed);
+        _origin.Disk.Applier.Wait();
+
+        Assert.Equal(("yes", null), (Read("committed"), Read("written")));
+    }
+
+    [Fact]
     public void What_was_not_applied_is_applied_from_the_log_at_the_next_start()
     {
         Commit(group => group.Put(Put("key", "value"), 0));
