@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
@@ -17,6 +18,8 @@ namespace ClusterActors.Protocol.Frames;
 /// </remarks>
 public sealed class FrameReader : IDisposable
 {
+    private const string NotUtf8 = "a text message is not UTF-8";
+
     private FrameRules _rules;
     private FragmentBuffer _fragments;
     private State _state;
@@ -69,7 +72,43 @@ public sealed class FrameReader : IDisposable
     /// Bytes the caller is done with, also when more are needed (line ends, fragments that were kept). After a close or a
     /// violation everything is consumed.
     /// </param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public FrameEvent Read(Span<byte> input, out int consumed)
+    {
+        const int HeaderLength = 6;
+        const byte WholeText = 0x81, WholeBinary = 0x82;
+
+        // Nearly every frame of a client is a whole message of up to 125 bytes, masked. All else takes the long way.
+        consumed = 0;
+        if (_state == State.BetweenMessages && input.IsEmpty)
+            return FrameEvent.NeedMore(0);
+        if (_state != State.BetweenMessages || input.Length < HeaderLength || input[0] is not (WholeText or WholeBinary))
+            return ReadAny(input, out consumed);
+        var length = input[1] - 0x80;
+        if ((uint)length > 125 || length > input.Length - HeaderLength || length > _rules.MaxMessageBytes || _rules.Mask == MaskPolicy.Forbidden)
+            return ReadAny(input, out consumed);
+
+        var payload = input.Slice(HeaderLength, length);
+        FrameMask.Apply(payload, MemoryMarshal.Read<uint>(input[2..]));
+        if (input[0] == WholeText && !Utf8.IsValid(payload))
+        {
+            consumed = input.Length;
+            return Fail(CloseCode.InvalidPayload, NotUtf8);
+        }
+
+        consumed = HeaderLength + length;
+        return FrameEvent.Message(input[0] == WholeText ? FrameEventKind.Text : FrameEventKind.Binary, payload);
+    }
+
+    /// <summary>Gives back what an unfinished message holds. The reader takes nothing more.</summary>
+    public void Dispose()
+    {
+        _fragments.GiveBack();
+        _state = State.Finished;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private FrameEvent ReadAny(Span<byte> input, out int consumed)
     {
         consumed = 0;
         if (_state == State.HandedOut)
@@ -86,13 +125,6 @@ public sealed class FrameReader : IDisposable
         return found;
     }
 
-    /// <summary>Gives back what an unfinished message holds. The reader takes nothing more.</summary>
-    public void Dispose()
-    {
-        _fragments.GiveBack();
-        _state = State.Finished;
-    }
-
     private FrameEvent ReadFrames(Span<byte> input, scoped ref int consumed)
     {
         while (true)
@@ -100,12 +132,6 @@ public sealed class FrameReader : IDisposable
             var rest = input[consumed..];
             if (rest.IsEmpty)
                 return FrameEvent.NeedMore(0);
-            if (TryReadShort(rest, out var found, out var taken))
-            {
-                consumed += taken;
-                return found;
-            }
-
             var status = FrameHeaderReader.TryRead(rest, out var header, out var needed, out var reason, _rules.TakesCompressed);
             if (status == ReadStatus.Violation)
                 return Fail(CloseCode.ProtocolError, reason!);
@@ -129,27 +155,6 @@ public sealed class FrameReader : IDisposable
                 return ReadLast(header.Opcode, payload);
             KeepFragment(header.Opcode, payload);
         }
-    }
-
-    /// <summary>Reads what nearly every frame of a client is: a whole message of up to 125 bytes, masked. All else takes the long way.</summary>
-    private bool TryReadShort(Span<byte> input, out FrameEvent found, out int consumed)
-    {
-        const int HeaderLength = 6;
-        const byte WholeText = 0x81, WholeBinary = 0x82;
-        found = default;
-        consumed = 0;
-        if (input.Length < HeaderLength || input[0] is not (WholeText or WholeBinary) || (uint)(input[1] - 0x80) > 125)
-            return false;
-        var length = HeaderLength + input[1] - 0x80;
-        if (_state != State.BetweenMessages || _rules.Mask == MaskPolicy.Forbidden || length > input.Length || length - HeaderLength > _rules.MaxMessageBytes)
-            return false;
-
-        consumed = length;
-        _isCompressed = false;
-        var payload = input[HeaderLength..length];
-        FrameMask.Apply(payload, MemoryMarshal.Read<uint>(input[2..]));
-        found = input[0] == WholeText ? ReadLast(Opcode.Text, payload) : FrameEvent.Message(FrameEventKind.Binary, payload);
-        return true;
     }
 
     private void SkipLineEnds(ReadOnlySpan<byte> input, out int skipped)
@@ -218,7 +223,7 @@ public sealed class FrameReader : IDisposable
         }
 
         if (isText && !Utf8.IsValid(payload))
-            return Fail(CloseCode.InvalidPayload, "a text message is not UTF-8");
+            return Fail(CloseCode.InvalidPayload, NotUtf8);
         return FrameEvent.Message(isText ? FrameEventKind.Text : FrameEventKind.Binary, payload);
     }
 

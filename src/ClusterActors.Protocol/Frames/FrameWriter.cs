@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text.Unicode;
@@ -21,17 +22,23 @@ public static class FrameWriter
     public static void Write(IBufferWriter<byte> writer, Opcode opcode, ReadOnlySpan<byte> payload, bool fin = true)
     {
         ArgumentNullException.ThrowIfNull(writer);
-        if (payload.Length <= 125 && fin)
+        if (payload.Length > 125 || !fin)
         {
-            // Most answers are as short as this.
-            var frame = writer.GetSpan(2 + payload.Length);
-            frame[1] = (byte)payload.Length;
-            frame[0] = (byte)(0x80 | (int)opcode);
-            payload.CopyTo(frame[2..]);
-            writer.Advance(2 + payload.Length);
+            WriteAny(writer, opcode, payload, fin);
             return;
         }
 
+        // Most answers are as short as this.
+        var frame = writer.GetSpan(2 + payload.Length);
+        frame[1] = (byte)payload.Length;
+        frame[0] = (byte)(0x80 | (int)opcode);
+        payload.CopyTo(frame[2..]);
+        writer.Advance(2 + payload.Length);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void WriteAny(IBufferWriter<byte> writer, Opcode opcode, ReadOnlySpan<byte> payload, bool fin)
+    {
         var header = new FrameHeader(opcode, fin, payload.Length, null);
         var span = writer.GetSpan(header.Length + payload.Length);
         var length = WriteHeader(span, header);
@@ -148,9 +155,11 @@ public static class FrameMask
         }
 
         // A vector is a multiple of four bytes, so what is left starts at byte 0 of the key again.
+        for (; rest.Length >= sizeof(uint); rest = rest[sizeof(uint)..])
+            MemoryMarshal.Write(rest, MemoryMarshal.Read<uint>(rest) ^ key);
         var keyBytes = MemoryMarshal.AsBytes(new ReadOnlySpan<uint>(in key));
         for (var i = 0; i < rest.Length; i++)
-            rest[i] ^= keyBytes[i & 3];
+            rest[i] ^= keyBytes[i];
     }
 }
 
