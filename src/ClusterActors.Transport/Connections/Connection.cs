@@ -139,6 +139,13 @@ public sealed class Connection : IChannelHandler
     /// <summary>Runs something on the thread that owns the socket. Called on any thread; an exception in it would end the loop.</summary>
     public void Post(IRunnable run) => _lane.Execute(run);
 
+    /// <summary>Tells its actor something; on the thread that owns the socket an idle actor handles it at once. Called on any thread.</summary>
+    public void Tell(object message)
+    {
+        if (Loop is not { IsCurrent: true } loop || LiveActor is not { } actor || !loop.TryInvoke(actor, message))
+            Actor.Tell(message, ActorRefs.NoSender);
+    }
+
     /// <summary>Sends bytes that are kept once for all connections that send them, behind what was written before.</summary>
     public void Send(SharedOutput shared, int start, int end)
     {
@@ -158,9 +165,11 @@ public sealed class Connection : IChannelHandler
 
     internal IActorRef Actor { get; set; } = ActorRefs.Nobody;
 
+    /// <summary>The actor itself, from its start until it fails or stops.</summary>
+    internal ConnectionActor? LiveActor { get; set; }
+
     /// <summary>Whose loops serve it.</summary>
     internal LoopGroup Group { get; }
-
 
     internal bool IsPaused => _reader.IsPaused;
 
@@ -224,6 +233,9 @@ public sealed class Connection : IChannelHandler
         _reader.Discard();
         Release(reset: _stage < ConnectionStage.Lingering && _writer.Length > 0);
     }
+
+    /// <inheritdoc/>
+    bool IChannelHandler.WantsInput => _reader.IsListening;
 
     /// <inheritdoc/>
     void IChannelHandler.OnReadable(bool ending) => _reader.OnReadable(ending);
@@ -307,7 +319,7 @@ public sealed class Connection : IChannelHandler
         _reader.Delivered(received, consumed, needed);
         CountInput();
         if (_writer.Length > 0)
-            _writer.Flush();
+            _writer.FlushAnswers();
     }
 
     /// <summary>Looks at the time limits; called about twice a second.</summary>

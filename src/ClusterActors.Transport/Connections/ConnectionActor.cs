@@ -1,5 +1,7 @@
 using System.Net.Sockets;
+using System.Runtime.ExceptionServices;
 using Akka.Actor;
+using Akka.Actor.Internal;
 using Akka.Event;
 
 namespace ClusterActors.Transport.Connections;
@@ -10,8 +12,51 @@ namespace ClusterActors.Transport.Connections;
 /// </summary>
 public abstract class ConnectionActor(Connection connection) : UntypedActor
 {
+    /// <summary>Brings what was thrown past the mailbox to where the supervisor hears of it.</summary>
+    private sealed record Thrown(ExceptionDispatchInfo Failure) : INoSerializationVerificationNeeded;
+
+    private readonly ActorCell _cell = (ActorCell)Context;
+
     /// <summary>The connection this actor serves.</summary>
     protected Connection Connection { get; } = connection;
+
+    /// <inheritdoc/>
+    public sealed override void AroundPreStart()
+    {
+        base.AroundPreStart();
+        Connection.LiveActor = this;
+    }
+
+    /// <inheritdoc/>
+    public sealed override void AroundPostStop()
+    {
+        Connection.LiveActor = null;
+        base.AroundPostStop();
+    }
+
+    /// <summary>
+    /// Handles a message as its mailbox would, if that is empty and no other actor runs on this thread. The mailbox is made for senders on any thread, and costs
+    /// as much as all the rest of a short message. Called on the loop's thread; never throws.
+    /// </summary>
+    /// <returns>Whether it did.</returns>
+    internal bool TryInvoke(object message)
+    {
+        if (InternalCurrentActorCellKeeper.Current is not null || _cell.HasMessages)
+            return false;
+        InternalCurrentActorCellKeeper.Current = _cell;
+        try
+        {
+            Handle(message);
+        }
+        catch (Exception failure)
+        {
+            Connection.LiveActor = null;
+            Self.Tell(new Thrown(ExceptionDispatchInfo.Capture(failure)), ActorRefs.NoSender);
+        }
+
+        InternalCurrentActorCellKeeper.Current = null;
+        return true;
+    }
 
     /// <inheritdoc/>
     protected override void PreStart() => Connection.Open();
@@ -22,30 +67,20 @@ public abstract class ConnectionActor(Connection connection) : UntypedActor
     /// <inheritdoc/>
     protected sealed override void OnReceive(object message)
     {
-        switch (message)
+        if (message is Thrown thrown)
+            thrown.Failure.Throw();
+
+        // An actor that has failed handles nothing more, on either way.
+        if (Connection.LiveActor is null)
+            return;
+        try
         {
-            case Received received:
-                Take(received);
-                break;
-            case ConnectionEvents.Disconnected disconnected:
-                OnDisconnected(disconnected);
-                Context.Stop(Self);
-                break;
-            case ConnectionEvents.DeadlinePassed:
-                OnDeadline();
-                break;
-            case ConnectionEvents.WentIdle:
-                OnIdle();
-                break;
-            case ConnectionEvents.SentNothing:
-                OnSentNothing();
-                break;
-            case ConnectionEvents.MessageGivenUp givenUp:
-                OnMessageGivenUp(givenUp);
-                break;
-            default:
-                OnMessage(message);
-                break;
+            Handle(message);
+        }
+        catch
+        {
+            Connection.LiveActor = null;
+            throw;
         }
     }
 
@@ -80,6 +115,35 @@ public abstract class ConnectionActor(Connection connection) : UntypedActor
 
     /// <summary>Any other message.</summary>
     protected virtual void OnMessage(object message) => Unhandled(message);
+
+    private void Handle(object message)
+    {
+        switch (message)
+        {
+            case Received received:
+                Take(received);
+                break;
+            case ConnectionEvents.Disconnected disconnected:
+                OnDisconnected(disconnected);
+                Context.Stop(Self);
+                break;
+            case ConnectionEvents.DeadlinePassed:
+                OnDeadline();
+                break;
+            case ConnectionEvents.WentIdle:
+                OnIdle();
+                break;
+            case ConnectionEvents.SentNothing:
+                OnSentNothing();
+                break;
+            case ConnectionEvents.MessageGivenUp givenUp:
+                OnMessageGivenUp(givenUp);
+                break;
+            default:
+                OnMessage(message);
+                break;
+        }
+    }
 
     private void Take(Received received)
     {

@@ -1,10 +1,7 @@
-using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
-using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Akka.Actor;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Transport.Polling;
 
@@ -219,7 +216,7 @@ internal sealed class ConnectionReader(Connection connection)
         connection.Heard();
         var received = connection.Loop.TakeReceived();
         received.Fill(connection, buffer, length);
-        connection.Actor.Tell(received, ActorRefs.NoSender);
+        connection.Tell(received);
         if (received.Handled)
         {
             received.Release();
@@ -367,57 +364,4 @@ internal sealed class InputBuffer : IDisposable
             Buffers.Return(_buffer);
         _buffer = other;
     }
-}
-
-/// <summary>
-/// Memory for what waits to be sent or to be complete. Small pieces come from the pool of the whole process; it would keep large ones by the hundred after a
-/// burst, so of these only a few are kept. Of the largest, such as views of a large fleet once a second, two are kept until memory is cleaned up: to make each anew
-/// would have it cleaned up once a second.
-/// </summary>
-internal static class Buffers
-{
-    private const int LargestSmall = 128 * 1024;
-    private const int LargestKept = 4 * 1024 * 1024;
-    private const int KeptOfEachSize = 8;
-
-    private static readonly ArrayPool<byte> Large = ArrayPool<byte>.Create(LargestKept, KeptOfEachSize);
-
-    private static readonly WeakReference<byte[]>?[] Largest = new WeakReference<byte[]>?[2];
-
-    /// <summary>An array of at least that length, with anything in it.</summary>
-    public static byte[] Rent(int length) => length > LargestKept ? RentLargest(length) : PoolOf(length).Rent(length);
-
-    /// <summary>Gives back what <see cref="Rent"/> gave.</summary>
-    public static void Return(byte[] buffer)
-    {
-        if (buffer.Length <= LargestKept)
-        {
-            PoolOf(buffer.Length).Return(buffer);
-            return;
-        }
-
-        var kept = new WeakReference<byte[]>(buffer);
-        for (var i = 0; i < Largest.Length; i++)
-        {
-            if (Interlocked.CompareExchange(ref Largest[i], kept, null) is null)
-                return;
-        }
-
-        Volatile.Write(ref Largest[0], kept);
-    }
-
-    private static byte[] RentLargest(int length)
-    {
-        // A longer one would count for more than what is in it.
-        var size = (int)Math.Min(BitOperations.RoundUpToPowerOf2((uint)length), (uint)Array.MaxLength);
-        for (var i = 0; i < Largest.Length; i++)
-        {
-            if (Interlocked.Exchange(ref Largest[i], null) is { } kept && kept.TryGetTarget(out var buffer) && buffer.Length == size)
-                return buffer;
-        }
-
-        return GC.AllocateUninitializedArray<byte>(size);
-    }
-
-    private static ArrayPool<byte> PoolOf(int length) => length > LargestSmall ? Large : ArrayPool<byte>.Shared;
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using ClusterActors.Transport.Polling;
 
 namespace ClusterActors.Transport.Connections;
@@ -48,6 +49,9 @@ internal sealed class ConnectionWriter(Connection connection)
     /// <summary>Up to so much is copied for who reads as fast as it is sent to: the copy is gone in a moment, and costs less than to keep count of who shares it.</summary>
     private const int CopyUpTo = 4 * 1024;
 
+    /// <summary>Up to so much waits for the end of the poller's batch: all of that together stays in the cache of the processor.</summary>
+    private const int ShortAnswers = 8 * 1024;
+
     private readonly OutputBuffer _waiting = new();
     private LinkedList<Part>? _parts;
     private int _partsLength;
@@ -86,10 +90,12 @@ internal sealed class ConnectionWriter(Connection connection)
     public void Write(SharedOutput shared, int start, int end)
     {
         _overflowing |= Length > connection.Settings.OutputLimit;
-        if (end - start <= CopyUpTo && !connection.IsStuck)
-            System.Buffers.BuffersExtensions.Write(_waiting, shared.Slice(start, end));
-        else
+        if (end - start > CopyUpTo || connection.IsStuck)
             Append(shared, start, end);
+        else if (_waiting.Length == 0 && start == 0 && end == shared.Length)
+            _waiting.Borrow(shared.Snapshot());
+        else
+            System.Buffers.BuffersExtensions.Write(_waiting, shared.Slice(start, end));
 
         // Who has no room is heard of when there is some: to ask again for each message would hold up the others.
         if (connection.IsStuck)
@@ -109,9 +115,6 @@ internal sealed class ConnectionWriter(Connection connection)
 
     public void OnWritable(int sent)
     {
-        // Epoll tells so with whatever arrives.
-        if (sent == 0 && Length == 0)
-            return;
         if (sent > 0)
         {
             Consume(sent);
@@ -121,10 +124,21 @@ internal sealed class ConnectionWriter(Connection connection)
         Flush();
     }
 
+    /// <summary>Sends what the actor has written to one read: short answers with those of other connections, everything else now.</summary>
+    public void FlushAnswers()
+    {
+        if (Length <= ShortAnswers && _channel is not null && !connection.IsStuck && connection.Loop.TryFlushWithBatch(connection))
+            _channel.Prepare(Next);
+        else
+            Flush();
+    }
+
     /// <summary>Sends what the system takes now, or queues it behind what others send when that is much.</summary>
     public void Flush()
     {
         _queued = false;
+        if (Length == 0 && _counted == 0 && !connection.IsClosing)
+            return;
         if (Length <= Large)
         {
             FlushAll();
@@ -274,12 +288,16 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     private int _start;
     private int _end;
     private int _firstRent = SmallestRent;
+    private bool _isBorrowed;
 
     /// <summary>Bytes that wait.</summary>
     public int Length => _end - _start;
 
     /// <summary>The bytes that wait; valid until the next change.</summary>
     public ReadOnlySpan<byte> Pending => _buffer.AsSpan(_start, Length);
+
+    /// <summary>The same as a part of their array.</summary>
+    internal ArraySegment<byte> Segment => new(_buffer ?? [], _start, Length);
 
     /// <inheritdoc/>
     public void Advance(int count) => _end += count;
@@ -309,7 +327,7 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>Forgets everything and gives the memory back; the buffer can be written again.</summary>
     public void Dispose()
     {
-        if (_buffer is not null)
+        if (_buffer is not null && !_isBorrowed)
         {
             // What comes next is likely as much as this was: memory of the right size at once saves growing to it.
             _firstRent = Math.Clamp(_end, SmallestRent, LargestFirstRent);
@@ -317,14 +335,23 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
         }
 
         _buffer = null;
+        _isBorrowed = false;
         _start = _end = 0;
+    }
+
+    /// <summary>Has an empty buffer wait for bytes that others wait for too, and that nobody changes. They are copied when more is written.</summary>
+    internal void Borrow(byte[] bytes)
+    {
+        Dispose();
+        (_buffer, _end, _isBorrowed) = (bytes, bytes.Length, true);
     }
 
     /// <summary>Moves the waiting bytes into a buffer of their own and leaves this one empty.</summary>
     internal OutputBuffer MoveOut()
     {
-        var other = new OutputBuffer { _buffer = _buffer, _start = _start, _end = _end };
+        var other = new OutputBuffer { _buffer = _buffer, _start = _start, _end = _end, _isBorrowed = _isBorrowed };
         _buffer = null;
+        _isBorrowed = false;
         _start = _end = 0;
         return other;
     }
@@ -332,21 +359,26 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     private void Reserve(int sizeHint)
     {
         var wanted = Math.Max(sizeHint, 1);
+        if (_buffer is null || _buffer.Length - _end < wanted)
+            MakeRoom(wanted);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void MakeRoom(int wanted)
+    {
         if (_buffer is null)
         {
             _buffer = Buffers.Rent(Math.Max(wanted, _firstRent));
             return;
         }
 
-        if (_buffer.Length - _end >= wanted)
-            return;
-
         var target = _buffer;
-        if (_buffer.Length - Length < wanted || _start < _buffer.Length / 2)
-            target = Buffers.Rent(Math.Max(Length + wanted, _buffer.Length * 2));
+        if (_isBorrowed || _buffer.Length - Length < wanted || _start < _buffer.Length / 2)
+            target = Buffers.Rent(Math.Max(Length + wanted, Math.Max(SmallestRent, _buffer.Length * 2)));
         Pending.CopyTo(target);
-        if (target != _buffer)
+        if (target != _buffer && !_isBorrowed)
             Buffers.Return(_buffer);
+        _isBorrowed = false;
         _end -= _start;
         _start = 0;
         _buffer = target;
@@ -361,6 +393,7 @@ public sealed class SharedOutput
     private readonly MemoryTotal _total;
     private readonly byte[] _buffer;
     private int _users = 1;
+    private byte[]? _snapshot;
 
     /// <summary>Takes memory for them.</summary>
     /// <param name="capacity">How many there may be.</param>
@@ -387,6 +420,9 @@ public sealed class SharedOutput
 
     /// <summary>Some of the bytes.</summary>
     public ReadOnlySpan<byte> Slice(int start, int end) => _buffer.AsSpan(start, end - start);
+
+    /// <summary>A copy of the bytes that never changes and is never given back; one for all who ask.</summary>
+    internal byte[] Snapshot() => _snapshot is { } known && known.Length == Length ? known : _snapshot = Slice(0, Length).ToArray();
 
     /// <summary>One more will use them. Called by who uses them himself.</summary>
     public void Keep() => Interlocked.Increment(ref _users);

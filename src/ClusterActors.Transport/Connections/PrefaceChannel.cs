@@ -26,6 +26,8 @@ internal sealed class PrefaceChannel(IPreface preface, IChannelHandler handler) 
 
     public int HeldInput => _held.Length;
 
+    public bool WantsInput => _isRead && handler.WantsInput;
+
     /// <summary>Goes to work on the channel of a socket.</summary>
     public void Begin(IChannel socket) => _socket = socket;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Akka.Dispatch;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Polling;
@@ -32,6 +33,7 @@ public sealed class IoLoop
     private readonly Queue<LaneRun> _local = new();
     private readonly Queue<Connection> _toRead = new();
     private readonly Queue<Connection> _toFlush = new();
+    private readonly List<Connection> _answered = [];
     private readonly Queue<(Connection? Connection, Action? Call)> _toFlushBehind = new();
     private readonly Queue<IRoundEnd> _atRoundEnd = new();
     private readonly Queue<IRoundEnd> _atNextRoundEnd = new();
@@ -42,6 +44,7 @@ public sealed class IoLoop
     private readonly Action<IoLoop> _whenEnded;
     private Received? _received = new();
     private bool _running;
+    private bool _dispatching;
     private int _sleeping;
     private TimeSpan? _patience;
     private volatile bool _stopping;
@@ -122,6 +125,19 @@ public sealed class IoLoop
             RunAll(new LaneRun(lane, run));
     }
 
+    /// <summary>Has the actor of one of its connections handle a message past its mailbox, where that makes no difference to it. Called on this loop's thread.</summary>
+    /// <returns>Whether it did; if not, the message is to be told.</returns>
+    internal bool TryInvoke(ConnectionActor actor, object message)
+    {
+        var wasRunning = _running;
+        _running = true;
+        var invoked = actor.TryInvoke(message);
+        _running = wasRunning;
+        if (!wasRunning && _local.TryDequeue(out var next))
+            RunAll(next);
+        return invoked;
+    }
+
     /// <summary>Serves a lane from its next round on, and then calls back on its thread.</summary>
     internal void Take(Lane lane, Action taken) => Post(new ActionRunnable(() =>
     {
@@ -145,6 +161,15 @@ public sealed class IoLoop
     internal void QueueRead(Connection connection) => _toRead.Enqueue(connection);
 
     internal void QueueFlush(Connection connection) => _toFlush.Enqueue(connection);
+
+    /// <summary>Has a connection flushed together with the others of the poller's present batch.</summary>
+    /// <returns>Whether there is such a batch.</returns>
+    internal bool TryFlushWithBatch(Connection connection)
+    {
+        if (_dispatching)
+            _answered.Add(connection);
+        return _dispatching;
+    }
 
     /// <summary>Queues a connection whose output is much, or one of many that have the same to send: all the others come first.</summary>
     internal void QueueFlushBehind(Connection connection) => _toFlushBehind.Enqueue((connection, null));
@@ -242,30 +267,48 @@ public sealed class IoLoop
     private void Run()
     {
         _current = this;
+        Buffers.KeepOnThisThread();
         while (!_stopping)
-        {
-            RunPosted();
-            ReadQueued();
-
-            // Other threads begin with what has come while this one sends; sending may bring something for them as well.
-            do
-            {
-                EndRound();
-                FlushQueued();
-                Move(_afterSending, _atRoundEnd);
-            }
-            while (_atRoundEnd.Count > 0);
-            Wait();
-
-            Volatile.Write(ref _rounds, _rounds + 1);
-
-            // Before the sockets are looked at: what they bring has come now, not before the wait.
-            Now = _time.GetTimestamp();
-            Poller.Dispatch();
-            SweepWhenDue();
-        }
-
+            RunRound();
         End();
+    }
+
+    // A method of its own: one that never returns is optimized only once, for whatever the loop did first.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void RunRound()
+    {
+        RunPosted();
+        ReadQueued();
+
+        // Other threads begin with what has come while this one sends; sending may bring something for them as well.
+        do
+        {
+            EndRound();
+            FlushQueued();
+            Move(_afterSending, _atRoundEnd);
+        }
+        while (_atRoundEnd.Count > 0);
+        Wait();
+
+        Volatile.Write(ref _rounds, _rounds + 1);
+
+        // Before the sockets are looked at: what they bring has come now, not before the wait.
+        Now = _time.GetTimestamp();
+        Dispatch();
+        SweepWhenDue();
+    }
+
+    private void Dispatch()
+    {
+        for (var more = true; more;)
+        {
+            _dispatching = true;
+            more = Poller.Dispatch();
+            _dispatching = false;
+            foreach (var connection in _answered)
+                connection.Flush();
+            _answered.Clear();
+        }
     }
 
     private void End()

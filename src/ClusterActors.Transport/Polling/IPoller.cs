@@ -29,8 +29,9 @@ public interface IPoller : IDisposable
     /// <summary>The same for a time that is shorter than a millisecond, or not a whole number of them, as exactly as the system can.</summary>
     void WaitFor(TimeSpan atMost) => Wait((int)Math.Ceiling(atMost.TotalMilliseconds));
 
-    /// <summary>Calls the handlers of every channel that was ready at the end of <see cref="Wait"/>.</summary>
-    void Dispatch();
+    /// <summary>Calls the handlers of the next channels that were ready at the end of <see cref="Wait"/>: one batch.</summary>
+    /// <returns>Whether there are more. The caller sends what the batch has written, and calls again.</returns>
+    bool Dispatch();
 
     /// <summary>Ends the present or the next wait of <see cref="Wait"/> early. May be called on any thread, also after the poller is disposed.</summary>
     void Wake();
@@ -50,6 +51,11 @@ public interface IChannel
 
     /// <summary>Moves what has arrived into <paramref name="buffer"/>; never waits.</summary>
     IoResult Receive(Span<byte> buffer);
+
+    /// <summary>Does what <see cref="Send"/> has to compute for these bytes, without a system call. The next send begins with the same bytes.</summary>
+    void Prepare(ReadOnlySpan<byte> bytes)
+    {
+    }
 
     /// <summary>Moves as much of <paramref name="bytes"/> as the system takes now; never waits.</summary>
     IoResult Send(ReadOnlySpan<byte> bytes);
@@ -79,6 +85,9 @@ public interface IChannel
 /// <summary>Hears from a poller, on the loop's thread and only during <see cref="IPoller.Dispatch"/>, what its channel can do now.</summary>
 public interface IChannelHandler
 {
+    /// <summary>Whether <see cref="OnReadable"/> would receive at once, so that the poller may do that ahead of the call.</summary>
+    bool WantsInput => false;
+
     /// <summary>Bytes, the end of the stream or an error can be received.</summary>
     /// <param name="ending">The far end has closed or broken the connection: receive until that is seen, even after a short read.</param>
     void OnReadable(bool ending);

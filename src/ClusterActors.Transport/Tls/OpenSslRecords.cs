@@ -18,11 +18,12 @@ namespace ClusterActors.Transport.Tls;
 /// </remarks>
 internal sealed unsafe class OpenSslRecords
 {
-    /// <summary>More than any cipher adds to a record.</summary>
-    public const int MostAdded = 256;
+    // More than any cipher adds to a record.
+    private const int MostAdded = 256;
 
     // Named after ssl.h and bio.h of OpenSSL 3.
     private const int ControlMode = 33;
+    private const int ControlReadAhead = 41;
     private const nint ReleaseBuffers = 0x10;
     private const int WantsToRead = 2;
     private const int HasEnded = 6;
@@ -74,6 +75,9 @@ internal sealed unsafe class OpenSslRecords
         if (!records.AreInMemory)
             return null;
         OpenSsl.Control(records._session, ControlMode, ReleaseBuffers, 0);
+
+        // It is given one whole record at a time, and takes header and body with one call.
+        OpenSsl.Control(records._session, ControlReadAhead, 1, 0);
         return records;
     }
 
@@ -89,7 +93,6 @@ internal sealed unsafe class OpenSslRecords
         {
             if (record.Length > 0 && _calls.Put(_input, source, record.Length) != record.Length)
                 return Fail();
-            _calls.ForgetErrors();
             count = _calls.Read(_session, destination, target.Length);
         }
 
@@ -97,34 +100,8 @@ internal sealed unsafe class OpenSslRecords
         Left = count == target.Length ? _calls.Pending(_session) : 0;
         if (count <= 0)
         {
-            Judge(_calls.ErrorOf(_session, count));
+            Judge(count);
             TakeOutput(answer, 0);
-        }
-
-        GC.KeepAlive(_handle);
-        return Math.Max(0, count);
-    }
-
-    /// <summary>Encrypts a few bytes.</summary>
-    /// <param name="bytes">The bytes.</param>
-    /// <param name="record">Has room for them and for <see cref="MostAdded"/> more.</param>
-    /// <param name="other">Takes everything when it is more than that, because TLS itself has something to say first.</param>
-    /// <returns>How many encrypted bytes are in <paramref name="record"/>.</returns>
-    public int Encrypt(ReadOnlySpan<byte> bytes, Span<byte> record, OutputBuffer other)
-    {
-        int count;
-        fixed (byte* source = bytes, target = record)
-        {
-            if (_calls.Write(_session, source, bytes.Length) != bytes.Length)
-                Fail();
-            count = _calls.Take(_output, target, record.Length);
-        }
-
-        if (count == record.Length)
-        {
-            other.Write(record);
-            TakeOutput(other, 0);
-            count = 0;
         }
 
         GC.KeepAlive(_handle);
@@ -153,12 +130,15 @@ internal sealed unsafe class OpenSslRecords
     // Otherwise the stream has another way to hand over what is encrypted.
     private bool AreInMemory => _input != 0 && _output != 0 && _calls.TypeOf(_input) == MemoryBio && _calls.TypeOf(_output) == MemoryBio;
 
-    private void Judge(int error)
+    private void Judge(int result)
     {
+        // This first, since it clears the errors: SSL_get_error would take those that others have left on this thread for the session's.
+        var reason = _calls.Explain();
+        var error = _calls.ErrorOf(_session, result);
         if (error == HasEnded)
             IsEnded = true;
         else if (error != WantsToRead)
-            Fail();
+            Failure ??= reason;
     }
 
     /// <param name="target">Where to put it.</param>
@@ -189,7 +169,7 @@ internal sealed unsafe class OpenSslRecords
     /// <summary>What is called of OpenSSL 3.</summary>
     private sealed class Calls
     {
-        private readonly delegate* unmanaged[SuppressGCTransition]<nuint> _peekError;
+        private readonly delegate* unmanaged<nuint> _peekError;
         private readonly delegate* unmanaged<void> _clearErrors;
         private readonly delegate* unmanaged<nuint, byte*> _reason;
 
@@ -205,7 +185,7 @@ internal sealed unsafe class OpenSslRecords
             Put = (delegate* unmanaged<nint, byte*, int, int>)NativeLibrary.GetExport(crypto, "BIO_write");
             Take = (delegate* unmanaged<nint, byte*, int, int>)NativeLibrary.GetExport(crypto, "BIO_read");
             TypeOf = (delegate* unmanaged<nint, int>)NativeLibrary.GetExport(crypto, "BIO_method_type");
-            _peekError = (delegate* unmanaged[SuppressGCTransition]<nuint>)NativeLibrary.GetExport(crypto, "ERR_peek_error");
+            _peekError = (delegate* unmanaged<nuint>)NativeLibrary.GetExport(crypto, "ERR_peek_error");
             _clearErrors = (delegate* unmanaged<void>)NativeLibrary.GetExport(crypto, "ERR_clear_error");
             _reason = (delegate* unmanaged<nuint, byte*>)NativeLibrary.GetExport(crypto, "ERR_reason_error_string");
         }
@@ -247,13 +227,6 @@ internal sealed unsafe class OpenSslRecords
             {
                 return null;
             }
-        }
-
-        /// <summary>SSL_get_error takes errors that others have left on this thread for those of its session. There are hardly ever any, and to look costs less than to forget.</summary>
-        public void ForgetErrors()
-        {
-            if (_peekError() != 0)
-                _clearErrors();
         }
 
         /// <summary>What has just gone wrong.</summary>

@@ -18,9 +18,6 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
     private const int ReceiveSize = 32 * 1024;
     private const int SendSize = 64 * 1024;
 
-    // Most messages are short and leave at once. Their records need no memory that has to be taken from the pool.
-    private const int ShortRecord = 1024;
-
     // Hellos and certificates are a few KiB. Somebody who has proven nothing can make each byte a record.
     private const int MostToAgree = 64 * 1024;
 
@@ -40,6 +37,8 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
     public IChannel Watched => _socket.Watched;
 
     public int HeldInput => _session?.Held ?? 0;
+
+    public bool WantsInput => (_isOpen || _isPlain) && handler.WantsInput;
 
     public bool IsEncrypted => _isOpen;
 
@@ -115,7 +114,14 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         return Failure is null ? new IoResult(0, SocketError.Success) : Broken;
     }
 
-    [SkipLocalsInit]
+    public void Prepare(ReadOnlySpan<byte> bytes)
+    {
+        if (!_isOpen || Failure is not null || _owed > 0 || _session!.Leaving.Length > 0)
+            return;
+        _owed = Math.Min(bytes.Length, SendSize);
+        _session.Encrypt(bytes[.._owed]);
+    }
+
     public IoResult Send(ReadOnlySpan<byte> bytes)
     {
         if (_session is null)
@@ -125,13 +131,9 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         if (!_isOpen || !Flush())
             return Unsent;
 
-        // What was encrypted is sent by now, and only now is it told: the bytes are the first of those that come again.
-        if (_owed > 0)
-            return new IoResult(TakeOwed(), SocketError.Success);
-        _owed = Math.Min(bytes.Length, SendSize);
-        Span<byte> room = stackalloc byte[ShortRecord];
-        var count = _session.Encrypt(bytes[.._owed], room);
-        return Flush(room[..count]) ? new IoResult(TakeOwed(), SocketError.Success) : Unsent;
+        // What was encrypted before is sent by now, and only now is it told: the bytes are the first of those that come again.
+        Prepare(bytes);
+        return Flush() ? new IoResult(TakeOwed(), SocketError.Success) : Unsent;
     }
 
     public void AwaitReadable() => _socket.AwaitReadable();
@@ -272,15 +274,6 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         var owed = _owed;
         _owed = 0;
         return owed;
-    }
-
-    /// <summary>Sends a record that was encrypted beside <see cref="TlsSession.Leaving"/>, which is empty.</summary>
-    private bool Flush(ReadOnlySpan<byte> record)
-    {
-        var sent = record.IsEmpty ? 0 : _socket.Send(record).Count;
-        if (sent < record.Length)
-            _session!.Leaving.Write(record[sent..]);
-        return Flush();
     }
 
     /// <returns>Whether everything encrypted has left; otherwise the channel is told when there is room.</returns>

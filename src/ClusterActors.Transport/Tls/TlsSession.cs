@@ -126,21 +126,6 @@ internal sealed class TlsSession : IDisposable
         return total;
     }
 
-    /// <summary>Encrypts a few bytes into <paramref name="room"/>, and what has no room there into <see cref="Leaving"/>.</summary>
-    /// <returns>How many encrypted bytes there are; 0 when all are in <see cref="Leaving"/>.</returns>
-    public int Encrypt(ReadOnlySpan<byte> bytes, Span<byte> room)
-    {
-        if (_records is not { } records || bytes.Length + OpenSslRecords.MostAdded > room.Length)
-        {
-            Encrypt(bytes);
-            return 0;
-        }
-
-        var count = records.Encrypt(bytes, room, Leaving);
-        Settle(records);
-        return count;
-    }
-
     /// <summary>Encrypts bytes into <see cref="Leaving"/>.</summary>
     public void Encrypt(ReadOnlySpan<byte> bytes)
     {

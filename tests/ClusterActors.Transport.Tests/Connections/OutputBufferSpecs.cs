@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using ClusterActors.Transport.Connections;
 using FsCheck.Xunit;
@@ -9,6 +10,22 @@ public sealed class OutputBufferSpecs
 {
     public sealed class Empty
     {
+        [Theory]
+        [InlineData(0)]
+        [InlineData(5)] // its own memory would be used again from the front
+        public void Bytes_that_others_wait_for_too_are_not_changed_by_writing_on(int sent)
+        {
+            var shared = "shared"u8.ToArray();
+            using var buffer = new OutputBuffer();
+            buffer.Borrow(shared);
+            buffer.Consume(sent);
+
+            buffer.Write("!"u8);
+
+            Assert.Equal("shared!"u8[sent..].ToArray(), buffer.Pending.ToArray());
+            Assert.Equal("shared"u8.ToArray(), shared);
+        }
+
         [Fact]
         public void Nothing_is_pending()
         {

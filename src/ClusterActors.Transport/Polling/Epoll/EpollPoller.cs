@@ -10,18 +10,26 @@ namespace ClusterActors.Transport.Polling.Epoll;
 /// Linux epoll, edge-triggered: a socket is registered once for reading and writing and never modified, so that pausing and
 /// resuming a connection costs no system call.
 /// </summary>
+/// <remarks>
+/// Ready sockets are served in batches: all of a batch are received from, then all handled, and then the loop sends for all. A system call displaces the
+/// program's code and branches from the caches of the processor; this way they are fetched once for a batch and not once for each message.
+/// </remarks>
 internal sealed unsafe class EpollPoller : IPoller
 {
     private const int Capacity = 256;
+    private const int BatchSize = 32;
     private const ulong WakeToken = ulong.MaxValue;
+    private const uint Ending = NativeMethods.ReadHangUp | NativeMethods.HangUp | NativeMethods.Error;
 
     private readonly byte* _events;
     private readonly SafeFileHandle _epoll;
     private readonly SafeFileHandle _wake;
     private readonly Stack<int> _free = new();
+    private readonly byte[] _ahead = GC.AllocateUninitializedArray<byte>(BatchSize * EpollChannel.MostAhead, pinned: true);
     private EpollChannel?[] _channels = new EpollChannel?[64];
     private uint _generation;
     private int _ready;
+    private int _next;
     private bool _disposed;
 
     public EpollPoller()
@@ -61,6 +69,7 @@ internal sealed unsafe class EpollPoller : IPoller
 
     public void Wait(int milliseconds)
     {
+        _next = 0;
         _ready = NativeMethods.EpollWait(_epoll, _events, Capacity, milliseconds);
         if (_ready < 0 && !NativeMethods.LastWasInterrupted)
             throw new Win32Exception(Marshal.GetLastPInvokeError(), "epoll_wait failed");
@@ -76,18 +85,20 @@ internal sealed unsafe class EpollPoller : IPoller
             Wait(0);
     }
 
-    public void Dispatch()
+    public bool Dispatch()
     {
-        for (var i = 0; i < _ready; i++)
+        var end = Math.Min(_ready, _next + BatchSize);
+        if (end - _next > 1)
+            ReceiveAhead(end);
+        for (; _next < end; _next++)
         {
-            var entry = _events + (i * NativeMethods.EventSize);
-            var flags = Unsafe.ReadUnaligned<uint>(entry);
-            var token = Unsafe.ReadUnaligned<ulong>(entry + NativeMethods.EventDataOffset);
-            if (token == WakeToken)
+            if (TokenOf(_next) == WakeToken)
                 ClearWake();
-            else
-                Dispatch(token, flags);
+            else if (ChannelOf(_next) is { } channel)
+                Dispatch(channel, FlagsOf(_next));
         }
+
+        return _next < _ready;
     }
 
     public void Wake()
@@ -152,17 +163,36 @@ internal sealed unsafe class EpollPoller : IPoller
         _free.Push(slot);
     }
 
-    private void Dispatch(ulong token, uint flags)
+    private static void Dispatch(EpollChannel channel, uint flags)
     {
-        // A handler earlier in this round may have closed the channel, and its slot may serve another one by now.
-        if (_channels[(int)(uint)token] is not { } channel || channel.Token != token)
-            return;
+        if ((flags & (NativeMethods.In | Ending)) != 0)
+        {
+            channel.Handler.OnReadable((flags & Ending) != 0);
+            channel.EndAhead();
+        }
 
-        if ((flags & (NativeMethods.In | NativeMethods.ReadHangUp | NativeMethods.HangUp | NativeMethods.Error)) != 0)
-            channel.Handler.OnReadable((flags & (NativeMethods.ReadHangUp | NativeMethods.HangUp | NativeMethods.Error)) != 0);
-        if ((flags & NativeMethods.Out) != 0 && channel.IsWatched)
-            channel.Handler.OnWritable(0);
+        if ((flags & NativeMethods.Out) == 0 || !channel.AwaitsRoom || !channel.IsWatched)
+            return;
+        channel.AwaitsRoom = false;
+        channel.Handler.OnWritable(0);
     }
+
+    private void ReceiveAhead(int end)
+    {
+        for (int i = _next, used = 0; i < end; i++)
+        {
+            if ((FlagsOf(i) & (NativeMethods.In | Ending)) == NativeMethods.In && ChannelOf(i) is { } channel)
+                used += channel.ReceiveAhead(_ahead.AsMemory(used, EpollChannel.MostAhead));
+        }
+    }
+
+    private uint FlagsOf(int index) => Unsafe.ReadUnaligned<uint>(_events + (index * NativeMethods.EventSize));
+
+    private ulong TokenOf(int index) => Unsafe.ReadUnaligned<ulong>(_events + (index * NativeMethods.EventSize) + NativeMethods.EventDataOffset);
+
+    // A handler earlier in this round may have closed the channel, and its slot may serve another one by now.
+    private EpollChannel? ChannelOf(int index) =>
+        TokenOf(index) is not WakeToken and var token && _channels[(int)(uint)token] is { } channel && channel.Token == token ? channel : null;
 
     private void ClearWake()
     {
@@ -252,10 +282,11 @@ internal static partial class NativeMethods
     [LibraryImport("libc", EntryPoint = "eventfd", SetLastError = true)]
     public static partial int EventDescriptor(uint initial, int flags);
 
-    [LibraryImport("libc", EntryPoint = "recv", SetLastError = true)]
+    // These two are made for every message, and errno is looked at only when they fail, by the caller and at once.
+    [LibraryImport("libc", EntryPoint = "recv")]
     public static unsafe partial nint Receive(int descriptor, byte* buffer, nuint length, int flags);
 
-    [LibraryImport("libc", EntryPoint = "send", SetLastError = true)]
+    [LibraryImport("libc", EntryPoint = "send")]
     public static unsafe partial nint Send(int descriptor, byte* buffer, nuint length, int flags);
 
     [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
@@ -267,9 +298,10 @@ internal static partial class NativeMethods
     /// <summary>Whether the last call was only interrupted by a signal and is to be made again.</summary>
     public static bool LastWasInterrupted => Marshal.GetLastPInvokeError() == Interrupted;
 
-    /// <summary>The last call's errno as the portable code of the same meaning.</summary>
-    public static SocketError LastSocketError() => Marshal.GetLastPInvokeError() switch
+    /// <summary>An errno as the portable code of the same meaning.</summary>
+    public static SocketError ToSocketError(int errno) => errno switch
     {
+        Interrupted => SocketError.Interrupted,
         Again => SocketError.WouldBlock,
         BrokenPipe or ConnectionReset => SocketError.ConnectionReset,
         TimedOut => SocketError.TimedOut,

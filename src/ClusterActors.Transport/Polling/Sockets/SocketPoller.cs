@@ -40,7 +40,7 @@ internal sealed class SocketPoller : IPoller
             _signal.WaitOne(milliseconds);
     }
 
-    public void Dispatch()
+    public bool Dispatch()
     {
         // Only what is here now, so that a busy channel cannot keep the loop from its other work.
         for (var left = _completed.Count; left > 0 && _completed.TryDequeue(out var channel); left--)
@@ -49,6 +49,8 @@ internal sealed class SocketPoller : IPoller
             if (channel.Poller == this)
                 channel.Apply();
         }
+
+        return false;
     }
 
     public void Wake()
