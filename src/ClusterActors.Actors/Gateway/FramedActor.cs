@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway.Links;
@@ -363,6 +364,8 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         ? $"a message may have {MaxMessageBytes} bytes before it is proven by a secret who sends it"
         : violation.Reason!;
 
+    // Compiled by itself, so that the way of a message fits into it as a whole.
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private int ReadFrames(Span<byte> bytes, out int needed)
     {
         needed = 0;

@@ -155,6 +155,15 @@ internal sealed class HandlerScope
     /// <summary>Frames for all clients.</summary>
     public OutputBuffer ToAll { get; } = new();
 
+    /// <summary>Writes the frames for other clients.</summary>
+    public PushWriter Pushes { get; } = new();
+
+    /// <summary>On a loop that has begun asynchronous calls: those of them that have yielded.</summary>
+    public YieldedCalls? Yielded { get; set; }
+
+    /// <summary>On a thread of the pool, while it takes such calls.</summary>
+    public YieldRunner? Runner { get; set; }
+
     /// <summary>Begins to handle a client's messages.</summary>
     public void Enter(ClientHandle? client, IBufferWriter<byte>? answers, ClientBatch? batch = null, Func<Action>? owe = null, bool sendsAtOnce = false)
     {

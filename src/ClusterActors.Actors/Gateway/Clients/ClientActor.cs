@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Logs;
@@ -35,7 +36,6 @@ internal sealed class ClientActor : AcceptedActor
     private readonly ClientHandle _handle;
     private ThreadAffinity _seat;
     private HandlerScope? _scope;
-    private YieldedCalls? _yielded;
     private ClientBatch? _batch;
     private Func<Action>? _oweToAll;
     private Action? _sentToAll;
@@ -327,10 +327,17 @@ internal sealed class ClientActor : AcceptedActor
     private void EnterScope()
     {
         var output = Connection.Output;
-        if (_scope is not null)
-            return;
+        if (_scope is null)
+            EnterScope(output);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void EnterScope(IBufferWriter<byte> output)
+    {
         _scope = HandlerScope.OfThisThread;
         _scope.Enter(_handle, output, owe: _oweToAll ??= OweToAll, sendsAtOnce: _context.Asynchronous is not null);
+        if (_handle.Context is { } context)
+            SynchronizationContext.SetSynchronizationContext(context);
     }
 
     /// <summary>Calls an asynchronous handler where the message was read. If it does not return at once, the rest of the read waits for it in the batch.</summary>
@@ -338,32 +345,31 @@ internal sealed class ClientActor : AcceptedActor
     private void BeginCall(ReceivedMessage? message)
     {
         EnterScope();
-        _yielded ??= YieldedCalls.Of(Connection.Loop);
+        var yielded = _scope!.Yielded ??= new YieldedCalls(Connection.Loop);
+        var before = yielded.Added;
         var call = ValueTask.CompletedTask;
         try
         {
-            call = _yielded.Expects ? HandlerTaskScheduler.Begin(this, message) : Call(message);
+            call = message is null
+                ? _context.Asynchronous!.OnConnectedAsync(_handle, _handle.Cancellation)
+                : _context.Asynchronous!.OnMessageAsync(_handle, message, _handle.Cancellation);
         }
         catch (Exception failure)
         {
             Fail(failure);
         }
 
-        _yielded.Returned(waits: !call.IsCompleted);
         if (call.IsCompletedSuccessfully)
         {
+            // The call may have been completed by another thread by now, and what it sent there comes before the next answer.
+            CatchUp();
             message?.End();
             return;
         }
 
         message?.Keep();
-        Batch().GoOnBehind(call);
+        Batch().GoOnBehind(call, hasYielded: yielded.Added != before);
     }
-
-    /// <summary>Calls the asynchronous handler; without a message because the client has connected.</summary>
-    internal ValueTask Call(ReceivedMessage? message) => message is null
-        ? _context.Asynchronous!.OnConnectedAsync(_handle, _handle.Cancellation)
-        : _context.Asynchronous!.OnMessageAsync(_handle, message, _handle.Cancellation);
 
     // A raw client may close its side behind a question and wait for the answer; a WebSocket that does so is gone.
     private void CancelCall()
@@ -405,7 +411,8 @@ internal sealed class ClientActor : AcceptedActor
     {
         _scope?.Leave();
         _scope = null;
-        _yielded = null;
+        if (_context.Asynchronous is not null)
+            SynchronizationContext.SetSynchronizationContext(null);
         if (_hub.IsHandling)
         {
             _context.Metrics.HandlerDuration.End(_hub.HandlingSince);
@@ -424,7 +431,7 @@ internal sealed class ClientActor : AcceptedActor
             _context.Hubs.Publish(toAll, OweToAll());
     }
 
-    private ClientBatch Batch() => _batch ??= new ClientBatch(_context, _handle, Self);
+    private ClientBatch Batch() => _batch ??= new ClientBatch(_context, _handle);
 
     private void HandOver(ClientBatch batch)
     {
@@ -485,20 +492,7 @@ internal sealed class ClientActor : AcceptedActor
             batch.Run();
     }
 
-    private void WritePushes()
-    {
-        for (var push = _handle.TakePushes(); push is not null; push = push.Next)
-        {
-            if (IsOpen && !Connection.IsClosing)
-            {
-                Connection.Output.Write(push.Frame);
-                _hub.Counters.Sent(1, push.Content);
-            }
-
-            _handle.Pushed(push.Length, Connection.PendingOutput > _context.OutputHighWater);
-            push.Release();
-        }
-    }
+    private void WritePushes() => _handle.WritePushes(IsOpen, _hub.Counters, _context.OutputHighWater);
 
     private void HandleBatchDone(ClientBatch batch)
     {
@@ -581,7 +575,7 @@ internal sealed class ClientActor : AcceptedActor
     {
         if (_context is { RunsOnLoop: true, Asynchronous: not null })
         {
-            new ClientBatch(_context, _handle, ActorRefs.Nobody) { IsLast = true }.Handle();
+            new ClientBatch(_context, _handle) { IsLast = true }.Handle();
             return;
         }
 
@@ -594,6 +588,6 @@ internal sealed class ClientActor : AcceptedActor
 
         // Its own batch, since the client's last one may still be under way; the thread takes it after that one.
         if ((_seat.Thread ?? _seat.Join()) is { } thread)
-            WorkerOutbox.OfThisThread.Add(thread, new ClientBatch(_context, _handle, ActorRefs.Nobody) { IsLast = true }, Connection);
+            WorkerOutbox.OfThisThread.Add(thread, new ClientBatch(_context, _handle) { IsLast = true }, Connection);
     }
 }

@@ -18,10 +18,19 @@ namespace ClusterActors.Actors.Gateway.Clients;
 /// is owed for them is there; a batch whose handler owes nothing goes through all that without a shared counter.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "Reset gives the buffers back after every batch.")]
-internal sealed class ClientBatch(ClientContext context, ClientHandle client, IActorRef actor)
+internal sealed class ClientBatch(ClientContext context, ClientHandle client)
     : IRunnable, IDeferral, INoSerializationVerificationNeeded, IDeadLetterSuppression
 {
     private readonly record struct Entry(MessageKind Kind, int Start, int Length);
+
+    private sealed class Resumption(ClientBatch batch, ClientHandle client) : IThreadPoolWorkItem
+    {
+        public void Execute()
+        {
+            if (batch.BeginCalls())
+                client.GiveBack(batch);
+        }
+    }
 
     private readonly List<Entry> _entries = [];
     private readonly OutputBuffer _input = new();
@@ -32,6 +41,8 @@ internal sealed class ClientBatch(ClientContext context, ClientHandle client, IA
     private long _waitsSince;
     private long _handledSince;
     private ValueTask? _begun;
+    private bool _hasYielded;
+    private Resumption? _resumption;
     private Func<Action>? _oweToAll;
 
     /// <summary>Messages in it.</summary>
@@ -79,7 +90,7 @@ internal sealed class ClientBatch(ClientContext context, ClientHandle client, IA
     }
 
     /// <summary>An asynchronous handler has begun with a message where it was read, and is not done: those in the batch come behind that.</summary>
-    public void GoOnBehind(ValueTask begun) => _begun = begun;
+    public void GoOnBehind(ValueTask begun, bool hasYielded) => (_begun, _hasYielded) = (begun, hasYielded);
 
     /// <summary>It is on its way to a worker thread.</summary>
     public void BeginToWait() => _waitsSince = context.Metrics.TimeInQueue.Begin();
@@ -93,17 +104,16 @@ internal sealed class ClientBatch(ClientContext context, ClientHandle client, IA
     {
         context.Metrics.TimeInQueue.End(_waitsSince);
         _waitsSince = 0;
-        if (context.Asynchronous is { } asynchronous)
+        if (_hasYielded)
         {
-            Owe();
-            HandlerScope.OfThisThread.Enter(null, null, owe: OweToAll, sendsAtOnce: true);
-            if (IsOnLoop && YieldedCalls.OfThisThread is { Expects: true })
-                BeginYielding(asynchronous);
-            else
-                _ = CallAsync(asynchronous);
-            HandlerScope.OfThisThread.Leave();
-            return Interlocked.Decrement(ref _owed) == 0;
+            // Behind the call that has yielded, on the same thread: that one is done by then as a rule, and nothing has to be awaited.
+            _hasYielded = false;
+            HandlerScope.OfThisThread.Yielded!.Add(_resumption ??= new Resumption(this, client));
+            return false;
         }
+
+        if (context.Asynchronous is not null)
+            return BeginCalls();
 
         var begun = context.Metrics.HandlerDuration.Begin();
         var scope = HandlerScope.OfThisThread;
@@ -236,8 +246,8 @@ internal sealed class ClientBatch(ClientContext context, ClientHandle client, IA
         IsUnderWay = false;
         if (WhenOver is { } call)
             call();
-        else
-            actor.Tell(this, ActorRefs.NoSender);
+        else if (!IsLast)
+            client.Return(this);
     }
 
     /// <inheritdoc/>
@@ -284,7 +294,19 @@ internal sealed class ClientBatch(ClientContext context, ClientHandle client, IA
     private static bool BeginsOnLoop(ClientContext context) =>
         context.Place == HandlerPlace.LoopFirst || (context.Place == HandlerPlace.Loop && context.Asynchronous is not null);
 
-    private void BeginYielding(IAsyncBusinessHandler handler) => HandlerTaskScheduler.Begin(() => _ = CallAsync(handler));
+    /// <returns>Whether they are done.</returns>
+    private bool BeginCalls()
+    {
+        Owe();
+        var (scope, before) = (HandlerScope.OfThisThread, SynchronizationContext.Current);
+        scope.Enter(null, null, owe: _oweToAll ??= OweToAll, sendsAtOnce: true);
+        if (IsOnLoop)
+            SynchronizationContext.SetSynchronizationContext(client.Context);
+        _ = CallAsync(context.Asynchronous!);
+        SynchronizationContext.SetSynchronizationContext(before);
+        scope.Leave();
+        return Interlocked.Decrement(ref _owed) == 0;
+    }
 
     // Never fails. It goes on where the handler does. What that sends goes out at once and not with the batch, since nobody knows how long the next call takes.
     private async Task CallAsync(IAsyncBusinessHandler handler)
@@ -333,11 +355,20 @@ internal sealed class ClientBatch(ClientContext context, ClientHandle client, IA
         {
             var entry = _entries[_next];
             _next++;
-            var message = new ReceivedMessage(entry.Kind, _input.Pending.Slice(entry.Start, entry.Length).ToArray());
-            var call = handler.OnMessageAsync(client, message, client.Cancellation);
-            var waits = !call.IsCompleted;
-            await call.ConfigureAwait(true);
-            message.End();
+            var message = new ReceivedMessage(entry.Kind, _input.Segment.Slice(entry.Start, entry.Length));
+            bool waits;
+            try
+            {
+                var call = handler.OnMessageAsync(client, message, client.Cancellation);
+                waits = !call.IsCompleted;
+                if (waits)
+                    HandlerScope.OfThisThread.Runner?.RunKept();
+                await call.ConfigureAwait(true);
+            }
+            finally
+            {
+                message.End();
+            }
 
             // Where each call is to begin on a worker thread the next one goes there.
             if (waits && context.Place == HandlerPlace.Threads)

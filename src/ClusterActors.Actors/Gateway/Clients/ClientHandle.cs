@@ -15,31 +15,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 [SuppressMessage("Design", "CA1001", Justification = "A source without a timer that is cancelled holds nothing.")]
 internal sealed class ClientHandle(Connection connection, IActorRef actor, int outputLimit) : IClient
 {
-    /// <summary>A message that business code sent outside the handling of this client's messages.</summary>
-    /// <param name="Buffer">Begins with its frame.</param>
-    /// <param name="Length">Bytes of that.</param>
-    /// <param name="Content">Bytes of the message itself.</param>
-    internal sealed record Push(byte[] Buffer, int Length, int Content)
-    {
-        // They come from any thread and go on another one, where pools would keep those of all.
-        private const int SmallUpTo = 1024;
-
-        public ReadOnlySpan<byte> Frame => Buffer.AsSpan(0, Length);
-
-        public static byte[] Take(int length) => length > SmallUpTo ? Buffers.Rent(length) : new byte[length];
-
-        /// <summary>Gives the buffer back.</summary>
-        public void Release()
-        {
-            if (Buffer.Length > SmallUpTo)
-                Buffers.Return(Buffer);
-        }
-
-        /// <summary>The one that was sent before it; once they are taken, the one behind it.</summary>
-        public Push? Next { get; set; }
-    }
-
-    /// <summary>Such messages wait: <see cref="TakePushes"/>.</summary>
+    /// <summary>Frames were pushed: <see cref="TakePushes"/>.</summary>
     internal sealed record PushesWait : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static PushesWait Instance { get; } = new();
@@ -90,6 +66,9 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, int o
     /// <summary>Cancelled when the client is gone; for asynchronous handlers.</summary>
     internal CancellationToken Cancellation => _life?.Token ?? default;
 
+    /// <summary>Where the calls of an asynchronous handler go on that began on the loop.</summary>
+    internal HandlerContext? Context { get; private set; }
+
     public bool MayBlock
     {
         get
@@ -106,7 +85,7 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, int o
         var opcode = ToOpcode(kind);
         var scope = HandlerScope.OfThisThread;
         if (scope.Client != this)
-            return PushFrame(opcode, payload);
+            return PushFrame(scope, opcode, payload);
         WriteFrame(scope.Answers!, opcode, payload);
         _sentMessages++;
         _sentBytes += payload.Length;
@@ -128,13 +107,12 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, int o
     internal void GiveBack(ClientBatch batch)
     {
         Volatile.Write(ref _isToAnnounce, 0);
-
-        // Where the actor lives telling it costs little; from elsewhere its mailbox would be fetched from there, for each client of a group.
-        if (connection.IsOnThisThread)
-            batch.Run();
-        else if (YieldRunner.OfThisThread?.TryGiveBack(batch, connection.Loop) != true)
+        if (HandlerScope.OfThisThread.Runner?.TryGiveBack(batch, connection.Loop) != true)
             connection.Post(batch);
     }
+
+    /// <summary>Tells the connection that its batch is back.</summary>
+    internal void Return(ClientBatch batch) => connection.Tell(batch);
 
     /// <summary>Has the connection take what was pushed, unless it has come back to it meanwhile.</summary>
     internal void AnnouncePushes()
@@ -168,13 +146,25 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, int o
         return first;
     }
 
-    /// <summary>The pushed frames are in the connection's output.</summary>
-    /// <param name="length">Bytes of them.</param>
-    /// <param name="isFull">Whether so much waits there that the handler is to wait with the next message.</param>
-    internal void Pushed(int length, bool isFull)
+    /// <summary>Moves what was pushed into the connection's output. On the thread of its loop.</summary>
+    /// <param name="isOpen">Whether frames may be sent; otherwise they are dropped.</param>
+    /// <param name="counters">Where they are counted.</param>
+    /// <param name="highWater">Bytes of output above which the handler is to wait with the next message.</param>
+    internal void WritePushes(bool isOpen, ClientCounters counters, int highWater)
     {
-        Interlocked.Add(ref _pushed, -length);
-        _isFull = isFull;
+        for (var push = TakePushes(); push is not null; push = push.Next)
+        {
+            var frames = push.Take(out var messages, out var bytes);
+            if (isOpen && !connection.IsClosing)
+            {
+                connection.Output.Write(frames);
+                counters.Sent(messages, bytes);
+            }
+
+            _isFull = connection.PendingOutput > highWater;
+            Interlocked.Add(ref _pushed, -frames.Length);
+            push.Release();
+        }
     }
 
     /// <summary>Whether so many answers wait for the client that its next message is to wait until it has taken them. May be called on any thread.</summary>
@@ -185,7 +175,7 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, int o
     internal void HasRoom() => _isFull = false;
 
     /// <summary>Its handler is asynchronous, and hears of the client's end while it waits.</summary>
-    internal void BeginLife() => _life = new CancellationTokenSource();
+    internal void BeginLife() => (_life, Context) = (new CancellationTokenSource(), new HandlerContext());
 
     /// <summary>The connection is over: nothing can be sent any more.</summary>
     internal void Gone()
@@ -214,7 +204,7 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, int o
             FrameWriter.Write(writer, opcode, payload);
     }
 
-    private bool PushFrame(Opcode opcode, ReadOnlySpan<byte> payload)
+    private bool PushFrame(HandlerScope scope, Opcode opcode, ReadOnlySpan<byte> payload)
     {
         if (Volatile.Read(ref _pushed) > outputLimit)
         {
@@ -223,8 +213,11 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, int o
             return false;
         }
 
-        var push = Compresses ? Compress(opcode, payload) : Frame(opcode, payload);
-        Interlocked.Add(ref _pushed, push.Length);
+        var frame = Compresses ? scope.Pushes.Compress(opcode, payload) : scope.Pushes.Frame(opcode, payload);
+        Interlocked.Add(ref _pushed, frame.Count);
+        if (Volatile.Read(ref _pushes) is { } last && last.TryExtend(frame, payload.Length))
+            return true;
+        var push = new Push(frame, payload.Length, PushWriter.IsRented(frame));
         Push? before;
         do
         {
@@ -236,28 +229,10 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, int o
         if (before is not null)
             return true;
         Volatile.Write(ref _isToAnnounce, 1);
-        if (YieldRunner.OfThisThread is { } runner)
+        if (scope.Runner is { } runner)
             runner.Gather(this);
         else
             AnnouncePushes();
         return true;
-    }
-
-    private static Push Frame(Opcode opcode, ReadOnlySpan<byte> payload)
-    {
-        var header = new FrameHeader(opcode, Fin: true, payload.Length, MaskingKey: null);
-        var length = header.Length + payload.Length;
-        var buffer = Push.Take(length);
-        payload.CopyTo(buffer.AsSpan(FrameWriter.WriteHeader(buffer, header)));
-        return new Push(buffer, length, payload.Length);
-    }
-
-    private static Push Compress(Opcode opcode, ReadOnlySpan<byte> payload)
-    {
-        using var frame = new OutputBuffer();
-        MessageDeflate.Write(frame, opcode, payload);
-        var buffer = Push.Take(frame.Length);
-        frame.Pending.CopyTo(buffer);
-        return new Push(buffer, frame.Length, payload.Length);
     }
 }

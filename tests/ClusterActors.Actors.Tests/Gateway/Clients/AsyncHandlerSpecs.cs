@@ -134,7 +134,6 @@ public abstract class AsyncHandlerSpecs(string execution)
         await using var node = await StartAsync(handler);
         var clients = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => FramePeer.OpenAsync(node.BusinessPort)));
 
-        // The calls after the first ones are gathered, since they are expected to yield.
         for (var round = 0; round < 3; round++)
         {
             await clients[0].SendAsync(Wire.Text("first"), Wire.Text(round == 2 ? "block" : "second"));
@@ -156,6 +155,60 @@ public abstract class AsyncHandlerSpecs(string execution)
         Assert.Equal("block", await clients[0].ReadTextAsync());
         foreach (var client in clients)
             client.Dispose();
+    }
+
+    [Fact]
+    public async Task What_a_call_has_sent_arrives_while_it_blocks_again_and_again()
+    {
+        using var turn = new SemaphoreSlim(0);
+        var handler = new Handler
+        {
+            Message = async (client, message, cancellation) =>
+            {
+                await Task.Yield();
+                client.Say(message.Text);
+                turn.Wait(cancellation);
+            },
+        };
+        await using var node = await StartAsync(handler);
+        using var client = await FramePeer.OpenAsync(node.BusinessPort);
+        string[] texts = ["1", "2", "3", "4"];
+
+        await client.SendAsync([.. texts.Select(text => Wire.Text(text))]);
+
+        foreach (var text in texts)
+        {
+            Assert.Equal(text, await client.ReadTextAsync());
+            turn.Release();
+        }
+    }
+
+    [Fact]
+    public async Task A_call_that_yields_until_another_client_speaks_lets_that_one_speak()
+    {
+        var spoken = new TaskCompletionSource();
+        var handler = new Handler
+        {
+            Message = async (client, message, _) =>
+            {
+                do
+                {
+                    await Task.Yield();
+                }
+                while (message.Text == "wait" && !spoken.Task.IsCompleted);
+                spoken.TrySetResult();
+                client.Say(message.Text);
+            },
+        };
+        await using var node = await StartAsync(handler);
+        using var waiting = await FramePeer.OpenAsync(node.BusinessPort);
+        using var other = await FramePeer.OpenAsync(node.BusinessPort);
+        await waiting.SendTextAsync("wait");
+        await Eventually.HoldsAsync(() => handler.Journal.Contains("begin wait"), "the call has begun");
+
+        await other.SendTextAsync("now");
+
+        Assert.Equal("wait", await waiting.ReadTextAsync());
     }
 
     [Fact]
@@ -353,6 +406,34 @@ public sealed class AsyncHandlersOnLoopsSpecs() : AsyncHandlerSpecs("auto")
             client.Say(message.Text);
             return default;
         }
+    }
+
+    private sealed class Meeting : IAsyncBusinessHandler
+    {
+        private readonly TaskCompletionSource _met = new();
+
+        public async ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation)
+        {
+            client.Say(message.Text);
+            if (message.Text == "meet")
+                _met.SetResult();
+            await _met.Task;
+            client.Say($"in the pool: {Thread.CurrentThread.IsThreadPoolThread}");
+        }
+    }
+
+    [Fact]
+    public async Task A_call_goes_on_in_the_pool_although_another_one_ends_its_wait_on_the_loop()
+    {
+        await using var node = await TestNode.StartAsync("clustersSwitch = 0, worker.readerWriters = 1", new Meeting());
+        using var waiting = await FramePeer.OpenAsync(node.BusinessPort);
+        using var other = await FramePeer.OpenAsync(node.BusinessPort);
+        await waiting.SendTextAsync("wait");
+        Assert.Equal("wait", await waiting.ReadTextAsync());
+
+        await other.SendTextAsync("meet");
+
+        Assert.Equal("in the pool: True", await waiting.ReadTextAsync());
     }
 
     [Fact]

@@ -20,10 +20,12 @@ namespace ClusterActors.Actors.Tests.Gateway.Clients;
 public sealed class ClientBatchSpecs : IAsyncLifetime
 {
     /// <summary>Gives the test the connection that its loop would serve.</summary>
-    private sealed class Factory(TaskCompletionSource<Connection> arrived) : IConnectionFactory
+    private sealed class Factory(TaskCompletionSource<Connection> arrived, IActorRef listener) : IConnectionFactory
     {
-        private sealed class Idle(Connection connection) : ConnectionActor(connection)
+        private sealed class Idle(Connection connection, IActorRef listener) : ConnectionActor(connection)
         {
+            protected override void OnMessage(object message) => listener.Tell(message);
+
             protected override int OnBytes(Span<byte> bytes, out int needed)
             {
                 needed = 0;
@@ -34,7 +36,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         public Props Props(Connection connection)
         {
             arrived.SetResult(connection);
-            return Akka.Actor.Props.Create(() => new Idle(connection));
+            return Akka.Actor.Props.Create(() => new Idle(connection, listener));
         }
     }
 
@@ -53,9 +55,9 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _port.Port));
         _far = await _port.AcceptAsync();
-        _loops.Adopt(socket, new Factory(arrived));
-        _connection = await arrived.Task.WaitAsync(Eventually.Limit);
         _actor = new ScriptedActor(_system, "client");
+        _loops.Adopt(socket, new Factory(arrived, _actor.Ref));
+        _connection = await arrived.Task.WaitAsync(Eventually.Limit);
     }
 
     public async Task DisposeAsync()
@@ -73,7 +75,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         var context = new ClientContext(
             LinkHost.Settings, clients, handler, HandlerPlace.Threads, new WorkerThreads(), hubs, ActorRefs.Nobody, new BusinessFailures(NoLogger.Instance, "test"), 1024, 512, new PortOpening(),
             NodeMetrics.Of(_system));
-        return new ClientBatch(context, new ClientHandle(_connection!, _actor!.Ref, 1024), _actor.Ref);
+        return new ClientBatch(context, new ClientHandle(_connection!, _actor!.Ref, 1024));
     }
 
     private static void Add(ClientBatch batch, params string[] messages)
@@ -185,7 +187,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
 
         Assert.Equal(0, batch.Answers.Length);
         await _actor!.NextAsync<ClientHandle.PushesWait>();
-        Assert.Equal(Wire.Text("later"), ((ClientHandle)kept!).TakePushes()!.Frame.ToArray());
+        Assert.Equal(Wire.Text("later"), ((ClientHandle)kept!).TakePushes()!.Take(out _, out _).ToArray());
     }
 
     [Fact]
