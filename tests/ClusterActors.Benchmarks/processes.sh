@@ -75,6 +75,11 @@ start_refserver() { # as many threads as the node has reader-writers by default:
   start refserver "$last_port" "$work/refserver" "$last_port" $((threads > 0 ? threads : 1))
 }
 
+start_bare() { # store|copy|fanout ARGUMENT... : the system calls of a scenario and nothing else
+  next_port
+  start "bare-$last_port" "$last_port" "$work/bareserver" "$1" "$last_port" "${@:2}"
+}
+
 start_kestrel() { # [CERTIFICATE]
   next_port
   start kestrel "$last_port" dotnet "$benchmarks" kestrel "$last_port" "$@"

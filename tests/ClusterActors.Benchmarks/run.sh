@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures whole servers and compares them with the goals; docs/benchmarks.md tells what and why.
 # usage: run.sh [reports] [echo-loop] [echo-threads] [async] [websocket] [uwebsockets] [wss] [idle] [groups] [links] [commands] [threads]
-#               [authority] [store-local] [store-one] [store-memory] [store-restore] [ready]      (none named: all)
+#               [authority] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [ready]      (none named: all)
 # Exit status: 0 every goal was met, 1 one was missed, 2 something could not be measured.
 
 set -u -o pipefail
@@ -9,9 +9,10 @@ export LC_ALL=C
 
 STORE_PAIRS=${STORE_PAIRS:-${PAIRS:-10}} # pairs in store-local and store-one: a disk is less even than a processor
 PAIRS=${PAIRS:-3}                # pairs A B per figure, or rounds of threads; the median of their ratios counts
-SECONDS_EACH=${SECONDS_EACH:-4}  # seconds measured per run of wireload, and per number of threads
+SECONDS_EACH=${SECONDS_EACH:-4}  # seconds measured for each side of a pair, and per number of threads
 IDLE_CLIENTS=${IDLE_CLIENTS:-10000}
-LINKS=${LINKS:-2000}
+STORE_ENTRIES=${STORE_ENTRIES:-1000000}
+LINKS=${LINKS:-9900}
 LINKS_SECONDS=${LINKS_SECONDS:-20}
 COMMANDS=${COMMANDS:-50}         # commands of each kind that count
 AUTHORITY_ROUNDS=${AUTHORITY_ROUNDS:-3}
@@ -19,12 +20,14 @@ AUTHORITY_PAUSE=${AUTHORITY_PAUSE:-8}
 AUTHORITY_LOAD=${AUTHORITY_LOAD:-20}
 AUTHORITY_EVENTS=${AUTHORITY_EVENTS:-} # some of them, separated by spaces; empty: all
 NODE_COMMAND=${NODE_COMMAND:-}   # the node to measure, without "run"; empty: the one of this source, built in Release
+BASELINE=${BASELINE:-}           # an earlier version, likewise, that async and store-slow compare with; empty: the node itself, and store-slow is skipped
 UWEBSOCKETS=${UWEBSOCKETS:-}     # an echo server of uWebSockets, which takes its port as argument; empty: scenario uwebsockets is skipped
 PROCESSORS=${PROCESSORS:-none}   # awake in store-local and store-one: none; both, all the time; node, while it works (worker.processors), and not for Redis
 FIRST_PORT=${FIRST_PORT:-$((20000 + RANDOM % 8000))} # of those that servers are started on
 NODE_SETTINGS=${NODE_SETTINGS:-} # more "key=value" for the node, separated by spaces
 
 readonly CONNECTIONS=64
+readonly SLICE=0.2 # seconds that one side of a pair runs at a time: the speed of a shared machine changes from one second to the next
 readonly READY_TRIES=5
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../.." && pwd)
@@ -53,6 +56,10 @@ value() { # KEY LINE : the value of key=value
 
 median() { printf '%s\n' "$@" | sort -g | awk '{ v[NR] = $1 } END { print (v[int((NR + 1) / 2)] + v[int(NR / 2) + 1]) / 2 }'; }
 
+mean() { printf '%s\n' "$@" | awk '{ sum += $1 } END { print sum / NR }'; }
+
+quotient() { awk -v a="$1" -v b="$2" 'BEGIN { printf "%.3f", a / b }'; }
+
 at_most() { awk -v a="$1" -v b="$2" 'BEGIN { exit !(a <= b) }'; }
 
 verdict() { # FIGURE LIMIT ERRORS : prints met, missed or errors
@@ -80,22 +87,26 @@ load() { # NAME OPTION... : sets line to what wireload printed
 }
 
 compare() { # SCENARIO LIMIT A_NAME A_PORT A_PID B_NAME B_PORT B_PID DEPTH OPTION... : A B A B, ratio B/A
-  local scenario=$1 limit=$2 a=$3 a_port=$4 a_pid=$5 b=$6 b_port=$7 b_pid=$8 depth=$9 pair a_us b_us errors=0
-  local -a ratios=() shown=()
+  local scenario=$1 limit=$2 a=$3 a_port=$4 a_pid=$5 b=$6 b_port=$7 b_pid=$8 depth=$9 pair slice a_us b_us errors=0
+  local -a ratios=() shown=() a_slices b_slices
   shift 9
   local -a common=(-c "$CONNECTIONS" -d "$depth" -m 1 "$@")
 
-  # A first run of each that does not count: the just-in-time compiler settles.
-  load "$a" -p "$a_port" -w 0 -t 2 --pid "$a_pid" "${common[@]}" && load "$b" -p "$b_port" -w 0 -t 4 --pid "$b_pid" "${common[@]}" || return 1
+  # First runs that do not count: the just-in-time compiler settles, also for connections that come and go.
+  for ((slice = 0; slice < 8; slice++)); do
+    load "$a" -p "$a_port" -w 0 -t 1 "${common[@]}" && load "$b" -p "$b_port" -w 0 -t 1 "${common[@]}" || return 1
+  done
   for ((pair = 1; pair <= PAIRS; pair++)); do
-    load "$a" -p "$a_port" -t "$SECONDS_EACH" --pid "$a_pid" "${common[@]}" || return 1
-    a_us=$(value srv_cpu_us_each "$line")
-    errors=$((errors + $(value errors "$line")))
-    load "$b" -p "$b_port" -t "$SECONDS_EACH" --pid "$b_pid" "${common[@]}" || return 1
-    b_us=$(value srv_cpu_us_each "$line")
-    errors=$((errors + $(value errors "$line")))
+    a_slices=() b_slices=()
+    for slice in $(seq "$SLICE" "$SLICE" "$SECONDS_EACH"); do
+      load "$a" -p "$a_port" -w 0.04 -t "$SLICE" --pid "$a_pid" "${common[@]}" || return 1
+      a_slices+=("$(value srv_cpu_us_each "$line")") errors=$((errors + $(value errors "$line")))
+      load "$b" -p "$b_port" -w 0.04 -t "$SLICE" --pid "$b_pid" "${common[@]}" || return 1
+      b_slices+=("$(value srv_cpu_us_each "$line")") errors=$((errors + $(value errors "$line")))
+    done
+    a_us=$(mean "${a_slices[@]}") b_us=$(mean "${b_slices[@]}")
     at_most "$a_us" 0 && { say "$a used no CPU that could be measured"; return 1; }
-    ratios+=("$(awk -v a="$a_us" -v b="$b_us" 'BEGIN { printf "%.3f", b / a }')")
+    ratios+=("$(quotient "$b_us" "$a_us")")
     shown+=("$(printf '%.2f/%.2f' "$b_us" "$a_us")")
     say "  $scenario depth $depth, pair $pair: $a $a_us us, $b $b_us us, ratio ${ratios[-1]}"
   done
@@ -138,11 +149,13 @@ async() { # against the built-in echo, which never blocks, and against the same 
   local -a usual=("${node[@]}")
   local -a node=("${usual[@]}")
   local echo_port echo_pid threads_port threads_pid at_once_port at_once_pid depth
-  beside_node || return 1
+  [[ -z $BASELINE ]] || read -r -a node <<<"$BASELINE"
   start_node business worker.handler=echo || return 1
   echo_port=$business_port echo_pid=$server_pid
   start_node business worker.handler=echo worker.execution=threads || return 1
   threads_port=$business_port threads_pid=$server_pid
+  node=("${usual[@]}")
+  beside_node || return 1
   start_node business 'worker.handler="ClusterActors.Benchmarks.Threads.AsyncEcho, ClusterActors.Benchmarks"' || return 1
   at_once_port=$business_port at_once_pid=$server_pid
   start_node business 'worker.handler="ClusterActors.Benchmarks.Threads.YieldingEcho, ClusterActors.Benchmarks"' || return 1
@@ -224,31 +237,39 @@ idle() {
 groups() { # a message to a group whose members are at two workers, against one to all clients of these
   local -a usual=("${node[@]}")
   local -a node=("${usual[@]}")
-  local handler='worker.handler="ClusterActors.Benchmarks.Threads.FanOutHandler, ClusterActors.Benchmarks"' first manager lines group all
+  local handler='worker.handler="ClusterActors.Benchmarks.Threads.FanOutHandler, ClusterActors.Benchmarks"' first manager lines group all bare delivered
+  start_bare fanout || return 1
+  first=$last_port:$server_pid
+  start_bare fanout "$last_port" && bare=$("$work/fanout" "$IDLE_CLIENTS" 1 30 "$last_port:$server_pid" "$first") || return 1
+  stop_all
   beside_node || return 1
   start_node business node=first "$handler" "worker.maxClientCount=$IDLE_CLIENTS" || return 1
   first=$business_port:$server_pid manager=$cluster_port
   start_node business node=second clustersRole=1 "clustersServer=[\"127.0.0.1:$manager\"]" "$handler" "worker.maxClientCount=$IDLE_CLIENTS" || return 1
   lines=$("$work/fanout" "$IDLE_CLIENTS" "$PAIRS" 30 "$first" "$business_port:$server_pid") || return 1
   group=$(sed -n 1p <<<"$lines") all=$(sed -n 2p <<<"$lines")
-  record groups "$IDLE_CLIENTS clients of two workers, slowest $(value max_ms "$group") ms, to all $(value p50_ms "$all") ms" \
+  record groups "$IDLE_CLIENTS clients of two workers, slowest $(value max_ms "$group") ms, to all $(value p50_ms "$all") ms, bare server $(value p50_ms "$bare") ms" \
     "$(value p50_ms "$group") ms" "<= 50 ms" "$(verdict "$(value p50_ms "$group")" 50 0)"
+  delivered=$(value p50_ms "$(sed -n 3p <<<"$lines")")
+  record groups "the same until the last socket has it, while no client reads; bare server $(value p50_ms "$(sed -n 3p <<<"$bare")") ms" \
+    "$delivered ms" "<= 50 ms" "$(verdict "$delivered" 50 0)"
   group=$(value srv_cpu_ms_each "$group") all=$(value srv_cpu_ms_each "$all")
   record groups "CPU of the workers, to the group/to all ms: $group/$all" "$(awk -v a="$all" -v b="$group" 'BEGIN { printf "%.2fx", b / a }')" "<= 1.05x" \
     "$(verdict "$(awk -v a="$all" -v b="$group" 'BEGIN { print b / a }')" 1.05 0)"
-  lines=$(sed -n 3p <<<"$lines")
+  lines=$(sed -n 4p <<<"$lines")
   record groups "100,000 memberships at one worker, made in $(value ms "$lines") ms" "$(value bytes_each "$lines") bytes each" "<= 200 bytes" "$(verdict "$(value bytes_each "$lines")" 200 0)"
 }
 
 links() {
-  local cores slowest errors settled=5
+  local cores view errors settled=20
   start_node cluster clustersRole=2 || return 1
   line=$(dotnet "$benchmarks" links \
     --port "$cluster_port" --pid "$server_pid" --links "$LINKS" --seconds "$LINKS_SECONDS" --warmup "$settled")
   [[ -n $line ]] || return 1
-  cores=$(value cores "$line") slowest=$(value view_max_ms "$line") errors=$(value errors "$line")
-  record links "$LINKS links, $(value per_s "$line") reports/s, generator $(value gen_cores "$line") cores" "$cores cores" "< 0.5 cores" "$(verdict "$cores" 0.499 "$errors")"
-  record links "$(value views "$line") views of $(value view_bytes "$line") B, median $(value view_p50_ms "$line") ms" "$slowest ms at most" "<= 250 ms" "$(verdict "$slowest" 250 "$errors")"
+  cores=$(value cores "$line") view=$(value view_p50_ms "$line") errors=$(value errors "$line")
+  record links "$LINKS links, $(value per_s "$line") reports/s, generator $(value gen_cores "$line") cores" "$cores cores" "<= 0.4 cores" "$(verdict "$cores" 0.4 "$errors")"
+  record links "$(value views "$line") views of $(value view_bytes "$line") B, slowest $(value view_max_ms "$line") ms" "$view ms" "<= 100 ms" "$(verdict "$view" 100 "$errors")"
+  say "  links: an allocation among them takes $(value allocate_us "$line") us, one by key $(value allocate_key_us "$line") us"
 }
 
 commands() {
@@ -332,6 +353,7 @@ build() {
   # Without libssl-dev only scenario wss cannot be measured.
   gcc -O2 -DTLS -o "$work/wireload" "$here/wire/wireload.c" -lssl -lcrypto 2>"$work/gcc.log" || gcc -O2 -o "$work/wireload" "$here/wire/wireload.c" || return 1
   gcc -O2 -pthread -o "$work/refserver" "$here/wire/refserver.c" \
+    && gcc -O2 -o "$work/bareserver" "$here/wire/bareserver.c" \
     && gcc -O2 -o "$work/storeload" "$here/wire/storeload.c" \
     && gcc -O2 -o "$work/fanout" "$here/wire/fanout.c" || return 1
   if [[ -n $NODE_COMMAND ]]; then
@@ -354,7 +376,7 @@ print_table() {
 
 main() {
   local scenario
-  local -a all=(reports echo-loop echo-threads async websocket uwebsockets wss idle groups links commands threads authority store-local store-one store-memory store-restore ready) chosen=("$@")
+  local -a all=(reports echo-loop echo-threads async websocket uwebsockets wss idle groups links commands threads authority store-local store-one store-slow store-memory store-restore ready) chosen=("$@")
   ((${#chosen[@]})) || chosen=("${all[@]}")
   for scenario in "${chosen[@]}"; do
     [[ " ${all[*]} " == *" $scenario "* ]] && continue

@@ -12,6 +12,8 @@ namespace ClusterActors.Benchmarks.Links;
 /// </summary>
 internal sealed class LinksScenario : IDisposable
 {
+    private const int Allocations = 200;
+
     private static readonly TimeSpan ViewInterval = TimeSpan.FromSeconds(1);
 
     private readonly LinksOptions _options;
@@ -70,7 +72,8 @@ internal sealed class LinksScenario : IDisposable
         own = Environment.CpuUsage.TotalTime - own;
         foreach (var link in _links)
             Check(link.Receive());
-        Print(seconds, _sent - sent, used, own.TotalSeconds);
+        var viewBytes = _operator.ReplyBytes;
+        Print(seconds, _sent - sent, used, own.TotalSeconds, viewBytes, (Allocate(byKey: false), Allocate(byKey: true)));
         return _errors == 0 && _viewMilliseconds.Count > 0 ? 0 : 1;
     }
 
@@ -123,6 +126,21 @@ internal sealed class LinksScenario : IDisposable
         _asked = null;
     }
 
+    /// <summary>Microseconds of an allocation, the median of some hundred. Asked right behind the last reports, before a worker is late.</summary>
+    private double Allocate(bool byKey)
+    {
+        var times = new double[Allocations];
+        for (var i = 0; i < times.Length; i++)
+        {
+            var began = Now;
+            _operator.Send(new AllocateRequest { Key = byKey ? i.ToString(CultureInfo.InvariantCulture) : null });
+            Check(_operator.Receive());
+            times[i] = (Now - began).TotalMicroseconds;
+        }
+
+        return times.Order().ElementAt(times.Length / 2);
+    }
+
     private void Check(Message reply)
     {
         if (reply is Reply { IsDone: true })
@@ -131,11 +149,11 @@ internal sealed class LinksScenario : IDisposable
             Console.Error.WriteLine($"links: the manager answered {reply}");
     }
 
-    private void Print(double seconds, long reports, double cpu, double own)
+    private void Print(double seconds, long reports, double cpu, double own, int viewBytes, (double Any, double ByKey) allocation)
     {
         var sorted = _viewMilliseconds.Order().ToArray();
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"mode=links links={_links.Length} seconds={seconds:F1} per_s={reports / seconds:F0} cores={cpu / seconds:F3} gen_cores={own / seconds:F3} views={sorted.Length} view_bytes={_operator.ReplyBytes} view_p50_ms={sorted.ElementAtOrDefault(sorted.Length / 2):F1} view_max_ms={sorted.LastOrDefault():F1} errors={_errors}"));
+            $"mode=links links={_links.Length} seconds={seconds:F1} per_s={reports / seconds:F0} cores={cpu / seconds:F3} gen_cores={own / seconds:F3} views={sorted.Length} view_bytes={viewBytes} view_p50_ms={sorted.ElementAtOrDefault(sorted.Length / 2):F1} view_max_ms={sorted.LastOrDefault():F1} allocate_us={allocation.Any:F0} allocate_key_us={allocation.ByKey:F0} errors={_errors}"));
     }
 }

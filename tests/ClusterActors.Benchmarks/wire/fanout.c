@@ -6,7 +6,8 @@
  *
  * Opens CLIENTS connections (CshBBrain handshake), spread over the ports. Then, BLOCKS times, MESSAGES messages that begin with "g" and as many that
  * begin with "a", each of 100 bytes and each when the one before has reached everybody. Times run from sending to the last byte at the last client.
- * Prints a line of key=value pairs for each of the two kinds, and one with what a server answers to "m": what 100,000 memberships take.
+ * Prints a line of key=value pairs for each of the two kinds, one for "g" until the last socket has it while nobody reads,
+ * and one with what a server answers to "m": what 100,000 memberships take.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -38,15 +39,10 @@ static double cpu_ms(void) /* of all servers */
 {
     double sum = 0;
     for (int i = 0; i < servers; i++) {
-        char path[64], line[1024], *p;
-        unsigned long user = 0, kernel = 0;
-        snprintf(path, sizeof path, "/proc/%d/stat", pids[i]);
-        FILE *f = fopen(path, "r");
-        if (!f) die(path);
-        if (fgets(line, sizeof line, f) && (p = strrchr(line, ')')))
-            sscanf(p + 2, "%*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %lu %lu", &user, &kernel);
-        fclose(f);
-        sum += (double)(user + kernel) * 1e3 / (double)sysconf(_SC_CLK_TCK);
+        clockid_t clock;
+        struct timespec t;
+        if (clock_getcpuclockid(pids[i], &clock) || clock_gettime(clock, &t)) die("CPU of a server");
+        sum += (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
     }
     return sum;
 }
@@ -90,6 +86,27 @@ static double send_one(int ep, int fd, char kind, int clients) /* ms to the last
     return now_ms() - begun;
 }
 
+/* The same for clients that take no processor from the servers, as on other machines: they read later, and the kernel tells when it had the message for each. */
+static double deliver_one(const int *fds, int clients, double within_ms)
+{
+    char frame[FRAME] = { (char)0x82, PAYLOAD };
+    struct timespec begun, came;
+    double last = 0;
+    memset(frame + 2, 'g', PAYLOAD);
+    clock_gettime(CLOCK_REALTIME, &begun);
+    if (send(fds[0], frame, sizeof frame, MSG_NOSIGNAL) != FRAME) die("send");
+    usleep((useconds_t)(within_ms * 1e3));
+    for (int i = 0; i < clients; i++) {
+        _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof came)];
+        struct msghdr message = { .msg_iov = &(struct iovec){ frame, FRAME }, .msg_iovlen = 1, .msg_control = control, .msg_controllen = sizeof control };
+        if (recvmsg(fds[i], &message, MSG_WAITALL) != FRAME || !CMSG_FIRSTHDR(&message)) die("recvmsg");
+        memcpy(&came, CMSG_DATA(CMSG_FIRSTHDR(&message)), sizeof came);
+        double ms = (double)(came.tv_sec - begun.tv_sec) * 1e3 + (double)(came.tv_nsec - begun.tv_nsec) / 1e6;
+        if (ms > last) last = ms;
+    }
+    return last;
+}
+
 static int by_size(const void *a, const void *b) { double x = *(const double *)a, y = *(const double *)b; return (x > y) - (x < y); }
 
 int main(int argc, char **argv)
@@ -103,9 +120,10 @@ int main(int argc, char **argv)
     most.rlim_cur = most.rlim_max;
     setrlimit(RLIMIT_NOFILE, &most);
 
-    int ep = epoll_create1(EPOLL_CLOEXEC);
+    int ep = epoll_create1(EPOLL_CLOEXEC), *fds = calloc((size_t)clients, sizeof *fds);
+    if (!fds) die("calloc");
     for (int i = 0; i < clients; i++) {
-        int fd = open_client(ports[i % servers]);
+        int fd = fds[i] = open_client(ports[i % servers]);
         struct epoll_event event = { .events = EPOLLIN, .data.fd = fd };
         if (epoll_ctl(ep, EPOLL_CTL_ADD, fd, &event) < 0) die("epoll_ctl");
         if (!i) first = fd;
@@ -134,6 +152,17 @@ int main(int argc, char **argv)
         printf("kind=%s clients=%d messages=%d p50_ms=%.1f max_ms=%.1f srv_cpu_ms_each=%.2f\n",
                names[k], clients, count[k], times[k][count[k] / 2], times[k][count[k] - 1], cpu[k] / count[k]);
     }
+    close(ep);
+    for (int i = 0; i < clients; i++) {
+        setsockopt(fds[i], SOL_SOCKET, SO_TIMESTAMPNS, &(int){ 1 }, sizeof(int));
+        setsockopt(fds[i], SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){ .tv_sec = 10 }, sizeof(struct timeval));
+    }
+    usleep(100000); /* the kernel begins to note times a moment later */
+    double within = times[0][count[0] / 2] * 1.5;
+    for (int i = 0; i < messages; i++) times[0][i] = deliver_one(fds, clients, within);
+    qsort(times[0], (size_t)messages, sizeof(double), by_size);
+    printf("kind=delivered clients=%d messages=%d p50_ms=%.1f max_ms=%.1f\n", clients, messages, times[0][messages / 2], times[0][messages - 1]);
+
     char frame[FRAME] = { (char)0x82, PAYLOAD, 'm' }, answer[256] = { 0 };
     if (send(first, frame, sizeof frame, MSG_NOSIGNAL) != FRAME || recv(first, answer, sizeof answer - 1, 0) < 3) die("m");
     printf("kind=memberships count=100000 %s\n", answer + 2);
