@@ -222,7 +222,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
 
     private void Apply(ManagerState next)
     {
-        _state = next.Remember(_time.GetUtcNow()).WithoutNotices();
+        _state = next.Notices.IsEmpty ? next : next.Remember(_time.GetUtcNow()).WithoutNotices();
         _figures.Publish(_state);
         foreach (var notice in next.Notices)
             ManagerLog.Write(_log, notice, _throttle);

@@ -67,7 +67,7 @@ internal sealed record ManagerState
     public ManagerState Put(ServerEntry entry, TimeSpan now)
     {
         var standing = entry.Judge(Settings, now);
-        var judged = entry with
+        var judged = standing == entry.Standing && standing != Standing.Gone ? entry : entry with
         {
             Standing = standing,
             Leases = standing == Standing.Gone ? [] : entry.Leases,

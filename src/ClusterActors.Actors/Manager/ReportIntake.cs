@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using ClusterActors.Actors.Gateway;
 using static ClusterActors.Actors.Manager.ManagerEvents;
@@ -18,19 +19,22 @@ internal static class ReportIntake
     /// <summary>The same complaint is logged once in this time.</summary>
     public static readonly TimeSpan ComplaintInterval = TimeSpan.FromMinutes(1);
 
+    private static readonly SearchValues<char> ControlCharacters = SearchValues.Create([.. Enumerable.Range(0, 0x100).Select(code => (char)code).Where(char.IsControl)]);
+
     /// <summary>The state with the report, or the same state and why not.</summary>
     public static (ManagerState State, IReportReceipt Receipt) Take(ManagerState state, ServerReported message, TimeSpan now)
     {
         var link = message.Server.Link;
         var node = NodeOf(message);
-        if (node.Length > MaxNodeLength || node.Any(char.IsControl))
+        if (node.Length > MaxNodeLength || node.AsSpan().ContainsAny(ControlCharacters))
             return (state, new ReportRefused(link, "bad-request",
                 $"a node id has at most {MaxNodeLength} characters and no control characters"));
 
-        var next = Rename(SilentServers.Remove(state, link), link, node, now);
-        if (next.Registry.Find(node) is null)
-            next = Housekeeping.MakeRoom(next, now);
+        var isBound = state.Registry.NodeOf(link) == node;
+        var next = isBound ? state : Rename(SilentServers.Remove(state, link), link, node, now);
         var known = next.Registry.Find(node);
+        if (known is null)
+            next = Housekeeping.MakeRoom(next, now);
         if (known is null && next.Registry.Count >= next.Settings.MaxServers)
             return RefuseForRoom(state, node, link, now);
 
@@ -51,7 +55,8 @@ internal static class ReportIntake
         if (message.Report.Leases.Count > 0)
             entry = entry with { Leases = entry.Leases.Except(message.Report.Leases) };
         (next, entry) = ClaimWatch.Take(next, known, entry, now);
-        next = next with { Registry = next.Registry.Bind(link, node) };
+        if (!isBound)
+            next = next with { Registry = next.Registry.Bind(link, node) };
         next = ReportedEvents.Note(next, node, known?.Report, message.Report);
         (entry, var receipt) = Namesakes.Tell(entry, now);
         return (next.Put(entry, now), receipt);
@@ -75,7 +80,7 @@ internal static class ReportIntake
     /// <summary>A link that reports another id than before leaves no server behind under the old one.</summary>
     private static ManagerState Rename(ManagerState state, LinkId link, string node, TimeSpan now)
     {
-        if (state.Registry.NodeOf(link) is not { } before || before == node)
+        if (state.Registry.NodeOf(link) is not { } before)
             return state;
         return state.Registry.Find(before) is { Presence: Presence.Linked } entry && entry.Server.Link == link
             ? state.Put(entry with { Presence = Presence.Left, AwaySince = now, AwayReason = $"reports as {node} now" }, now)
