@@ -13,12 +13,15 @@ namespace ClusterActors.Actors.Backup;
 internal sealed class PrimaryDisk : IDisposable
 {
     private const int ApplyBytes = 4 * 1024 * 1024;
+    private const int PieceBytes = 128 * 1024;
+    private const int MostUnappliedBytes = 4 * PieceBytes;
 
     private readonly DurableFile _file;
 
     // Files of the log that were there when the last flush of the entries began, and still are.
     private int _segments;
     private bool _isFlushing;
+    private long _unapplied;
 
     private PrimaryDisk(DiskPlan plan, PrimaryFile file, OriginLog log, EntryStore entries, bool isTorn = false)
     {
@@ -113,12 +116,23 @@ internal sealed class PrimaryDisk : IDisposable
             Entries.Apply(group.Through(committed));
     }
 
-    /// <summary>Has the next part of that applied on another thread, unless that is busy.</summary>
+    /// <summary>
+    /// The same for a copy, in which nobody reads: in pieces, and on another thread, so that the owner does not wait. Where that falls behind, the owner waits a
+    /// little at a time; if it waited once for all of it, it would take the copy for lost.
+    /// </summary>
+    /// <param name="committed">The last record that is committed.</param>
+    /// <param name="written">Bytes that went to the log since the last call.</param>
     /// <inheritdoc cref="ApplyThrough"/>
-    public void BeginToApplyThrough(long committed)
+    public void KeepUpWith(long committed, long written)
     {
-        if (!Applier.IsBusy && Entries.Applied.Sequence < committed && Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes) is { } group)
+        _unapplied += written;
+        if (_unapplied >= MostUnappliedBytes)
+            ApplyThrough(committed);
+        else if (_unapplied < PieceBytes || Applier.IsBusy)
+            return;
+        else if (Entries.Applied.Sequence < committed && Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes) is { } group)
             Applier.Begin([group.Through(committed)]);
+        _unapplied = 0;
     }
 
     /// <summary>

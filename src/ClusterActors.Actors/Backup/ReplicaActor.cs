@@ -31,9 +31,6 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         public static LookAround Instance { get; } = new();
     }
 
-    // What is committed is applied in pieces, since nobody reads it here, and on another thread, so that the owner does not wait for that.
-    private const long MostUnapplied = 1024;
-
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
@@ -53,6 +50,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private IActorRef _owner = ActorRefs.Nobody;
     private BackupMessage.Append? _unanswered;
     private long _through;
+    private long _unsyncedBytes;
 
     public ReplicaActor(ReplicaPlan plan)
     {
@@ -267,6 +265,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         {
             ReplicaLog.Write(_disk.Log, _state, append.Term.ToLog(), group);
             _through = group.Last.Sequence;
+            _unsyncedBytes += group.Bytes.Length;
             return true;
         }
         catch (LogNoRoomException full)
@@ -287,8 +286,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _syncs.End(begun);
         _state = ReplicaRules.Share(_state, append.Commit, _through);
         _owner.Tell(new PeerLinkCommands.Send(new BackupMessage.Ack(append.Term, _state.Store, _through, append.Sent)));
-        if (_state.Committed - _disk.Entries.Applied.Sequence >= MostUnapplied)
-            _disk.BeginToApplyThrough(_state.Committed);
+        _disk.KeepUpWith(_state.Committed, _unsyncedBytes);
+        _unsyncedBytes = 0;
     }
 
     private void HandleSnapshot(IActorRef link, BackupMessage.Snapshot part)

@@ -26,6 +26,9 @@ internal sealed partial class Rocks
         (_directory, _database, _options) = (directory, database, options);
         RocksApi.DisableLog(_write, 1);
         RocksApi.SetWait(_flush, 1);
+
+        // Otherwise a flush under load begins only when a merge has ended, which takes seconds.
+        RocksApi.SetAllowWriteStall(_flush, 1);
     }
 
     /// <summary>Opens the database in a directory.</summary>
@@ -224,6 +227,11 @@ internal sealed partial class Rocks
         "level0_file_num_compaction_trigger=16",
         "level0_slowdown_writes_trigger=32",
         "level0_stop_writes_trigger=48",
+
+        // That level stays in proportion to them, so that a merge takes no longer in a large store than in a small one.
+        $"max_bytes_for_level_base={options.WriteBufferBytes * 8}",
+        $"target_file_size_base={options.WriteBufferBytes}",
+        "target_file_size_multiplier=2",
         $"max_open_files={options.MaxOpenFiles}",
         "info_log_level=WARN_LEVEL",
         $"max_log_file_size={1024 * 1024}",

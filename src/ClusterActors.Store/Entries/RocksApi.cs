@@ -122,6 +122,9 @@ internal static partial class RocksApi
     [LibraryImport(Library, EntryPoint = "rocksdb_flushoptions_set_wait")]
     public static partial void SetWait(nint flushOptions, byte value);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_flushoptions_set_allow_write_stall")]
+    public static partial void SetAllowWriteStall(nint flushOptions, byte value);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_options_create")]
     public static partial nint CreateOptions();
 

@@ -205,10 +205,28 @@ public sealed class CommittedEntriesSpecs : IDisposable
         group.Put(Put("written", "only"), 0);
         _origin.Write(group.Finish());
 
-        _origin.Disk.BeginToApplyThrough(committed);
+        _origin.Disk.KeepUpWith(committed, written: 200_000);
         _origin.Disk.Applier.Wait();
 
         Assert.Equal(("yes", null), (Read("committed"), Read("written")));
+    }
+
+    [Theory]
+    [InlineData(10_000)]
+    [InlineData(900_000)]
+    public void A_copy_that_is_written_to_without_a_pause_stays_within_a_megabyte_of_its_log(int bytes)
+    {
+        var value = new string('v', bytes);
+        for (var written = 0; written < 10_000_000; written += bytes)
+        {
+            var group = _origin.NextGroup();
+            var committed = group.Put(Put($"key-{written}", value), 0).Sequence;
+            _origin.Write(group.Finish());
+
+            _origin.Disk.KeepUpWith(committed, bytes);
+
+            Assert.InRange((committed - _origin.Disk.Entries.Applied.Sequence) * bytes, 0, 1_100_000);
+        }
     }
 
     [Fact]
