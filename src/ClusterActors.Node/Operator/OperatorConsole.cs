@@ -24,7 +24,7 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
     public string By { get; init; } = ThisUser;
 
     /// <summary>Who uses this process.</summary>
-    public static string ThisUser => Named($"{Environment.UserName}@{Environment.MachineName}");
+    public static string ThisUser => UserAt(() => Environment.UserName, Environment.MachineName);
 
     /// <summary>Where answers are typed; <see langword="null"/> when nobody sits at a terminal.</summary>
     public TextReader? In { get; init; }
@@ -88,6 +88,22 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
         {
             // There is nowhere left to say so; the exit code tells.
         }
+    }
+
+    /// <summary>A user at a machine. In a container the user may have no name, or the system no list of users at all.</summary>
+    internal static string UserAt(Func<string> user, string machine)
+    {
+        try
+        {
+            if (user() is { Length: > 0 } name)
+                return Named($"{name}@{machine}");
+        }
+        catch (IOException)
+        {
+            // There is no /etc/passwd.
+        }
+
+        return Named($"unknown@{machine}");
     }
 
     private static string Named(string name)
