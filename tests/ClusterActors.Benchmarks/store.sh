@@ -171,6 +171,8 @@ store_restore() {
   local -a node_pids
   on_a_disk && start_pair || return 1
   storeload node -p "$node_port" -c 16 -d 64 --count "$STORE_ENTRIES" --copies 1 || return 1
+  [[ $(value errors "$line") == 0 ]] || { say "$(value errors "$line") writes were not acknowledged by the copy"; return 1; }
+  say "  store-restore: written with a copy in $(value seconds "$line") s, the slowest write took $(value max_us "$line") us"
   kill -KILL "${node_pids[0]}" && wait "${node_pids[0]}" 2>/dev/null
   rm -rf "$work/writer"
 
@@ -194,7 +196,7 @@ store_memory() {
   start_node business "${settings[@]}" && until_served "$business_port" || return 1
   sleep "$SECONDS_EACH"
   empty=$(resident_mb "$server_pid")
-  storeload node -p "$business_port" -c 16 -d 64 --count "$STORE_ENTRIES" || return 1
+  storeload node -p "$business_port" -c 16 -d 64 --count "$STORE_ENTRIES" --pid "$server_pid" || return 1
   full=$(resident_mb "$server_pid")
   say "  store-memory: written in $(value seconds "$line") s, $(value srv_cpu_us_each "$line") us of CPU each"
   stop "$server_pid"
