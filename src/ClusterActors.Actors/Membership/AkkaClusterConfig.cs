@@ -36,6 +36,10 @@ internal static class AkkaClusterConfig
             log-remote-lifecycle-events = WARNING
             retry-gate-closed-for = 1s
             dot-netty.tcp.tcp-reuse-addr = off
+
+            # Each member writes only to connections that it dialed. Akka.Remote reads its own one no more once the other side has dialed too, so that
+            # what is answered there is lost for good: a member that restarts while it is being dialed would never join (akka/akka-core#24393).
+            use-passive-connections = off
           }
           cluster {
             log-info = off

@@ -83,6 +83,38 @@ public static class AkkaClusterSpecs
     }
 
     [Trait("Category", "Slow")]
+    public class AWorkerThatRestarts
+    {
+        [Fact]
+        public async Task Joins_although_it_and_the_manager_dial_each_other_at_once()
+        {
+            await using var fleet = new AkkaFleet("m", "w1");
+            using var manager = new Relay(fleet.AkkaPortOf("m"));
+            using var worker = new Relay(fleet.AkkaPortOf("w1"));
+
+            // However long the restart takes, the manager goes on dialing the member that it knew.
+            fleet.Start("m", Behind(manager), "akka.cluster.split-brain-resolver.stable-after=1h");
+            fleet.Start("w1", Behind(worker));
+            await fleet.SeesAsync("m", "w1", MemberState.Up);
+
+            Array.ForEach([manager.Calls, manager.Answers, worker.Calls, worker.Answers], gate => gate.Close());
+            await fleet.KillAsync("w1");
+            fleet.Start("w1", Behind(worker));
+            await manager.Calls.ReachedAsync("the worker dials");
+            worker.Calls.Open();
+            await worker.Answers.ReachedAsync("the worker has taken the connection of the manager");
+            manager.Calls.Open();
+            await manager.Answers.ReachedAsync("the manager has taken the connection of the worker");
+            manager.Answers.Open();
+            worker.Answers.Open();
+
+            await fleet.WritesAsync("w1", $"member w1 at akka.tcp://cluster-actors@127.0.0.1:{worker.Port} is Up");
+        }
+
+        private static string Behind(Relay relay) => $"akka.remote.dot-netty.tcp.public-port={relay.Port}";
+    }
+
+    [Trait("Category", "Slow")]
     public class FiveNodes
     {
         [Fact]

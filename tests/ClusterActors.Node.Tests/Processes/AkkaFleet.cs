@@ -22,6 +22,8 @@ internal sealed class AkkaFleet : IAsyncDisposable
 
     public NodeProcess this[string node] => _running[node];
 
+    private string Output => string.Join('\n', _running.Values.Select(process => process.Output));
+
     public int AkkaPortOf(string node) => _nodes[node].AkkaPort;
 
     public ServerAddress AddressOf(string manager) => new("127.0.0.1", _nodes[manager].ClusterPort);
@@ -67,7 +69,7 @@ internal sealed class AkkaFleet : IAsyncDisposable
         ServerView? seen = null;
         await Fleet.HoldsAsync(
             async () => (seen = await LookAsync(manager, node))?.Member == member,
-            () => $"{manager} sees {node} as {member}; last seen: {seen?.Member.ToString() ?? "nothing"}\n{string.Join('\n', _running.Values.Select(process => process.Output))}");
+            () => $"{manager} sees {node} as {member}; last seen: {seen?.Member.ToString() ?? "nothing"}\n{Output}");
         return seen!;
     }
 
@@ -77,7 +79,7 @@ internal sealed class AkkaFleet : IAsyncDisposable
 
     /// <summary>Waits until a node has written a line.</summary>
     public Task WritesAsync(string node, string part) =>
-        Eventually.HoldsAsync(() => _running[node].Output.Contains(part, StringComparison.Ordinal), $"{node} writes: {part}");
+        Fleet.HoldsAsync(() => Task.FromResult(_running[node].Output.Contains(part, StringComparison.Ordinal)), () => $"{node} writes: {part}\n{Output}");
 
     /// <summary>How many of the nodes that run have formed a cluster in their present life.</summary>
     public int Formed => _running.Values.Count(node => node.Output.Contains("forming one as", StringComparison.Ordinal));
