@@ -3,7 +3,7 @@
 
 authority() {
   local event detail setting
-  local -a command=("${node[@]}" run)
+  local -a command=("${node[@]}" run --set worker.handler=echo)
   for setting in $NODE_SETTINGS; do command+=(--set "$setting"); done
 
   # In the background, so that a signal to this script is acted on at once: told to stop, the program ends its nodes.

@@ -214,6 +214,8 @@ wss() { # against the same node without TLS, and against Kestrel with it
   bytes=$(value rss_per_conn_b "$line") errors=$((errors + $(value errors "$line")))
   record wss "$(value alive "$line") clients held, $bytes B each, $plain_bytes B without TLS" "$((bytes - plain_bytes)) B more" "<= 24576 B" "$(verdict $((bytes - plain_bytes)) 24576 "$errors")"
 
+  # A first run does not count: the idle clients are being closed, and the code of that is compiled.
+  load wss -p "$secure_port" -c 16 -P 100 -t 8 --ws --churn || return 1
   load wss -p "$secure_port" -c 16 -P 100 -t "$SECONDS_EACH" --ws --churn --pid "$node_pid" || return 1
   record wss "$(value per_s "$line") new connections a second" "$(value srv_cpu_us_each "$line") us each" "<= 1000 us" "$(verdict "$(value srv_cpu_us_each "$line")" 1000 "$(value errors "$line")")"
 }

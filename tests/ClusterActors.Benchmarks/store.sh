@@ -120,8 +120,8 @@ start_pair() { # a manager and two workers, each with a copy of the other's data
   until_served "$node_port" --copies 1
 }
 
-start_writer() { # WAIT_FOR=business|cluster : with its data in a folder of its own, under any ports
-  data_node "$1" clustersRole=1 node=writer "clustersServer=[\"127.0.0.1:$manager_port\"]" "dataDirectory=\"$work/writer\""
+start_writer() { # WAIT_FOR=business|cluster : with its data in one folder for each fleet, under any ports
+  data_node "$1" clustersRole=1 node=writer "clustersServer=[\"127.0.0.1:$manager_port\"]" "dataDirectory=\"$work/writer-$manager_port\""
 }
 
 store_one() {
@@ -174,7 +174,7 @@ store_restore() {
   [[ $(value errors "$line") == 0 ]] || { say "$(value errors "$line") writes were not acknowledged by the copy"; return 1; }
   say "  store-restore: written with a copy in $(value seconds "$line") s, the slowest write took $(value max_us "$line") us"
   kill -KILL "${node_pids[0]}" && wait "${node_pids[0]}" 2>/dev/null
-  rm -rf "$work/writer"
+  rm -rf "$work/writer-$manager_port"
 
   "${node[@]}" backup status writer --watch --json -m "127.0.0.1:$manager_port" >"$work/watched" 2>/dev/null &
   running+=("$!")
