@@ -38,7 +38,7 @@ woken() {
   local accepted sent disturbed stale
   accepted=$(value accepted "$line") sent=$(value sent "$line") disturbed=$(value disturbed "$line") stale=$(value stale "$line")
   record authority "holder woken after $AUTHORITY_PAUSE s: $(value count "$line") times, $(value asked "$line") requests waited for it; successors disturbed $disturbed, stale allocations $stale" \
-    "$accepted accepted, $sent passed on" '0 and 0' "$(verdict $((accepted + sent + disturbed + stale)) 0 0)"
+    "$accepted accepted ($(value under_way "$line") under way at the stop), $sent passed on" '0 and 0' "$(verdict $((accepted + sent + disturbed + stale)) 0 0)"
 }
 
 loaded() {

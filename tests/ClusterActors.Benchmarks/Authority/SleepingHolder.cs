@@ -24,12 +24,14 @@ internal sealed class SleepingHolder(ManagedFleet fleet, TimeSpan pause)
 
     private int _asked;
     private int _accepted;
+    private int _underWay;
     private int _sent;
     private int _disturbed;
 
     /// <summary>Runs the rounds.</summary>
     /// <returns>
-    /// A line of <c>key=value</c>: requests <c>asked</c> of the sleeping holder, those it <c>accepted</c>, those that a worker saw all the
+    /// A line of <c>key=value</c>: requests <c>asked</c> of the sleeping holder, those it <c>accepted</c>, how many of these were <c>under_way</c> at the stop,
+    /// those that a worker saw all the
     /// same (<c>sent</c>), successors that were <c>disturbed</c>, <c>stale</c> allocations of the client that goes on meanwhile.
     /// </returns>
     public async Task<string> MeasureAsync(int rounds)
@@ -49,7 +51,7 @@ internal sealed class SleepingHolder(ManagedFleet fleet, TimeSpan pause)
         }
 
         await loop.FinishAsync();
-        return $"{gaps} asked={_asked} accepted={_accepted} sent={_sent} disturbed={_disturbed} lost={loop.Asked - loop.Answered} stale={loop.Stale}";
+        return $"{gaps} asked={_asked} accepted={_accepted} under_way={_underWay} sent={_sent} disturbed={_disturbed} lost={loop.Asked - loop.Answered} stale={loop.Stale}";
     }
 
     private async Task<double> SleepAsync(NodeUnderTest holder, AllocationLoop loop)
@@ -72,6 +74,7 @@ internal sealed class SleepingHolder(ManagedFleet fleet, TimeSpan pause)
             holder.Send(Signal.Continue);
             foreach (var code in await Task.WhenAll(open))
                 Count(code);
+            _underWay += (await Task.WhenAll(open.Except(meanwhile))).Count(code => code is null);
             _sent += seqs.Sum(seq => fleet.Workers.Sum(worker => worker.Count($"seq {seq}:")));
             return await gap;
         }

@@ -294,6 +294,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
 
         _command = _server!.Kind == PeerKind.CshBBrain ? command with { Epoch = null, From = null, Run = null } : command;
         Connection.Output.WriteMessage(_command);
+        Connection.FlushOutput();
     }
 
     private void HandleUnreadable(ReadOnlySpan<byte> payload, Reply? refusal)
@@ -367,6 +368,10 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
         Connection.SetDeadline(null);
         Connection.ResumeReading();
         CloseWhenIdle();
+
+        // Not with the end of the round: what the gate has let pass must not lie here when the process is stopped (A4).
+        if (answer is ManagerQueries.AllocationGranted)
+            Connection.FlushOutput();
         return true;
     }
 
