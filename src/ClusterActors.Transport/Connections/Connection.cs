@@ -154,6 +154,13 @@ public sealed class Connection : IChannelHandler
             _writer.Write(shared, start, end);
     }
 
+    /// <summary>Sends the bytes of a source after what was written before, fetching them only as fast as the peer reads.</summary>
+    internal void Send(IOutputSource source)
+    {
+        if (_stage < ConnectionStage.Flushing)
+            _writer.Write(source);
+    }
+
     /// <summary>Calls back, on the loop's thread, once everything that its connections have waiting now has had its turn to be sent.</summary>
     public void AfterOutput(Action call) => Loop.QueueBehind(call);
 
@@ -248,6 +255,12 @@ public sealed class Connection : IChannelHandler
     /// have to be read. Only epoll tells.
     /// </summary>
     internal Action? WhenFarEndEnds { get; set; }
+
+    /// <summary>
+    /// Whether the end of the peer's stream only pauses reading, because a reply is still due. The connection ends when reading is
+    /// resumed with this turned off.
+    /// </summary>
+    internal bool DefersEnd { get; set; }
 
     /// <summary>Whether the connection is broken, and not only closed at the far end, which may still read then.</summary>
     internal bool IsBroken => _stage == ConnectionStage.Ended || _socket.Poll(0, SelectMode.SelectError);

@@ -21,6 +21,7 @@ internal sealed class ConnectionReader(Connection connection)
     private IChannel? _channel;
     private bool _readable;
     private bool _ending;
+    private bool _atEnd;
     private bool _paused;
     private bool _pausedInDelivery;
     private bool _choked;
@@ -181,6 +182,12 @@ internal sealed class ConnectionReader(Connection connection)
     /// <returns>Bytes received; 0 when there are none now or never again.</returns>
     private int Receive(Span<byte> target)
     {
+        if (_atEnd)
+        {
+            EndOfStream();
+            return 0;
+        }
+
         var result = _channel!.Receive(target);
         if (result.HasMore)
             Queue();
@@ -203,6 +210,14 @@ internal sealed class ConnectionReader(Connection connection)
 
     private void EndOfStream()
     {
+        _atEnd = true;
+        if (connection.DefersEnd && !_discarding)
+        {
+            _paused = true;
+            connection.WhenFarEndEnds?.Invoke();
+            return;
+        }
+
         var inside = _held.Length > 0;
         _readable = false;
         Release();

@@ -20,6 +20,9 @@ internal sealed class ConnectionWriter(Connection connection)
 
         public OutputBuffer? Own { get; } = own;
 
+        /// <summary>Refills <see cref="Own"/> whenever it has been sent.</summary>
+        public IOutputSource? Source { get; init; }
+
         public int Start { get; set; } = start;
 
         public int End { get; set; } = end;
@@ -102,6 +105,16 @@ internal sealed class ConnectionWriter(Connection connection)
             Stuck();
         else
             QueueBehind();
+    }
+
+    /// <summary>Adds a source. Only the piece of it that is being sent counts as waiting output.</summary>
+    public void Write(IOutputSource source)
+    {
+        var part = new Part(null, new OutputBuffer(), 0, 0) { Source = source };
+        if (!TryRefill(part))
+            return;
+        SealBuffer().AddLast(part);
+        Queue();
     }
 
     /// <summary>What the loop has queued is out of date, for it is another one now.</summary>
@@ -198,7 +211,8 @@ internal sealed class ConnectionWriter(Connection connection)
         connection.Flushed();
     }
 
-    private void Append(SharedOutput shared, int start, int end)
+    /// <summary>Moves what is in the buffer to the end of the parts, and returns these.</summary>
+    private LinkedList<Part> SealBuffer()
     {
         _parts ??= [];
         if (_waiting.Length > 0)
@@ -210,15 +224,29 @@ internal sealed class ConnectionWriter(Connection connection)
             _ownParts += own.Length;
         }
 
+        return _parts;
+    }
+
+    private bool TryRefill(Part part)
+    {
+        part.Source?.WriteNext(part.Own!);
+        _partsLength += part.Length;
+        _ownParts += part.Length;
+        return part.Length > 0;
+    }
+
+    private void Append(SharedOutput shared, int start, int end)
+    {
+        var parts = SealBuffer();
         _partsLength += end - start;
-        if (_parts.Last?.Value is { } last && last.Shared == shared && last.End == start)
+        if (parts.Last?.Value is { } last && last.Shared == shared && last.End == start)
         {
             last.End = end;
             return;
         }
 
         shared.Keep();
-        _parts.AddLast(new Part(shared, null, start, end));
+        parts.AddLast(new Part(shared, null, start, end));
     }
 
     private void Consume(int count)
@@ -234,7 +262,7 @@ internal sealed class ConnectionWriter(Connection connection)
         _partsLength -= count;
         if (part.Own is not null)
             _ownParts -= count;
-        if (part.Length == 0)
+        if (part.Length == 0 && !TryRefill(part))
             Remove(part);
     }
 
@@ -276,6 +304,13 @@ internal sealed class ConnectionWriter(Connection connection)
         connection.Group.Output.Add(now - _counted);
         _counted = now;
     }
+}
+
+/// <summary>Output that is produced piece by piece, on the event loop, as fast as the peer reads it.</summary>
+internal interface IOutputSource
+{
+    /// <summary>Writes the next piece into an empty buffer, or nothing at the end. Must not throw.</summary>
+    void WriteNext(OutputBuffer output);
 }
 
 /// <summary>Bytes that wait to be sent. Holds pooled memory only while something waits, so that an idle connection holds none.</summary>
