@@ -199,11 +199,13 @@ public static class NodeRegistration
         var origins = new OriginStatusTable();
         NodeInstruments.ShowNode(metrics.Meter, SettingsMapping.ToFigures(loops, gatewaySettings.BusinessTls, time));
         IActorRef? worker = null, commands = null, authority = null, backup = null, exchange = null, clients = null;
+        LeavingWorker? leaving = null;
         if (settings.RunsWorker)
         {
             backup = handler!.UsesData ? WorkerRegistration.StartBackup(system, settings, stores, origins, io, startup, time) : null;
-            (worker, exchange, clients) = WorkerRegistration.StartWorker(
+            (leaving, exchange, clients) = WorkerRegistration.StartWorker(
                 system, settings, gatewaySettings, handler, handler.UsesData ? stores.Own : null, io, loops, backup, startup, time);
+            worker = leaving.Actor;
             registry.Register<WorkerActor>(worker);
         }
 
@@ -262,7 +264,7 @@ public static class NodeRegistration
             registry.Register<MetricsReporterActor>(reporter);
         }
 
-        Leave.Register(system, io, authority, gateway, worker, membership, loops);
+        Leave.Register(system, io, authority, gateway, leaving, membership, loops);
     }
 
     /// <summary>What a node sets in the configuration of Akka itself, below what its user sets.</summary>

@@ -106,7 +106,8 @@ public sealed class EmbeddedNodeSpecs : IDisposable
     [Fact]
     public void A_handler_that_keeps_no_entries_is_told_how_to()
     {
-        var host = new BusinessHost(new ConnectionLimit(1), new Broadcaster(new LoopGroup(new Transport.Connections.ConnectionSettings())));
+        var loops = new LoopGroup(new Transport.Connections.ConnectionSettings());
+        var host = new BusinessHost(new ConnectionLimit(1), new DeliveryOrder(loops, new Broadcaster(loops)));
 
         Assert.Contains("UsesData", Assert.Throws<InvalidOperationException>(() => { _ = host.Data; }).Message, StringComparison.Ordinal);
     }

@@ -23,7 +23,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <param name="Reason">For the far end, in words.</param>
     /// <param name="Patience">How long to wait for the answer to a message that is being worked on; <see langword="null"/>: until it comes.</param>
     /// <param name="Linger">How long the far end has to close its side then; <see langword="null"/>: <c>connection.closeTimeout</c>.</param>
-    /// <param name="SparesStreams">Whether links that carry backup messages stay open: writes of those who leave wait for them.</param>
+    /// <param name="SparesStreams">Whether links that carry replication and exchanges stay open, because the last calls of the handler need them.</param>
     internal sealed record SayGoodbye(int Code, string Reason, TimeSpan? Patience = null, TimeSpan? Linger = null, bool SparesStreams = false)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -62,6 +62,12 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
 
     /// <summary>Whether the far end is read while <see cref="IsBusy"/>, so that its silence is its own.</summary>
     protected virtual bool ReadsWhileBusy => false;
+
+    /// <summary>Whether the subclass can take more input.</summary>
+    protected virtual bool WantsInput => !IsBusy;
+
+    /// <summary>Whether either side has asked to close the connection.</summary>
+    protected bool IsCloseRequested => _goodbye is not null || _farCode is not null;
 
     /// <summary>Whether a silent far end is pinged and closed.</summary>
     protected virtual bool ProbesIdle => true;
@@ -171,7 +177,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <summary>Reads on, unless a message is being worked on or the far end has sent too much lately: then that does it when it is over.</summary>
     protected void ReadOn()
     {
-        if (!IsBusy && Throttle is not { IsSpent: true })
+        if (WantsInput && Throttle is not { IsSpent: true })
             Connection.ResumeReading();
     }
 
@@ -179,8 +185,38 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     protected void CloseWhenIdle()
     {
         // In the middle of a read it may turn out at its end that there is something to wait for.
-        if (!_reading && !IsBusy && !Connection.IsClosing && (_goodbye is not null || _farCode is not null))
+        if (_reading || !IsCloseRequested || Connection.IsClosing)
+            return;
+        if (IsBusy)
+            OnCloseDelayed();
+        else
             CloseNow();
+    }
+
+    /// <summary>A requested close has to wait until <see cref="IsBusy"/> is false.</summary>
+    protected virtual void OnCloseDelayed()
+    {
+    }
+
+    /// <summary>The close frame is about to be written. Nothing may be sent after this call.</summary>
+    protected virtual void OnClosing()
+    {
+    }
+
+    /// <summary>Completes a delayed close after a timeout even if the connection is still busy. The first limit holds.</summary>
+    protected void LimitClose(TimeSpan timeout)
+    {
+        if (_impatient)
+            return;
+        _impatient = true;
+        Connection.SetDeadline(timeout);
+    }
+
+    /// <summary>Restarts the timeout of <see cref="LimitClose"/>.</summary>
+    protected void ExtendClose(TimeSpan timeout)
+    {
+        if (_impatient)
+            Connection.SetDeadline(timeout);
     }
 
     /// <summary>The far end has not answered a ping in time; its connection is closed after this.</summary>
@@ -248,7 +284,8 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         }
         else if (_impatient)
         {
-            CloseNow();
+            if (!Connection.IsClosing)
+                CloseNow();
         }
         else if (_patience is { } patience && !MayPing)
         {
@@ -282,7 +319,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     {
         switch (message)
         {
-            case SayGoodbye { SparesStreams: true } when _stream is not null:
+            case SayGoodbye { SparesStreams: true } when Connection.IsLast:
                 break;
             case SayGoodbye goodbye:
                 Leave(goodbye);
@@ -335,15 +372,14 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     {
         _goodbye ??= goodbye;
         EndReason ??= goodbye.Reason;
+        if (goodbye.Patience is { } patience)
+            LimitClose(patience);
         CloseWhenIdle();
-        if (_impatient || Connection.IsClosing || goodbye.Patience is not { } patience)
-            return;
-        _impatient = true;
-        Connection.SetDeadline(patience);
     }
 
     private void CloseNow()
     {
+        OnClosing();
         if (!IsOpen)
             OnOpeningRefused(late: false, _goodbye!.Reason);
         else if (_farCode is not { } code)

@@ -173,7 +173,7 @@ internal sealed class GatewayActor : UntypedActor
                 Sender.Tell(new PeerLinkEvents.Failed(dial.Address, "this server is leaving"));
                 break;
             case ExchangeLinkCommands.Dial dial:
-                Sender.Tell(new ExchangeLinkEvents.Failed(dial.To, "this server is leaving"));
+                _exchanges.Forward(dial);
                 break;
             case GatewayCommands.ILeaderQuestion question:
                 _questions.Forward(new QuestionsActor.AskLeader(question, null));
@@ -287,8 +287,10 @@ internal sealed class GatewayActor : UntypedActor
     {
         if (Dials.Any(dial => !dial.Equals(ended)))
             return;
-        foreach (var acceptor in Context.GetChildren())
-            Context.Stop(acceptor);
+
+        // The handler's last calls may still send to other workers.
+        foreach (var child in Context.GetChildren().Except([_exchanges, _questions]))
+            Context.Stop(child);
         if (_acceptors.Count == 0)
             _leaver.Tell(GatewayEvents.Left.Instance);
     }

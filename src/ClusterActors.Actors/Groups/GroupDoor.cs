@@ -11,7 +11,8 @@ namespace ClusterActors.Actors.Groups;
 /// <param name="groups">The actor.</param>
 /// <param name="places">Counts memberships.</param>
 /// <param name="mostBytes">Bytes that a message may have.</param>
-internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, int mostBytes) : IGroups
+/// <param name="order">Keeps direct sends behind group messages.</param>
+internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, int mostBytes, DeliveryOrder order) : IGroups
 {
     private const long MostBytes = 64 * 1024 * 1024;
 
@@ -28,6 +29,7 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, int mo
         if (handle.IsGone)
             return false;
         places.Take(handle);
+        handle.NoteGroup(name);
         groups.Tell(new GroupCommands.Add(name, handle, places), ActorRefs.NoSender);
         return true;
     }
@@ -40,6 +42,7 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, int mo
             return Task.FromResult(false);
         places.Take(handle);
         var answer = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        handle.NoteGroup(name);
         groups.Tell(new GroupCommands.Join(name, handle, places, after, most, answer.SetResult), ActorRefs.NoSender);
         return answer.Task;
     }
@@ -57,10 +60,15 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, int mo
     }
 
     /// <summary>Puts a client into the group of the person that it has proven to be, alone or with others.</summary>
-    public void AddToOwn(ClientHandle client)
+    public Task AddToOwnAsync(ClientHandle client)
     {
         if (client.Admission.User is { } user && GroupName.IsUser(user))
+        {
+            client.NoteGroup(GroupName.OfUser(user));
             groups.Tell(new GroupCommands.Add(GroupName.OfUser(user), client, null), ActorRefs.NoSender);
+        }
+
+        return Task.CompletedTask;
     }
 
     /// <summary>Sends a message to a group.</summary>
@@ -83,6 +91,7 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, int mo
             return false;
         }
 
+        var ticket = order.BeginGroupSend(name);
         var sent = owe?.Invoke();
         groups.Tell(new GroupCommands.Send(new GroupMessage(name, kind == MessageKind.Text, payload.ToArray()) { Id = keepAs ?? "" }, Done), ActorRefs.NoSender);
         return true;
@@ -90,6 +99,7 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, int mo
         void Done()
         {
             Interlocked.Add(ref _bytes, -weight);
+            order.End(ticket);
             sent?.Invoke();
         }
     }

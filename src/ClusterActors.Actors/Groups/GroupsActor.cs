@@ -65,6 +65,9 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             case GroupCommands.Send send:
                 Send(send);
                 break;
+            case GroupCommands.RunInOrder run:
+                run.Action();
+                break;
             case GroupCommands.Add add:
                 var joined = Reserve(add.Group, add.Client, add.Places);
                 _plan.Clients.Add(joined, add.Client);
@@ -330,6 +333,10 @@ internal static class GroupCommands
         /// <summary>The worker at which it was sent, which has told all others; <see langword="null"/>: this one.</summary>
         public string? Origin { get; init; }
     }
+
+    /// <summary>Run an action after the earlier commands: <see cref="DeliveryOrder"/>.</summary>
+    /// <param name="Action">The action; it must not block or throw.</param>
+    public sealed record RunInOrder(Action Action) : INoSerializationVerificationNeeded;
 
     /// <summary>Find out who the members are.</summary>
     /// <param name="Group">The <see cref="GroupName"/>.</param>

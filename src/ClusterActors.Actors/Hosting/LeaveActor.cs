@@ -1,6 +1,9 @@
 using Akka.Actor;
+using Akka.Event;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Membership;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
@@ -9,10 +12,10 @@ using ClusterActors.Transport.Loops;
 namespace ClusterActors.Actors.Hosting;
 
 /// <summary>
-/// Takes a node out of its fleet step by step: first management authority is handed over, where it is held, then the managers are told
-/// goodbye, so that nobody is sent here any more, then the ports close, then every client gets a close frame and the time to answer it,
-/// then the links end over which its writes went to backups, and last the worker threads end. States: HandingOver, TellingManagers, ClosingPorts,
-/// EmptyingConnections, EndingStreams, EndingThreads; each is left when its step is done or has taken too long.
+/// Takes a node out of its fleet, one state per step. HandingOver passes on leadership. TellingManagers stops allocation to this node.
+/// ClosingPorts and EmptyingConnections send every client a close frame. FinishingCalls waits for the handler's last calls, and
+/// Flushing for what they sent and stored. EndingStreams then closes the links to other workers, and EndingThreads ends the worker
+/// threads. Each state is left when its step is done or has taken too long.
 /// </summary>
 internal sealed class LeaveActor : UntypedActor, IWithTimers
 {
@@ -20,6 +23,13 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
     {
         public static Emptied Instance { get; } = new();
     }
+
+    private sealed record CallsFinished : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static CallsFinished Instance { get; } = new();
+    }
+
+    private sealed record Flushed(string What) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record StepTookTooLong : INoSerializationVerificationNeeded
     {
@@ -33,18 +43,28 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
     private static readonly TimeSpan ConnectionsLimit = TimeSpan.FromSeconds(6);
     private static readonly TimeSpan StreamsLimit = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ThreadsLimit = TimeSpan.FromSeconds(2);
+
+    // The last calls and their flush may use all of the phase, except for what the steps after them need.
+    private static readonly TimeSpan AfterCalls = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AfterFlush = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(500);
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
     private static readonly FramedActor.SayGoodbye Goodbye = new(CloseCode.GoingAway, "this server is leaving", Patience, SparesStreams: true);
 
+    private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly HashSet<string> _unflushed = [];
+    private readonly TimeSpan _deadline;
     private readonly IActorRef _io;
     private readonly IActorRef? _authority;
     private readonly IActorRef _gateway;
-    private readonly IActorRef? _worker;
+    private readonly LeavingWorker? _worker;
     private readonly LoopGroup _loops;
     private readonly Action _done;
 
-    public LeaveActor(IActorRef io, IActorRef? authority, IActorRef gateway, IActorRef? worker, LoopGroup loops, Action done)
+    public LeaveActor(IActorRef io, IActorRef? authority, IActorRef gateway, LeavingWorker? worker, LoopGroup loops, Action done)
     {
+        _deadline = Now + CoordinatedShutdown.Get(Context.System).Timeout(CoordinatedShutdown.PhaseBeforeServiceUnbind);
         _io = io;
         _authority = authority;
         _gateway = gateway;
@@ -55,7 +75,9 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(IActorRef io, IActorRef? authority, IActorRef gateway, IActorRef? worker, LoopGroup loops, Action done) =>
+    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+
+    public static Props Props(IActorRef io, IActorRef? authority, IActorRef gateway, LeavingWorker? worker, LoopGroup loops, Action done) =>
         Akka.Actor.Props.Create(() => new LeaveActor(io, authority, gateway, worker, loops, done));
 
     protected override void PreStart()
@@ -88,7 +110,7 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
         else if (_worker is null)
             EmptyConnections();
         else
-            ClosePorts(_worker);
+            ClosePorts(_worker.Actor);
     }
 
     private void ClosingPorts(object message)
@@ -101,10 +123,47 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
 
     private void EmptyingConnections(object message)
     {
-        if (message is Emptied or StepTookTooLong)
+        if (message is not (Emptied or StepTookTooLong))
+            Unhandled(message);
+        else if (_worker is null)
             EndStreams();
         else
-            Unhandled(message);
+            FinishCalls(_worker);
+    }
+
+    private void FinishingCalls(object message)
+    {
+        switch (message)
+        {
+            case CallsFinished:
+                Flush(_worker!);
+                break;
+            case StepTookTooLong:
+                _log.Warning("The handler's last calls for {Count} clients did not complete in time and are cut off by the shutdown", _worker!.Calls.Unfinished);
+                Flush(_worker);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    private void Flushing(object message)
+    {
+        switch (message)
+        {
+            case Flushed flushed:
+                if (_unflushed.Remove(flushed.What) && _unflushed.Count == 0)
+                    EndStreams();
+                break;
+            case StepTookTooLong:
+                _log.Warning("The handler's last {What} were not confirmed in time and may be lost in the shutdown", string.Join(" and ", _unflushed));
+                EndStreams();
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
     }
 
     private void EndingStreams(object message)
@@ -112,7 +171,7 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Emptied or StepTookTooLong when _worker is not null:
-                EndThreads(_worker);
+                EndThreads(_worker.Actor);
                 break;
             case Emptied or StepTookTooLong:
                 Finish();
@@ -154,6 +213,26 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
         Become(EmptyingConnections);
     }
 
+    private void FinishCalls(LeavingWorker worker)
+    {
+        var self = Self;
+        worker.Calls.WhenFinished(() => self.Tell(CallsFinished.Instance, ActorRefs.NoSender));
+        LimitLeaving(AfterCalls);
+        Become(FinishingCalls);
+    }
+
+    private void Flush(LeavingWorker worker)
+    {
+        foreach (var (what, flush) in worker.Outputs)
+        {
+            _unflushed.Add(what);
+            flush().PipeTo(Self, success: () => new Flushed(what));
+        }
+
+        LimitLeaving(AfterFlush);
+        Become(Flushing);
+    }
+
     private void EndStreams()
     {
         _loops.TellConnections(Goodbye with { SparesStreams = false }, andLaterOnes: true);
@@ -181,14 +260,22 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
         _io.Tell(new IoActor.WhenEmpty(() => self.Tell(Emptied.Instance), butForLast));
     }
 
+    private void LimitLeaving(TimeSpan reserve) => Limit(_deadline - reserve - Now is var left && left > ShortestWait ? left : ShortestWait);
+
     private void Limit(TimeSpan time) => Timers.StartSingleTimer(nameof(StepTookTooLong), StepTookTooLong.Instance, time);
 }
+
+/// <summary>The parts of a worker that a leaving node waits for.</summary>
+/// <param name="Actor">The worker actor.</param>
+/// <param name="Calls">The handler's unfinished calls.</param>
+/// <param name="Outputs">What the handler sends and stores: a name for the log, and a function that waits for all that was accepted so far.</param>
+internal sealed record LeavingWorker(IActorRef Actor, HandlerWork Calls, IReadOnlyList<(string What, Func<Task> Flush)> Outputs);
 
 /// <summary>Makes the graceful leave of a node, on SIGTERM and Ctrl-C, the first part of Akka's coordinated shutdown.</summary>
 internal static class Leave
 {
     public static void Register(
-        ActorSystem system, IActorRef io, IActorRef? authority, IActorRef gateway, IActorRef? worker, IActorRef? membership, LoopGroup loops)
+        ActorSystem system, IActorRef io, IActorRef? authority, IActorRef gateway, LeavingWorker? worker, IActorRef? membership, LoopGroup loops)
     {
         Add(system, "leave", done => system.ActorOf(LeaveActor.Props(io, authority, gateway, worker, loops, done), "leave"));
         if (membership is not null)

@@ -6,8 +6,10 @@ using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Chat;
@@ -23,7 +25,7 @@ namespace ClusterActors.Actors.Hosting;
 internal static class WorkerRegistration
 {
     /// <summary>Starts the worker, what exchanges its business data with others, and what finds its clients.</summary>
-    public static (IActorRef Worker, IActorRef Exchange, IActorRef Clients) StartWorker(
+    public static (LeavingWorker Worker, IActorRef Exchange, IActorRef Clients) StartWorker(
         ActorSystem system,
         NodeSettings settings,
         GatewaySettings gateway,
@@ -48,7 +50,10 @@ internal static class WorkerRegistration
         var failures = new BusinessFailures(log, handler.GetType().Name);
         var metrics = NodeMetrics.Of(system);
         NodeInstruments.ShowWorker(metrics.Meter, new WorkerFigures(clients, hubs.Total, threads, failures, Readiness.Of(system)));
-        var host = new BusinessHost(clients, hubs) { Node = settings.Node, Log = log, Stopping = WhenLeaving(system), Store = data };
+        var order = new DeliveryOrder(loops, hubs);
+        var work = new HandlerWork(log, LogThrottle.Of(system), metrics.Meter);
+        var dispatchers = ClientDispatcher.For(handler, settings.Worker.Execution);
+        var host = new BusinessHost(clients, order) { Node = settings.Node, Log = log, Stopping = WhenLeaving(system), Store = data };
         var exchange = system.ActorOf(
             ExchangeActor.Props(new ExchangePlan
             {
@@ -62,7 +67,7 @@ internal static class WorkerRegistration
             }),
             "exchange");
         host.Exchange = new ExchangeDoor(exchange);
-        host.Door = StartGroups(system, settings, handler, exchange, new GroupLanes(loops, hubs), time);
+        host.Door = StartGroups(system, settings, handler, exchange, new GroupLanes(loops, hubs), order, time);
         handler.Start(host);
         var gatekeeper = GatekeeperOf(settings, handler, log, time);
         var plan = new WorkerPlan(
@@ -82,16 +87,17 @@ internal static class WorkerRegistration
         if (settings.Worker.ProcessorsAwake)
             system.ActorOf(ProcessorActor.Props(() => loops.Rounds, new ProcessorLatency()), "processors");
         var search = system.ActorOf(ClientSearchActor.Props(loops, hubs, gateway.MaxMessageBytes / 2), "clients");
-        return (system.ActorOf(WorkerActor.Props(plan, threads, startup), "worker"), exchange, search);
+        var actor = system.ActorOf(WorkerActor.Props(plan, threads, startup), "worker");
+        return (new LeavingWorker(actor, work, [("messages to other workers", () => Task.CompletedTask)]), exchange, search);
 
         Props PortProps(IActorRef worker, int port)
         {
             var opening = new PortOpening();
-            var factory = new ClientFactory(new ClientContext(
+            var context = new ClientContext(
                 gateway,
                 clients,
                 handler,
-                PlaceOf(handler, settings.Worker.Execution),
+                dispatchers,
                 threads,
                 hubs,
                 worker,
@@ -100,14 +106,22 @@ internal static class WorkerRegistration
                 settings.Connection.OutputHighWater,
                 opening,
                 metrics)
-            { Tls = gateway.BusinessTls?.Of(port), Gatekeeper = gatekeeper, Reading = reading, Groups = host.Door });
+            {
+                Tls = gateway.BusinessTls?.Of(port),
+                Gatekeeper = gatekeeper,
+                Reading = reading,
+                Groups = host.Door,
+                Order = order,
+                Work = work,
+            };
+            var factory = new ClientFactory(context, wantsReserved: handler is DataHandler && settings.Worker.Execution != HandlerExecution.Threads);
             return PortActor.Props(
                 io, SettingsMapping.Endpoint(settings.BusinessBindAddress, port), gateway.Listen, loops, factory, opening);
         }
     }
 
     private static GroupDoor StartGroups(
-        ActorSystem system, NodeSettings settings, IBusinessHandler handler, IActorRef exchange, GroupLanes clients, TimeProvider time)
+        ActorSystem system, NodeSettings settings, IBusinessHandler handler, IActorRef exchange, GroupLanes clients, DeliveryOrder order, TimeProvider time)
     {
         var (bounds, mostBytes) = (settings.Worker.Groups, settings.Connection.MaxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, settings.Connection.MaxMessageBytes / 2));
         var groups = system.ActorOf(
@@ -124,7 +138,8 @@ internal static class WorkerRegistration
                 Time = time,
             }),
             "groups");
-        return new GroupDoor(groups, new MembershipLimit(bounds.PerClient, bounds.Memberships), mostBytes);
+        order.RunWithGroups = action => groups.Tell(new GroupCommands.RunInOrder(action), ActorRefs.NoSender);
+        return new GroupDoor(groups, new MembershipLimit(bounds.PerClient, bounds.Memberships), mostBytes, order);
     }
 
     /// <summary>Business code may take its time, but a client waits for its answer no longer than it may take for the handshake.</summary>
@@ -138,14 +153,6 @@ internal static class WorkerRegistration
             ? null
             : new Gatekeeper(tokens, business, cookie, settings.Connection.HandshakeTimeout * PartOfHandshake, time, log);
     }
-
-    private static HandlerPlace PlaceOf(IBusinessHandler handler, HandlerExecution execution) => handler switch
-    {
-        _ when execution == HandlerExecution.Threads => HandlerPlace.Threads,
-        { NeverBlocks: true } => HandlerPlace.Loop,
-        { PostponesWhatBlocks: true } => HandlerPlace.LoopFirst,
-        _ => HandlerPlace.Threads,
-    };
 
     /// <summary>Business code hears that the node leaves while its clients are still there.</summary>
     private static CancellationToken WhenLeaving(ActorSystem system)

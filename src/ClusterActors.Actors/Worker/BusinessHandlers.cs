@@ -182,6 +182,11 @@ internal sealed class BusinessFailures(ILoggingAdapter log, string handler)
         failure, "Business code failed when client {Client} had gone ({Handler}, failure {Count} since the start)",
         client, handler, CountOne(failure));
 
+    /// <summary>A scoped service failed when it was disposed after a call.</summary>
+    public void Disposal(Exception failure, long client) => log.Error(
+        failure, "A scoped service failed when it was disposed after a call for client {Client} ({Handler}, failure {Count} since the start)",
+        client, handler, CountOne(failure));
+
     /// <summary>It failed at the end of a round of a reader-writer loop.</summary>
     public void Round(Exception failure) => log.Error(
         failure, "Business code failed at the end of a round; clients may wait for what it had gathered ({Handler}, failure {Count} since the start)",

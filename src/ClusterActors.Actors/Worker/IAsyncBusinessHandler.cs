@@ -16,30 +16,40 @@ namespace ClusterActors.Actors.Worker;
 ///         client.Send($"Hello {message.Text}");
 /// }
 /// </code>
-/// A call begins on the reader-writer loop that read the message, and goes on in the thread pool behind the first <c>await</c> that has to wait. While it
-/// waits it holds no thread, and its client is not read. Up to that <c>await</c> it holds up the other clients of the loop: whatever blocks or computes for
-/// long belongs behind one, or into a handler that runs on worker threads (<see cref="IBusinessHandler"/>, or <c>worker.execution = threads</c>). An exception
-/// closes the client with code 1011 (RFC 6455 section 7.4.1), is logged and counted.
+/// Each call starts on the client's event loop and continues on the thread pool after its first incomplete <c>await</c>. Until then it
+/// holds up the other clients of that loop, so move blocking or long computations after an <c>await</c>, or set
+/// <c>worker.execution = threads</c>. While a call awaits, pings are answered and later messages wait. An exception closes the client
+/// with code 1011 (RFC 6455 section 7.4.1), and is logged and counted.
 /// </remarks>
 public interface IAsyncBusinessHandler : IBusinessHandler
 {
     /// <inheritdoc/>
     bool IBusinessHandler.NeverBlocks => true;
 
-    /// <summary>A client has connected. Its messages wait until this is done.</summary>
+    /// <summary>Called when a client has connected. Its messages wait until this call has completed.</summary>
+    /// <remarks>The default implementation calls <see cref="IBusinessHandler.OnConnected"/>.</remarks>
     /// <param name="client">The client.</param>
     /// <param name="cancellation">As for a message.</param>
-    ValueTask OnConnectedAsync(IClient client, CancellationToken cancellation) => ValueTask.CompletedTask;
+    ValueTask OnConnectedAsync(IClient client, CancellationToken cancellation)
+    {
+        OnConnected(client);
+        return ValueTask.CompletedTask;
+    }
 
     /// <summary>A client sent a message.</summary>
     /// <param name="client">The client.</param>
     /// <param name="message">What it sent; to be read until the call is done.</param>
-    /// <param name="cancellation">Cancelled when the client is gone, and so at the latest when the node ends. One who is gone needs no answer.</param>
+    /// <param name="cancellation">Cancelled when the connection ends, whichever side closes it.</param>
     ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation);
 
-    /// <summary>A client is gone; the last call for it, behind the end of the one before.</summary>
+    /// <summary>Called after the client has disconnected and its last call has completed. A stopping node waits for this call.</summary>
+    /// <remarks>The default implementation calls <see cref="IBusinessHandler.OnDisconnected"/>.</remarks>
     /// <param name="client">The client.</param>
-    ValueTask OnDisconnectedAsync(IClient client) => ValueTask.CompletedTask;
+    ValueTask OnDisconnectedAsync(IClient client)
+    {
+        OnDisconnected(client);
+        return ValueTask.CompletedTask;
+    }
 
     /// <summary>
     /// Another server hands over content: <see cref="IBusinessHost.ExchangeAsync"/>, <see cref="IBusinessHost.TellWorkers"/>, or an operator. A call begins on a thread

@@ -19,11 +19,18 @@ public interface IClient
     /// <summary>Whatever business code wants to remember with the client.</summary>
     object? State { get; set; }
 
+    /// <summary>
+    /// Gets the services of the handler call that is running for this client. Resolve scoped services such as a <c>DbContext</c> here.
+    /// </summary>
+    /// <remarks>Each call has a scope of its own, which is created on first use and disposed when the call has completed.</remarks>
+    /// <exception cref="InvalidOperationException">No call is running for this client.</exception>
+    IServiceProvider Services => throw new InvalidOperationException($"{GetType().Name} does not provide services.");
+
     /// <summary>Whether the handler may block at this moment for this client: not on a reader-writer loop, where others would wait.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     bool MayBlock { get; }
 
-    /// <summary>Sends the client a message. Messages sent by one thread arrive in their order.</summary>
+    /// <summary>Sends the client a message. What one call or thread sends, directly or through a group, arrives in that order.</summary>
     /// <returns>
     /// False when the client is gone, or so slow that <c>connection.outputLimit</c> bytes wait for it: it is closed then.
     /// </returns>
@@ -34,6 +41,7 @@ public interface IClient
     bool Send(string text) => Send(MessageKind.Text, Encoding.UTF8.GetBytes(text));
 
     /// <summary>Closes the connection after what was sent, with close code 1000 (RFC 6455 section 7.4.1).</summary>
+    /// <remarks>The close waits up to 2 seconds for a call that is running for this client, and then cancels it.</remarks>
     /// <param name="reason">For the client, in words; up to 123 bytes of UTF-8.</param>
     void Close(string reason);
 

@@ -100,6 +100,13 @@ internal sealed partial class FramePeer(TcpPeer tcp) : IDisposable
         return take;
     }
 
+    /// <summary>Sends a text and reads the reply.</summary>
+    public async Task<string> AskTextAsync(string request)
+    {
+        await SendTextAsync(request);
+        return await ReadTextAsync();
+    }
+
     /// <summary>Sends a request and reads its reply as parameters.</summary>
     public async Task<Parameters> AskAsync(string request)
     {

@@ -94,6 +94,7 @@ public sealed class LeaveSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_handler_that_blocks_for_ever_holds_up_neither_the_clients_nor_the_end()
     {
         var never = new TaskCompletionSource();

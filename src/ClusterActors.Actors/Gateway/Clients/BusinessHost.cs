@@ -1,20 +1,17 @@
-using System.Buffers;
-using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Exchange;
+using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Threads;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
-using ClusterActors.Transport.Loops;
 
 namespace ClusterActors.Actors.Gateway.Clients;
 
 /// <summary>The worker as business code sees it.</summary>
-internal sealed class BusinessHost(ConnectionLimit clients, Broadcaster hubs) : IBusinessHost, ILocalGroups
+internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order) : IBusinessHost, ILocalGroups
 {
     private const int MostUnderWay = 64;
 
@@ -46,15 +43,15 @@ internal sealed class BusinessHost(ConnectionLimit clients, Broadcaster hubs) : 
     {
         var opcode = ClientHandle.ToOpcode(kind);
         var scope = HandlerScope.OfThisThread;
-        if (scope is { SendsAtOnce: true, Owe: { } owe })
+        if (scope.CollectsBroadcasts)
         {
-            Publish(opcode, payload, owe());
+            scope.CollectBroadcast(opcode, payload);
             return true;
         }
 
-        if (scope.Client is not null)
+        if (scope.Owe is { } owe)
         {
-            FrameWriter.Write(scope.ToAll, opcode, payload);
+            Publish(opcode, payload, owe());
             return true;
         }
 
@@ -105,126 +102,6 @@ internal sealed class BusinessHost(ConnectionLimit clients, Broadcaster hubs) : 
     {
         using var frames = new OutputBuffer();
         FrameWriter.Write(frames, opcode, payload);
-        hubs.Publish(frames, done);
-    }
-}
-
-/// <summary>Where business code handles the messages of clients.</summary>
-internal enum HandlerPlace
-{
-    /// <summary>On worker threads.</summary>
-    Threads,
-
-    /// <summary>On the loop that read them, up to one that it postpones because it may block: that one and the rest of its read go to a worker thread.</summary>
-    LoopFirst,
-
-    /// <summary>On the loop that read them.</summary>
-    Loop,
-}
-
-/// <summary>
-/// What business code writes while it handles a client's messages on this thread: answers to that client, and messages to all.
-/// Both go out when the batch is done.
-/// </summary>
-internal sealed class HandlerScope
-{
-    [ThreadStatic]
-    private static HandlerScope? _ofThisThread;
-
-    /// <summary>The scope of the calling thread.</summary>
-    public static HandlerScope OfThisThread => _ofThisThread ?? Begin();
-
-    /// <summary>Whose messages are being handled; <see langword="null"/> outside a handler's call.</summary>
-    public ClientHandle? Client { get; private set; }
-
-    /// <summary>Takes the frames for that client.</summary>
-    public IBufferWriter<byte>? Answers { get; private set; }
-
-    /// <summary>The batch its messages are in; <see langword="null"/> on a loop.</summary>
-    public ClientBatch? Batch { get; private set; }
-
-    /// <summary>
-    /// Owes the client that what the handler sends to many is on its way, and returns what to call when it is. <see langword="null"/> where nobody is there whom it
-    /// could be owed to.
-    /// </summary>
-    public Func<Action>? Owe { get; private set; }
-
-    /// <summary>Whether what the handler sends to all goes out at once: an asynchronous one may go on elsewhere before its call returns.</summary>
-    public bool SendsAtOnce { get; private set; }
-
-    /// <summary>Frames for all clients.</summary>
-    public OutputBuffer ToAll { get; } = new();
-
-    /// <summary>Writes the frames for other clients.</summary>
-    public PushWriter Pushes { get; } = new();
-
-    /// <summary>On a loop that has begun asynchronous calls: those of them that have yielded.</summary>
-    public YieldedCalls? Yielded { get; set; }
-
-    /// <summary>On a thread of the pool, while it takes such calls.</summary>
-    public YieldRunner? Runner { get; set; }
-
-    /// <summary>Begins to handle a client's messages.</summary>
-    public void Enter(ClientHandle? client, IBufferWriter<byte>? answers, ClientBatch? batch = null, Func<Action>? owe = null, bool sendsAtOnce = false)
-    {
-        Owe = owe;
-        SendsAtOnce = sendsAtOnce;
-        Client = client;
-        Answers = answers;
-        Batch = batch;
-    }
-
-    /// <summary>Ends it.</summary>
-    public void Leave()
-    {
-        Client = null;
-        Answers = null;
-        Batch = null;
-        Owe = null;
-        SendsAtOnce = false;
-    }
-
-    // Apart, so that the way of every message is short.
-    private static HandlerScope Begin() => _ofThisThread = new HandlerScope();
-}
-
-/// <summary>
-/// The batches that one round of a loop brings for the worker threads, handed over at its end in one piece for each thread: a
-/// hop to another thread costs many times what a message costs.
-/// </summary>
-internal sealed class WorkerOutbox : IRoundEnd
-{
-    [ThreadStatic]
-    private static WorkerOutbox? _ofThisThread;
-
-    private readonly List<(WorkerThread Thread, ClientBatches Batches)> _open = [];
-
-    /// <summary>The outbox of the loop that runs on the calling thread.</summary>
-    public static WorkerOutbox OfThisThread => _ofThisThread ??= new WorkerOutbox();
-
-    /// <summary>Adds a client's batch behind all earlier ones for the same thread.</summary>
-    public void Add(WorkerThread thread, ClientBatch batch, Connection connection)
-    {
-        foreach (var (opened, batches) in _open)
-        {
-            if (opened != thread)
-                continue;
-            batches.Add(batch);
-            return;
-        }
-
-        if (_open.Count == 0)
-            connection.AtRoundEnd(this);
-        var first = new ClientBatches(thread, connection.Loop);
-        first.Add(batch);
-        _open.Add((thread, first));
-    }
-
-    /// <inheritdoc/>
-    public void RoundEnded()
-    {
-        foreach (var (thread, batches) in _open)
-            thread.Post(batches);
-        _open.Clear();
+        order.Broadcast(order.BeginBroadcast(), frames, done);
     }
 }

@@ -1,11 +1,12 @@
 using Akka.Actor;
-using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Gateway.Certificates;
+using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Threads;
 using ClusterActors.Transport.Connections;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Actors.Gateway.Clients;
 
@@ -13,7 +14,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 /// <param name="Settings">Limits and times.</param>
 /// <param name="Clients">Clients that may be connected at once: <c>worker.maxClientCount</c>.</param>
 /// <param name="Handler">Business code.</param>
-/// <param name="Place">Where that handles messages.</param>
+/// <param name="CreateDispatcher">Creates the dispatcher that calls the handler for one client.</param>
 /// <param name="Threads">The worker threads.</param>
 /// <param name="Hubs">The clients of every loop.</param>
 /// <param name="Worker">The worker: hears of leases.</param>
@@ -26,7 +27,7 @@ internal sealed record ClientContext(
     GatewaySettings Settings,
     ConnectionLimit Clients,
     IBusinessHandler Handler,
-    HandlerPlace Place,
+    Func<ClientHandle, ClientDispatcher> CreateDispatcher,
     WorkerThreads Threads,
     Broadcaster Hubs,
     IActorRef Worker,
@@ -51,21 +52,26 @@ internal sealed record ClientContext(
     /// <summary>The groups that clients are in; null: there are none.</summary>
     public GroupDoor? Groups { get; init; }
 
-    /// <summary>The handler, if it is asynchronous.</summary>
-    public IAsyncBusinessHandler? Asynchronous { get; } = Handler as IAsyncBusinessHandler;
+    /// <summary>Keeps direct sends in order with sends to groups.</summary>
+    public required DeliveryOrder Order { get; init; }
 
-    /// <summary>Whether the handler runs on the reader-writer loops alone.</summary>
-    public bool RunsOnLoop => Place == HandlerPlace.Loop;
+    /// <summary>Counts unfinished calls.</summary>
+    public required HandlerWork Work { get; init; }
+
+    /// <summary>Creates the scopes behind <see cref="IClient.Services"/>; null when the node has no service container.</summary>
+    public IServiceScopeFactory? Scopes { get; init; }
 
     /// <summary>The time over which the clients there are now come back when this worker is lost.</summary>
     public TimeSpan ReturnTime => TimeSpan.FromSeconds((double)Clients.Taken / ReturnsPerSecond);
 }
 
 /// <summary>Serves the connections of a worker's business ports.</summary>
-internal sealed class ClientFactory(ClientContext context) : IConnectionFactory
+/// <param name="context">What the connections share.</param>
+/// <param name="wantsReserved">Whether they belong on the event loop of the worker's store.</param>
+internal sealed class ClientFactory(ClientContext context, bool wantsReserved) : IConnectionFactory
 {
     /// <inheritdoc/>
-    public bool WantsReserved => context is { Handler: DataHandler, Place: HandlerPlace.LoopFirst };
+    public bool WantsReserved => wantsReserved;
 
     /// <inheritdoc/>
     public Props Props(Connection connection) => ClientActor.Props(connection, context);

@@ -2,43 +2,54 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Akka.Actor;
-using Akka.Dispatch;
 using Akka.Event;
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Actors.Gateway.Clients;
 
-/// <summary>A client in the hands of business code.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "A source without a timer that is cancelled holds nothing.")]
-internal sealed class ClientHandle(Connection connection, IActorRef actor, int outputLimit) : IClient
+/// <summary>A client as the handler sees it.</summary>
+/// <remarks>
+/// <see cref="Send"/> takes one of three routes. Within the client's own call it writes to the <see cref="HandlerScope"/>.
+/// Elsewhere it pushes the frame onto a lock-free list that the event loop empties. While a group message for the client may
+/// be in flight, it follows that message through the <see cref="DeliveryOrder"/>.
+/// </remarks>
+[SuppressMessage("Design", "CA1001", Justification = "A cancellation source without a timer holds nothing.")]
+internal sealed class ClientHandle(Connection connection, IActorRef actor, ClientContext context) : IClient
 {
-    /// <summary>Frames were pushed: <see cref="TakePushes"/>.</summary>
+    /// <summary>Frames were pushed: <see cref="WritePushes"/>.</summary>
     internal sealed record PushesWait : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static PushesWait Instance { get; } = new();
     }
 
-    /// <summary>More waits for the client than may: it is closed at once.</summary>
+    /// <summary>The client's output has passed its limit, so the connection is closed immediately.</summary>
     internal sealed record Overrun : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static Overrun Instance { get; } = new();
     }
 
-    /// <summary>Business code wants the connection closed.</summary>
+    /// <summary>The handler wants the connection closed.</summary>
     internal sealed record CloseAsked(string Reason) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    /// <summary>The dispatcher failed outside the actor, so the connection is closed immediately.</summary>
+    internal sealed record DispatchFailed(Exception Failure) : INoSerializationVerificationNeeded;
+
     private Push? _pushes;
-    private int _pushed;
+    private int _pushedBytes;
+    private int _diverted;
+    private ulong _buckets = DeliveryOrder.NoGroups;
     private int _groups;
     private int _sentMessages;
     private long _sentBytes;
     private volatile bool _gone;
     private volatile bool _isFull;
-    private int _isToAnnounce;
-    private CancellationTokenSource? _life;
+    private volatile bool _isInCall;
+    private IServiceScope? _services;
+    private CancellationTokenSource? _cancellation;
 
     public long Id => connection.Id.Value;
 
@@ -46,28 +57,9 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, int o
 
     public ClientAdmission Admission { get; set; } = ClientAdmission.Anonymous;
 
-    /// <summary>Whether the client takes compressed messages.</summary>
-    internal bool Compresses { get; set; }
-
     public object? State { get; set; }
 
-    /// <summary>Who serves the connection, while it is open. On the thread of its loop.</summary>
-    internal ClientActor? Present { get; set; }
-
-    /// <summary>Number of the lane that the connection is on.</summary>
-    internal int Lane => connection.LaneNumber;
-
-    /// <summary>Whether nothing can be sent any more.</summary>
-    internal bool IsGone => _gone;
-
-    /// <summary>Whether something was pushed and is not in the connection's output.</summary>
-    internal bool HasPushes => Volatile.Read(ref _pushes) is not null;
-
-    /// <summary>Cancelled when the client is gone; for asynchronous handlers.</summary>
-    internal CancellationToken Cancellation => _life?.Token ?? default;
-
-    /// <summary>Where the calls of an asynchronous handler go on that began on the loop.</summary>
-    internal HandlerContext? Context { get; private set; }
+    public IServiceProvider Services => (Volatile.Read(ref _services) ?? CreateServices()).ServiceProvider;
 
     public bool MayBlock
     {
@@ -78,125 +70,155 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, int o
         }
     }
 
+    internal ClientContext Context => context;
+
+    /// <summary>The connection. Most of its members may be used on its event loop only.</summary>
+    internal Connection Connection => connection;
+
+    /// <summary>The clients of the same lane. On the event loop only.</summary>
+    internal ClientSet Hub { get; } = context.Hubs.Of(connection.LaneNumber);
+
+    /// <summary>Whether the client accepts compressed messages.</summary>
+    internal bool Compresses { get; set; }
+
+    /// <summary>The actor of the connection, while it is open. On the event loop only.</summary>
+    internal ClientActor? Present { get; set; }
+
+    /// <summary>The number of the connection's lane.</summary>
+    internal int Lane => connection.LaneNumber;
+
+    /// <summary>Whether nothing can be sent any more.</summary>
+    internal bool IsGone => _gone;
+
+    /// <summary>Whether sends or a close are on their way through the <see cref="DeliveryOrder"/>.</summary>
+    internal bool HasDiverted => Volatile.Read(ref _diverted) != 0;
+
+    /// <summary>Whether so many pushed frames are unsent that the client's next message should wait. Thread-safe.</summary>
+    internal bool HasBacklog => _isFull || Volatile.Read(ref _pushedBytes) > context.OutputHighWater;
+
+    /// <summary>Whether so much output is unsent that the client's next message should wait. On the event loop only.</summary>
+    internal bool IsOutputHigh => connection.PendingOutput + Volatile.Read(ref _pushedBytes) > context.OutputHighWater;
+
+    /// <summary>Whether the running call has used <see cref="Services"/>.</summary>
+    internal bool HasServices => Volatile.Read(ref _services) is not null;
+
+    /// <summary>The token that asynchronous calls receive.</summary>
+    internal CancellationToken Cancellation => _cancellation?.Token ?? default;
+
+    private bool MustDivert => context.Order.IsInFlight(Volatile.Read(ref _buckets)) || HasDiverted;
+
     public bool Send(MessageKind kind, ReadOnlySpan<byte> payload)
     {
         if (_gone)
             return false;
         var opcode = ToOpcode(kind);
         var scope = HandlerScope.OfThisThread;
-        if (scope.Client != this)
-            return PushFrame(scope, opcode, payload);
-        WriteFrame(scope.Answers!, opcode, payload);
+        if (scope.Client != this || MustDivert)
+            return PushOrDivert(scope, opcode, payload);
+        WriteFrame(scope.Replies!, opcode, payload);
         _sentMessages++;
         _sentBytes += payload.Length;
         return true;
     }
 
-    public IDeferral Defer() => BatchInHand().Defer();
+    public void Close(string reason)
+    {
+        ArgumentNullException.ThrowIfNull(reason);
+        HandlerScope.OfThisThread.Flush();
+        if (MustDivert)
+            Divert(() => Tell(new CloseAsked(reason)));
+        else
+            Tell(new CloseAsked(reason));
+    }
 
-    public void Postpone() => BatchInHand().Postpone();
+    public IDeferral Defer() => CurrentBatch().Defer();
 
-    public void Close(string reason) => actor.Tell(new CloseAsked(reason), ActorRefs.NoSender);
+    public void Postpone() => CurrentBatch().Postpone();
 
     internal static Opcode ToOpcode(MessageKind kind) => kind == MessageKind.Text ? Opcode.Text : Opcode.Binary;
 
-    /// <summary>Tells the actor of the connection something.</summary>
+    /// <summary>Sends a message to the actor of the connection.</summary>
     internal void Tell(object message) => actor.Tell(message, ActorRefs.NoSender);
 
-    /// <summary>Gives the batch back to the client's connection, which takes with it what was pushed.</summary>
-    internal void GiveBack(ClientBatch batch)
-    {
-        Volatile.Write(ref _isToAnnounce, 0);
-        if (HandlerScope.OfThisThread.Runner?.TryGiveBack(batch, connection.Loop) != true)
-            connection.Post(batch);
-    }
+    /// <summary>Ends the connection after a fault of the dispatcher.</summary>
+    internal void Abort(Exception failure) => Tell(new DispatchFailed(failure));
 
-    /// <summary>Tells the connection that its batch is back.</summary>
-    internal void Return(ClientBatch batch) => connection.Tell(batch);
-
-    /// <summary>Has the connection take what was pushed, unless it has come back to it meanwhile.</summary>
-    internal void AnnouncePushes()
+    /// <summary>Notes that the client is about to join a group. Called on the thread that asks for it.</summary>
+    internal void NoteGroup(string group)
     {
-        if (Interlocked.Exchange(ref _isToAnnounce, 0) == 1)
-            actor.Tell(PushesWait.Instance, ActorRefs.NoSender);
-    }
-
-    /// <summary>Counts what was sent while messages of the client were handled, since the last call. On the thread of its loop, while no batch is under way.</summary>
-    internal void CountSent(ClientCounters counters)
-    {
-        if (_sentMessages == 0)
-            return;
-        counters.Sent(_sentMessages, _sentBytes);
-        _sentMessages = 0;
-        _sentBytes = 0;
+        HandlerScope.OfThisThread.Flush();
+        Interlocked.Or(ref _buckets, DeliveryOrder.BitOf(group));
     }
 
     /// <summary>Counts the groups that the client is in, or is to be in.</summary>
     /// <returns>How many there are then.</returns>
     internal int CountGroups(int more) => Interlocked.Add(ref _groups, more);
 
-    /// <summary>Takes what was pushed, the oldest first.</summary>
-    internal Push? TakePushes()
+    /// <summary>Makes <see cref="Services"/> available.</summary>
+    internal void BeginCall() => _isInCall = true;
+
+    /// <summary>Ends a call.</summary>
+    /// <returns>Its service scope, which the caller must dispose; null if the call used none.</returns>
+    internal IAsyncDisposable? EndCall()
     {
-        if (Volatile.Read(ref _pushes) is null)
-            return null;
-        Push? first = null;
-        for (var push = Interlocked.Exchange(ref _pushes, null); push is not null;)
-            (push.Next, first, push) = (first, push, push.Next);
-        return first;
+        _isInCall = false;
+        return HasServices ? new AsyncServiceScope(Interlocked.Exchange(ref _services, null)!) : null;
     }
 
-    /// <summary>Moves what was pushed into the connection's output. On the thread of its loop.</summary>
-    /// <param name="isOpen">Whether frames may be sent; otherwise they are dropped.</param>
-    /// <param name="counters">Where they are counted.</param>
-    /// <param name="highWater">Bytes of output above which the handler is to wait with the next message.</param>
-    internal void WritePushes(bool isOpen, ClientCounters counters, int highWater)
-    {
-        for (var push = TakePushes(); push is not null; push = push.Next)
-        {
-            var frames = push.Take(out var messages, out var bytes);
-            if (isOpen && !connection.IsClosing)
-            {
-                connection.Output.Write(frames);
-                counters.Sent(messages, bytes);
-            }
+    /// <summary>Creates the token for asynchronous calls.</summary>
+    internal void EnableCancellation() => _cancellation = new CancellationTokenSource();
 
-            _isFull = connection.PendingOutput > highWater;
-            Interlocked.Add(ref _pushed, -frames.Length);
-            push.Release();
-        }
-    }
+    /// <summary>Cancels the running call and all later ones. Callbacks of the token run on the thread pool.</summary>
+    internal void Cancel() => _ = _cancellation?.CancelAsync();
 
-    /// <summary>Whether so many answers wait for the client that its next message is to wait until it has taken them. May be called on any thread.</summary>
-    /// <param name="highWater">Bytes on their way to the connection's output up to which it does not.</param>
-    internal bool HoldsBack(int highWater) => _isFull || Volatile.Read(ref _pushed) > highWater;
-
-    /// <summary>The client has taken most of what waited for it.</summary>
-    internal void HasRoom() => _isFull = false;
-
-    /// <summary>Its handler is asynchronous, and hears of the client's end while it waits.</summary>
-    internal void BeginLife() => (_life, Context) = (new CancellationTokenSource(), new HandlerContext());
-
-    /// <summary>The connection is over: nothing can be sent any more.</summary>
+    /// <summary>Notes that nothing can be sent any more.</summary>
     internal void Gone()
     {
         _gone = true;
-        EndLife();
+        Cancel();
     }
 
-    /// <summary>Nobody is left whom an answer would reach. Whoever waits for that goes on elsewhere than on this thread.</summary>
-    internal void EndLife() => _ = _life?.CancelAsync();
-
-    private ClientBatch BatchInHand()
+    /// <summary>Adds the replies of finished calls to the metrics. On the event loop, while no call is running.</summary>
+    internal void CountSent()
     {
-        var scope = HandlerScope.OfThisThread;
-        return scope.Client == this && scope.Batch is { } batch
-            ? batch
-            : throw new InvalidOperationException(
-                "A client's messages are deferred and postponed only within OnMessage for that client, by a handler that may block at times: NeverBlocks must be false.");
+        if (_sentMessages == 0)
+            return;
+        Hub.Counters.Sent(_sentMessages, _sentBytes);
+        _sentMessages = 0;
+        _sentBytes = 0;
     }
 
-    private void WriteFrame(IBufferWriter<byte> writer, Opcode opcode, ReadOnlySpan<byte> payload)
+    /// <summary>Moves pushed frames into the connection's output. On the event loop only.</summary>
+    internal void WritePushes()
+    {
+        if (Volatile.Read(ref _pushes) is not null)
+            Write(Push.Reverse(Interlocked.Exchange(ref _pushes, null)));
+    }
+
+    /// <summary>Checks whether the client's next message has to wait for output to drain. On the event loop only.</summary>
+    /// <returns>True if so. The dispatcher then runs again when the output is low.</returns>
+    internal bool WaitForOutput()
+    {
+        WritePushes();
+        _isFull = IsOutputHigh;
+        if (_isFull)
+            connection.TellWhenOutputIsLow();
+        return _isFull;
+    }
+
+    /// <summary>Pushes the replies that a batch has buffered, and empties the buffer.</summary>
+    internal void PushReplies(HandlerScope scope, OutputBuffer replies)
+    {
+        var frames = scope.Pushes.Copy(replies.Pending);
+        replies.Dispose();
+        Interlocked.Add(ref _pushedBytes, frames.Count);
+
+        // Send has counted these messages already.
+        AddPush(new Push(frames, messages: 0, content: 0));
+    }
+
+    /// <summary>Writes one message as a frame, compressed if the client has asked for that.</summary>
+    internal void WriteFrame(IBufferWriter<byte> writer, Opcode opcode, ReadOnlySpan<byte> payload)
     {
         if (Compresses)
             MessageDeflate.Write(writer, opcode, payload);
@@ -204,20 +226,30 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, int o
             FrameWriter.Write(writer, opcode, payload);
     }
 
-    private bool PushFrame(HandlerScope scope, Opcode opcode, ReadOnlySpan<byte> payload)
+    private bool PushOrDivert(HandlerScope scope, Opcode opcode, ReadOnlySpan<byte> payload)
     {
-        if (Volatile.Read(ref _pushed) > outputLimit)
+        if (Volatile.Read(ref _pushedBytes) > context.OutputLimit)
         {
             _gone = true;
-            actor.Tell(Overrun.Instance, ActorRefs.NoSender);
+            Tell(Overrun.Instance);
             return false;
         }
 
+        // A send within the client's own call only gets here to be diverted.
+        var mustDivert = scope.Client == this || MustDivert;
+        if (mustDivert)
+            scope.Flush();
         var frame = Compresses ? scope.Pushes.Compress(opcode, payload) : scope.Pushes.Frame(opcode, payload);
-        Interlocked.Add(ref _pushed, frame.Count);
-        if (Volatile.Read(ref _pushes) is { } last && last.TryExtend(frame, payload.Length))
-            return true;
-        var push = new Push(frame, payload.Length, PushWriter.IsRented(frame));
+        Interlocked.Add(ref _pushedBytes, frame.Count);
+        if (mustDivert)
+            Divert(new Push(frame, messages: 1, payload.Length));
+        else if (Volatile.Read(ref _pushes)?.TryExtend(frame, payload.Length) != true)
+            AddPush(new Push(frame, messages: 1, payload.Length));
+        return true;
+    }
+
+    private void AddPush(Push push)
+    {
         Push? before;
         do
         {
@@ -225,14 +257,69 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, int o
         }
         while (Interlocked.CompareExchange(ref _pushes, push, before) != before);
 
-        // Whoever was first announces all that are taken together.
-        if (before is not null)
-            return true;
-        Volatile.Write(ref _isToAnnounce, 1);
-        if (scope.Runner is { } runner)
-            runner.Gather(this);
-        else
-            AnnouncePushes();
-        return true;
+        // One notification serves all pushes that the event loop takes together.
+        if (before is null)
+            Tell(PushesWait.Instance);
+    }
+
+    private void Divert(Push push) => Divert(() =>
+    {
+        WritePushes();
+        Write(push);
+    });
+
+    private void Divert(Action onLoop)
+    {
+        Interlocked.Increment(ref _diverted);
+        context.Order.RunOnLane(Lane, () =>
+        {
+            onLoop();
+            if (Interlocked.Decrement(ref _diverted) == 0)
+                Present?.Wake();
+        });
+    }
+
+    private void Write(Push? first)
+    {
+        for (var push = first; push is not null; push = push.Next)
+        {
+            var frames = push.Take(out var messages, out var bytes);
+            if (!connection.IsClosing)
+            {
+                connection.Output.Write(frames);
+                Hub.Counters.Sent(messages, bytes);
+            }
+
+            _isFull = connection.PendingOutput > context.OutputHighWater;
+            Interlocked.Add(ref _pushedBytes, -frames.Length);
+            push.Release();
+        }
+    }
+
+    private IServiceScope CreateServices()
+    {
+        if (!_isInCall)
+        {
+            throw new InvalidOperationException(
+                $"The services of client {Id} exist only during a call of the handler for that client. Elsewhere, inject IServiceScopeFactory and create a scope.");
+        }
+
+        var created = context.Scopes?.CreateScope() ?? throw new InvalidOperationException(
+            "This node has no service container. Register the handler with AddClusterActors<THandler>, or name it in worker.handler.");
+        if (Interlocked.CompareExchange(ref _services, created, null) is not { } earlier)
+            return created;
+
+        // Another thread of the same call was faster.
+        created.Dispose();
+        return earlier;
+    }
+
+    private ClientBatch CurrentBatch()
+    {
+        var scope = HandlerScope.OfThisThread;
+        return scope.Client == this && scope.Batch is { } batch
+            ? batch
+            : throw new InvalidOperationException(
+                "A client's messages are deferred and postponed only within OnMessage for that client, by a handler that may block at times: NeverBlocks must be false.");
     }
 }

@@ -30,23 +30,26 @@ internal sealed class ClientSet(LoopGroup loops)
     /// <summary>Since when business code handles the messages of one read; 0 while nobody wants to know.</summary>
     public long HandlingSince { get; private set; }
 
-    /// <summary>Whether it does so now.</summary>
-    public bool IsHandling { get; private set; }
-
     /// <summary>Business code begins with the messages of one read.</summary>
     /// <param name="since">When; 0 while nobody wants to know.</param>
     public void BeginHandling(long since)
     {
-        IsHandling = true;
         HandlingSince = since;
         _begun = Environment.TickCount64;
+    }
+
+    /// <summary>Returns <see cref="HandlingSince"/> to a call that awaits and records the duration itself.</summary>
+    public long TakeHandlingSince()
+    {
+        var since = HandlingSince;
+        HandlingSince = 0;
+        return since;
     }
 
     /// <summary>It has done what it does at once.</summary>
     /// <returns>How long it has held the loop, where that was long.</returns>
     public TimeSpan? EndHandling()
     {
-        IsHandling = false;
         var held = Environment.TickCount64 - _begun;
         return held > LongMilliseconds ? TimeSpan.FromMilliseconds(held) : null;
     }
@@ -108,6 +111,8 @@ internal sealed class ClientSet(LoopGroup loops)
         var start = -1;
         foreach (var client in clients)
         {
+            // What was pushed to the client earlier goes first.
+            client.Client.WritePushes();
             if (frames.Length > PackUpTo || !client.IsStuck)
             {
                 client.Deliver(frames, 0, frames.Length);
@@ -213,8 +218,6 @@ internal sealed class Broadcaster(LoopGroup loops)
             {
                 var clients = Of(lane);
                 clients.Counters.Sent(members.Clients.Length, (long)bytes * members.Clients.Length);
-                foreach (var client in members.Clients)
-                    client.CatchUp();
                 clients.Send(members.Clients, visit.Frames, () => visit.LaneDone(1));
             });
             if (!isThere)

@@ -38,8 +38,7 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
         {
             if (client.Present?.Memberships.Add(members) != true)
                 members.Leave(client);
-            foreach (var message in messages)
-                client.Send(message.Kind, message.Payload.Span);
+            HistoryReplay.Start(client, messages);
             told(client.Present is not null);
         });
         if (!isRunning)

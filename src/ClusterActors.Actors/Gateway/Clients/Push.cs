@@ -8,9 +8,9 @@ namespace ClusterActors.Actors.Gateway.Clients;
 /// more until the loop takes them.
 /// </summary>
 /// <param name="frames">The first frame.</param>
+/// <param name="messages">How many messages it counts for in the metrics.</param>
 /// <param name="content">Bytes of the message in it.</param>
-/// <param name="isRented">Whether its memory is from <see cref="Buffers"/>.</param>
-internal sealed class Push(ArraySegment<byte> frames, int content, bool isRented)
+internal sealed class Push(ArraySegment<byte> frames, int messages, int content)
 {
     private const long Taken = -1;
 
@@ -19,6 +19,15 @@ internal sealed class Push(ArraySegment<byte> frames, int content, bool isRented
 
     /// <summary>The one that was sent before it; once they are taken, the one behind it.</summary>
     public Push? Next { get; set; }
+
+    /// <summary>Turns a list that starts with the newest push into one that starts with the oldest.</summary>
+    public static Push? Reverse(Push? newest)
+    {
+        Push? first = null;
+        for (var push = newest; push is not null;)
+            (push.Next, first, push) = (first, push, push.Next);
+        return first;
+    }
 
     /// <summary>Adds a frame that stands right behind the others, unless they are taken.</summary>
     /// <param name="frame">The frame.</param>
@@ -31,12 +40,12 @@ internal sealed class Push(ArraySegment<byte> frames, int content, bool isRented
     }
 
     /// <summary>Takes the frames, once. They are valid until <see cref="Release"/>.</summary>
-    /// <param name="messages">How many they are.</param>
+    /// <param name="count">How many they are.</param>
     /// <param name="bytes">Bytes of the messages in them.</param>
-    public ReadOnlySpan<byte> Take(out int messages, out int bytes)
+    public ReadOnlySpan<byte> Take(out int count, out int bytes)
     {
         var added = Interlocked.Exchange(ref _added, Taken);
-        messages = 1 + (ushort)(added >> 32);
+        count = messages + (ushort)(added >> 32);
         bytes = content + (ushort)(added >> 16);
         return frames.Array.AsSpan(frames.Offset, frames.Count + (ushort)added);
     }
@@ -44,7 +53,7 @@ internal sealed class Push(ArraySegment<byte> frames, int content, bool isRented
     /// <summary>Gives the memory back.</summary>
     public void Release()
     {
-        if (isRented)
+        if (PushWriter.IsRented(frames))
             Buffers.Return(frames.Array!);
     }
 }
@@ -76,9 +85,14 @@ internal sealed class PushWriter
     {
         using var compressed = new OutputBuffer();
         MessageDeflate.Write(compressed, opcode, payload);
-        var frame = Room(compressed.Length);
-        compressed.Pending.CopyTo(frame);
-        return frame;
+        return Copy(compressed.Pending);
+    }
+
+    public ArraySegment<byte> Copy(ReadOnlySpan<byte> frames)
+    {
+        var copy = Room(frames.Length);
+        frames.CopyTo(copy);
+        return copy;
     }
 
     private ArraySegment<byte> Room(int length)

@@ -42,6 +42,13 @@ internal sealed class ExchangeLinkActor : DialedActor
 
     protected override bool ReadsWhileBusy => true;
 
+    protected override void PreStart()
+    {
+        // What the handler sends while the node's clients are being closed still needs this link.
+        Connection.EndLast();
+        base.PreStart();
+    }
+
     protected override void PostStop()
     {
         if (_belongs)

@@ -21,7 +21,7 @@ public sealed class PushSpecs
             content += payload.Length;
             var frame = _writer.Frame(Opcode.Binary, payload);
             if (pushes.Count == 0 || !pushes[^1].TryExtend(frame, payload.Length))
-                pushes.Add(new Push(frame, payload.Length, PushWriter.IsRented(frame)));
+                pushes.Add(new Push(frame, messages: 1, payload.Length));
         }
 
         var taken = pushes.Select(push => (Frames: push.Take(out var messages, out var bytes).ToArray(), messages, bytes)).ToArray();
@@ -34,7 +34,7 @@ public sealed class PushSpecs
     [Fact]
     public void Nothing_is_added_once_the_loop_has_taken_it()
     {
-        var push = new Push(_writer.Frame(Opcode.Text, "a"u8), 1, isRented: false);
+        var push = new Push(_writer.Frame(Opcode.Text, "a"u8), messages: 1, content: 1);
         push.Take(out _, out _);
 
         Assert.False(push.TryExtend(_writer.Frame(Opcode.Text, "b"u8), 1));
@@ -43,7 +43,7 @@ public sealed class PushSpecs
     [Fact]
     public void Nothing_is_added_behind_a_frame_for_another_client()
     {
-        var push = new Push(_writer.Frame(Opcode.Text, "a"u8), 1, isRented: false);
+        var push = new Push(_writer.Frame(Opcode.Text, "a"u8), messages: 1, content: 1);
         _writer.Frame(Opcode.Text, "for another"u8);
 
         Assert.False(push.TryExtend(_writer.Frame(Opcode.Text, "b"u8), 1));

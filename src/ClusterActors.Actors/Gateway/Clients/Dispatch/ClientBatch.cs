@@ -1,84 +1,67 @@
 using System.Buffers;
-using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
-using Akka.Actor;
-using Akka.Dispatch;
-using Akka.Event;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Threads;
 using ClusterActors.Transport.Connections;
-using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
 
 /// <summary>
-/// The messages of one read of a client, on their way to a worker thread and back. A connection has one, used again and again:
-/// while it is under way the connection is not read. It is under way until the handler has seen its messages and everything that
-/// is owed for them is there; a batch whose handler owes nothing goes through all that without a shared counter.
+/// Messages of one client on their way to a synchronous handler, and the replies on their way back. A batch is done when the
+/// handler has returned and everything that it deferred has completed. Batches are reused.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "Reset gives the buffers back after every batch.")]
-internal sealed class ClientBatch(ClientContext context, ClientHandle client)
-    : IRunnable, IDeferral, INoSerializationVerificationNeeded, IDeadLetterSuppression
+[SuppressMessage("Design", "CA1001", Justification = "Reset returns the buffers after every batch.")]
+internal sealed class ClientBatch(ClientHandle client, ClientDispatcher dispatcher, bool startsOnLoop = false) : IThreadWork, IDeferral
 {
     private readonly record struct Entry(MessageKind Kind, int Start, int Length);
 
-    private sealed class Resumption(ClientBatch batch, ClientHandle client) : IThreadPoolWorkItem
-    {
-        public void Execute()
-        {
-            if (batch.BeginCalls())
-                client.GiveBack(batch);
-        }
-    }
-
+    private readonly ClientContext _context = client.Context;
     private readonly List<Entry> _entries = [];
     private readonly OutputBuffer _input = new();
     private int _next;
-    private int _owed;
-    private bool _owes;
+    private int _pending;
+    private bool _hasPending;
     private bool _postponed;
-    private long _waitsSince;
-    private long _handledSince;
-    private ValueTask? _begun;
-    private bool _hasYielded;
-    private Resumption? _resumption;
-    private Func<Action>? _oweToAll;
+    private bool _leftLoop;
+    private volatile bool _isDone;
+    private long _queuedAt;
+    private long _startedAt;
+    private Func<Action>? _beginFanOut;
 
-    /// <summary>Messages in it.</summary>
-    public int Count => _entries.Count;
+    /// <inheritdoc/>
+    public ClientDispatcher Dispatcher => dispatcher;
 
-    /// <summary>Whether the handler is to be told first that the client has connected.</summary>
+    /// <summary>Whether the batch starts with the call of OnConnected.</summary>
     public bool IsFirst { get; set; }
 
-    /// <summary>Whether the handler is to be told at last that the client is gone.</summary>
-    public bool IsLast { get; set; }
+    /// <summary>Whether the batch ends with the call of OnDisconnected.</summary>
+    public bool IsLast { get; init; }
 
-    /// <summary>Whether the handler has deferred answers, and is to be told when they are there.</summary>
+    /// <summary>Whether the results can be collected. Thread-safe.</summary>
+    public bool IsDone => _isDone;
+
+    /// <summary>Whether the handler has deferred replies and expects a call of OnSettled.</summary>
     public bool IsDeferred { get; private set; }
 
-    /// <summary>Whether the next messages are handled on the loop: until the handler postpones one.</summary>
-    public bool IsOnLoop { get; private set; } = BeginsOnLoop(context);
+    /// <summary>Whether the next messages are handled on the event loop. That ends when the handler postpones one.</summary>
+    public bool IsOnLoop => startsOnLoop && !_leftLoop;
 
-    /// <summary>Whether an asynchronous handler has begun with a message ahead of those in the batch.</summary>
-    public bool HasBegun => _begun is not null;
-
-    /// <summary>Whether it is with the handler; on the thread of the client's loop.</summary>
-    public bool IsUnderWay { get; set; }
-
-    /// <summary>What is to be done when it comes back, because its connection is over; on the thread of the client's loop.</summary>
-    public Action? WhenOver { get; set; }
-
-    /// <summary>Whether the handler has seen messages of the present read where they were read: <see cref="TryHandleInPlace"/>.</summary>
+    /// <summary>Whether <see cref="TryHandleInPlace"/> has been called during the current read.</summary>
     public bool IsInPlace { get; private set; }
 
-    /// <summary>Whether messages are left that the handler is yet to see: postponed ones, or because so many answers wait.</summary>
-    public bool IsUnfinished => Failure is null && _next < _entries.Count;
+    /// <summary>Whether more messages may be added.</summary>
+    public bool HasRoom => _input.Length + (_entries.Count * ClientDispatcher.MessageOverhead) < ClientDispatcher.ReadAheadBytes;
 
-    /// <summary>Frames for the client, once the batch is done.</summary>
-    public OutputBuffer Answers { get; } = new();
+    /// <summary>The number of messages that the handler has not seen.</summary>
+    public int Remaining => _entries.Count - _next;
 
-    /// <summary>What the handler threw, when it did; messages behind the one that caused it were not handled.</summary>
+    /// <summary>Whether calls remain to be made.</summary>
+    public bool IsUnfinished => Failure is null && (IsFirst || Remaining > 0);
+
+    /// <summary>Frames for the client.</summary>
+    public OutputBuffer Replies { get; } = new();
+
+    /// <summary>The handler's exception, if it threw one. Later messages were not handled.</summary>
     public Exception? Failure { get; private set; }
 
     /// <summary>Adds a copy of a message.</summary>
@@ -89,388 +72,158 @@ internal sealed class ClientBatch(ClientContext context, ClientHandle client)
         _input.Advance(payload.Length);
     }
 
-    /// <summary>An asynchronous handler has begun with a message where it was read, and is not done: those in the batch come behind that.</summary>
-    public void GoOnBehind(ValueTask begun, bool hasYielded) => (_begun, _hasYielded) = (begun, hasYielded);
+    /// <summary>Starts measuring the wait for a worker thread.</summary>
+    public void MarkQueued() => _queuedAt = _context.Metrics.TimeInQueue.Begin();
 
-    /// <summary>It is on its way to a worker thread.</summary>
-    public void BeginToWait() => _waitsSince = context.Metrics.TimeInQueue.Begin();
-
-    /// <summary>Runs the handler for each message that is left, on the loop or on a worker thread; never throws.</summary>
-    /// <returns>
-    /// Whether it is done. If not, it tells so by itself: once everybody has what the handler sent to all, and everything that was
-    /// deferred is there.
-    /// </returns>
+    /// <inheritdoc/>
     public bool Handle()
     {
-        context.Metrics.TimeInQueue.End(_waitsSince);
-        _waitsSince = 0;
-        if (_hasYielded)
-        {
-            // Behind the call that has yielded, on the same thread: that one is done by then as a rule, and nothing has to be awaited.
-            _hasYielded = false;
-            HandlerScope.OfThisThread.Yielded!.Add(_resumption ??= new Resumption(this, client));
-            return false;
-        }
-
-        if (context.Asynchronous is not null)
-            return BeginCalls();
-
-        var begun = context.Metrics.HandlerDuration.Begin();
+        _context.Metrics.TimeInQueue.End(_queuedAt);
+        _queuedAt = 0;
+        _startedAt = _context.Metrics.HandlerDuration.Begin();
         var scope = HandlerScope.OfThisThread;
-        scope.Enter(client, Answers, this, _oweToAll ??= OweToAll);
-        try
-        {
-            CallHandler();
-        }
-        catch (Exception failure) when (IsLast)
-        {
-            context.Failures.GoneClient(failure, client.Id);
-        }
-        catch (Exception failure)
-        {
-            Failure = failure;
-        }
-        finally
-        {
-            scope.Leave();
-        }
-
-        context.Metrics.HandlerDuration.End(begun);
-        if (scope.ToAll.Length > 0)
-        {
-            Owe();
-            context.Hubs.Publish(scope.ToAll, Done);
-        }
-
-        return !_owes || Interlocked.Decrement(ref _owed) == 0;
+        scope.Enter(client, Replies, _beginFanOut ??= BeginFanOut, this);
+        MakeCalls(scope);
+        return EndCalls(scope);
     }
 
-    /// <summary>
-    /// Runs the handler for a message where it was read, if it may see it there and has seen all before it. What it sends goes straight to the client. Never throws.
-    /// </summary>
-    /// <returns>Whether it is dealt with; if not it is to be added, with those behind it.</returns>
+    /// <summary>Handles a message in the read buffer, unless earlier ones are waiting. Replies go straight to the connection.</summary>
+    /// <returns>False when the message has to be added to the batch instead.</returns>
     public bool TryHandleInPlace(in ClientMessage message, IBufferWriter<byte> output)
     {
-        if (!IsOnLoop || IsFirst || Failure is not null || _entries.Count > 0 || context.Place != HandlerPlace.LoopFirst || context.Asynchronous is not null)
+        if (!IsOnLoop || IsFirst || Failure is not null || _entries.Count > 0)
             return false;
-        if (!IsInPlace)
-            _handledSince = context.Metrics.HandlerDuration.Begin();
-        IsInPlace = true;
         var scope = HandlerScope.OfThisThread;
-        scope.Enter(client, output, this, _oweToAll ??= OweToAll);
-        try
+        if (!IsInPlace)
         {
-            context.Handler.OnMessage(client, message);
-        }
-        catch (Exception failure)
-        {
-            Failure = failure;
-        }
-        finally
-        {
-            scope.Leave();
+            IsInPlace = true;
+            _startedAt = _context.Metrics.HandlerDuration.Begin();
+            scope.Enter(client, output, _beginFanOut ??= BeginFanOut, this);
         }
 
-        IsOnLoop = !_postponed;
+        Failure = HandlerCall.Message(_context.Handler, client, scope, message);
+        _leftLoop = _postponed;
         return !_postponed;
     }
 
-    /// <summary>The read is over of which messages were handled in place.</summary>
-    /// <returns>Whether nothing is owed for them. If something is, it tells so by itself once that is there.</returns>
-    public bool EndInPlace()
+    /// <summary>Ends a read whose messages were handled in place.</summary>
+    public void EndInPlace()
     {
         IsInPlace = false;
-        context.Metrics.HandlerDuration.End(_handledSince);
-        if (HandlerScope.OfThisThread.ToAll is { Length: > 0 } toAll)
-        {
-            Owe();
-            context.Hubs.Publish(toAll, Done);
-        }
-
-        if (!_owes)
-            return true;
-        if (Interlocked.Decrement(ref _owed) == 0)
-            Run();
-        return false;
+        EndCalls(HandlerScope.OfThisThread);
     }
 
-    /// <summary>The handler owes an answer; called within its call.</summary>
+    /// <summary>Implements <see cref="IClient.Defer"/>.</summary>
     public IDeferral Defer()
     {
         IsDeferred = true;
-        Owe();
+        AddPending();
         return this;
     }
 
-    /// <summary>The handler wants the present message once more, later; called within its call.</summary>
+    /// <summary>Implements <see cref="IClient.Postpone"/>.</summary>
     public void Postpone()
     {
         if (!IsDeferred && !IsOnLoop)
-            throw new InvalidOperationException("A message is postponed behind answers that are deferred, and none is, or to where the handler may block, and here it may.");
+            throw new InvalidOperationException("A message can be postponed only while a reply is deferred, or where the handler must not block. Here none is deferred and the handler may block.");
         _postponed = true;
     }
 
     /// <inheritdoc/>
     public void Done()
     {
-        if (Interlocked.Decrement(ref _owed) == 0)
-            client.GiveBack(this);
+        if (Interlocked.Decrement(ref _pending) != 0)
+            return;
+        _isDone = true;
+        dispatcher.Wake();
     }
 
-    /// <summary>Tells the handler that what it deferred is there; on the thread of the client's loop, when the batch is back. Never throws.</summary>
-    /// <param name="output">Takes what the handler sends.</param>
-    public void TellSettled(IBufferWriter<byte> output)
+    /// <summary>Calls OnSettled on the event loop, when the batch is done. Never throws.</summary>
+    /// <param name="output">Receives what the handler sends.</param>
+    public void Settle(IBufferWriter<byte> output)
     {
         var scope = HandlerScope.OfThisThread;
-        scope.Enter(client, output);
-        try
-        {
-            context.Handler.OnSettled(client);
-        }
-        catch (Exception failure)
-        {
-            Failure ??= failure;
-        }
-        finally
-        {
-            scope.Leave();
-        }
-
-        if (scope.ToAll.Length > 0)
-            context.Hubs.Publish(scope.ToAll, static () => { });
+        scope.Enter(client, output, owe: null);
+        var failure = HandlerCall.Event(_context.Handler, client, scope, static (handler, client) => handler.OnSettled(client));
+        Failure ??= failure;
+        scope.Leave();
     }
 
-    /// <summary>Tells the connection that it can have its batch back; on the thread of its loop that needs no hop.</summary>
-    public void Run()
-    {
-        IsUnderWay = false;
-        if (WhenOver is { } call)
-            call();
-        else if (!IsLast)
-            client.Return(this);
-    }
-
-    /// <inheritdoc/>
-    public void Execute() => Run();
-
-    /// <summary>The answers so far are taken: makes it ready for the messages that are left.</summary>
+    /// <summary>Prepares the batch for its remaining messages, after its results were collected.</summary>
     public void Continue()
     {
-        Answers.Dispose();
-        IsDeferred = _owes = _postponed = false;
+        Replies.Dispose();
+        _isDone = false;
+        IsDeferred = _hasPending = _postponed = false;
     }
 
-    /// <summary>Empties it for the next read.</summary>
+    /// <summary>Empties the batch.</summary>
     public void Reset()
     {
         Continue();
         _entries.Clear();
         _input.Dispose();
         _next = 0;
-        IsOnLoop = BeginsOnLoop(context);
-        IsFirst = false;
+        IsFirst = _leftLoop = false;
         Failure = null;
     }
 
-    private void Owe()
+    private void MakeCalls(HandlerScope scope)
     {
-        if (_owes)
-        {
-            Interlocked.Increment(ref _owed);
-            return;
-        }
-
-        // One more for the handler itself: what is there before it has returned does not send the batch back.
-        _owes = true;
-        _owed = 2;
-    }
-
-    private Action OweToAll()
-    {
-        Owe();
-        return Done;
-    }
-
-    private static bool BeginsOnLoop(ClientContext context) =>
-        context.Place == HandlerPlace.LoopFirst || (context.Place == HandlerPlace.Loop && context.Asynchronous is not null);
-
-    /// <returns>Whether they are done.</returns>
-    private bool BeginCalls()
-    {
-        Owe();
-        var (scope, before) = (HandlerScope.OfThisThread, SynchronizationContext.Current);
-        scope.Enter(null, null, owe: _oweToAll ??= OweToAll, sendsAtOnce: true);
-        if (IsOnLoop)
-            SynchronizationContext.SetSynchronizationContext(client.Context);
-        _ = CallAsync(context.Asynchronous!);
-        SynchronizationContext.SetSynchronizationContext(before);
-        scope.Leave();
-        return Interlocked.Decrement(ref _owed) == 0;
-    }
-
-    // Never fails. It goes on where the handler does. What that sends goes out at once and not with the batch, since nobody knows how long the next call takes.
-    private async Task CallAsync(IAsyncBusinessHandler handler)
-    {
-        var begun = context.Metrics.HandlerDuration.Begin();
-        try
-        {
-            if (_begun is { } call)
-            {
-                _begun = null;
-                await call.ConfigureAwait(true);
-            }
-
-            if (IsFirst)
-            {
-                IsFirst = false;
-                await handler.OnConnectedAsync(client, client.Cancellation).ConfigureAwait(true);
-            }
-
-            await CallForMessagesAsync(handler).ConfigureAwait(true);
-            if (IsLast)
-                await handler.OnDisconnectedAsync(client).ConfigureAwait(true);
-        }
-        catch (OperationCanceledException) when (client.Cancellation.IsCancellationRequested)
-        {
-            // The client is gone, and with it whoever would want the rest.
-            _next = _entries.Count;
-        }
-        catch (Exception failure) when (client.Cancellation.IsCancellationRequested)
-        {
-            context.Failures.GoneClient(failure, client.Id);
-            _next = _entries.Count;
-        }
-        catch (Exception failure)
-        {
-            Failure = failure;
-        }
-
-        context.Metrics.HandlerDuration.End(begun);
-        Done();
-    }
-
-    private async ValueTask CallForMessagesAsync(IAsyncBusinessHandler handler)
-    {
-        while (_next < _entries.Count && !client.HoldsBack(context.OutputHighWater))
-        {
-            var entry = _entries[_next];
-            _next++;
-            var message = new ReceivedMessage(entry.Kind, _input.Segment.Slice(entry.Start, entry.Length));
-            bool waits;
-            try
-            {
-                var call = handler.OnMessageAsync(client, message, client.Cancellation);
-                waits = !call.IsCompleted;
-                if (waits)
-                    HandlerScope.OfThisThread.Runner?.RunKept();
-                await call.ConfigureAwait(true);
-            }
-            finally
-            {
-                message.End();
-            }
-
-            // Where each call is to begin on a worker thread the next one goes there.
-            if (waits && context.Place == HandlerPlace.Threads)
-                break;
-        }
-    }
-
-    private void CallHandler()
-    {
+        var handler = _context.Handler;
         if (IsFirst)
         {
             IsFirst = false;
-            context.Handler.OnConnected(client);
+            Failure = HandlerCall.Event(handler, client, scope, static (handler, client) => handler.OnConnected(client));
         }
 
+        // Replies may be many times as long as requests, so the rest of the batch waits when many have been written.
         var input = _input.Pending;
-        while (_next < _entries.Count && Answers.Length <= context.OutputHighWater)
+        while (Failure is null && _next < _entries.Count && Replies.Length <= _context.OutputHighWater && !client.HasBacklog)
         {
             var entry = _entries[_next];
+            Failure = HandlerCall.Message(handler, client, scope, new ClientMessage(entry.Kind, input.Slice(entry.Start, entry.Length)));
+            if (_postponed)
+            {
+                _leftLoop = true;
+                break;
+            }
+
             _next++;
-            context.Handler.OnMessage(client, new ClientMessage(entry.Kind, input.Slice(entry.Start, entry.Length)));
-            if (!_postponed)
-                continue;
-            _next--;
-            IsOnLoop = false;
-            break;
         }
 
         if (IsLast)
-            context.Handler.OnDisconnected(client);
+            Failure = HandlerCall.Event(handler, client, scope, static (handler, client) => handler.OnDisconnected(client));
     }
-}
 
-/// <summary>
-/// Batches of several clients of one loop, on their way to one worker thread. What is done goes back at once, but the loop is
-/// woken for it only at the end or after about the time that a hop costs: should the next handler block for ever, the loop
-/// finds what was done before it by itself, in its next round. A client that has moved to another loop meanwhile is told from there.
-/// </summary>
-internal sealed class ClientBatches(WorkerThread thread, IoLoop loop) : BusinessWork
-{
-    private static readonly long LongestWait = Stopwatch.Frequency / 10_000;
-
-    private readonly List<ClientBatch> _batches = [];
-
-    /// <inheritdoc/>
-    public override int Pieces => _batches.Count;
-
-    public void Add(ClientBatch batch) => _batches.Add(batch);
-
-    /// <inheritdoc/>
-    public override void Run()
+    private bool EndCalls(HandlerScope scope)
     {
-        var since = Stopwatch.GetTimestamp();
-        foreach (var batch in _batches)
+        scope.Leave();
+        _context.Metrics.HandlerDuration.End(_startedAt);
+
+        // A batch without pending work completes without an interlocked operation.
+        if (_hasPending && Interlocked.Decrement(ref _pending) != 0)
+            return false;
+        _isDone = true;
+        return true;
+    }
+
+    private void AddPending()
+    {
+        if (_hasPending)
         {
-            if (batch.Handle())
-                loop.PostForNextRound(batch);
-            if (batch.IsLast)
-                thread.Leave();
-            thread.Done();
-            if (Stopwatch.GetTimestamp() - since < LongestWait)
-                continue;
-            loop.WakeIfSleeping();
-            since = Stopwatch.GetTimestamp();
-        }
-
-        loop.WakeIfSleeping();
-    }
-}
-
-/// <summary>Tells the handler when one round of a loop has brought it everything that was at hand, so that it can hand that on in one piece.</summary>
-internal sealed class HandlerRound : IRoundEnd
-{
-    [ThreadStatic]
-    private static HandlerRound? _ofThisThread;
-
-    private ClientContext? _context;
-
-    /// <summary>The round of the loop that runs on the calling thread.</summary>
-    public static HandlerRound OfThisThread => _ofThisThread ??= new HandlerRound();
-
-    /// <summary>The handler is shown messages in this round.</summary>
-    public void Include(ClientContext context, Connection connection)
-    {
-        if (_context is not null)
+            Interlocked.Increment(ref _pending);
             return;
-        _context = context;
-        connection.AtRoundEnd(this);
+        }
+
+        // One more for the handler itself, so that work that completes before the handler returns does not complete the batch.
+        _hasPending = true;
+        _pending = 2;
     }
 
-    /// <inheritdoc/>
-    public void RoundEnded()
+    private Action BeginFanOut()
     {
-        var context = _context!;
-        _context = null;
-        try
-        {
-            context.Handler.OnRoundEnd();
-        }
-        catch (Exception failure)
-        {
-            context.Failures.Round(failure);
-        }
+        AddPending();
+        return Done;
     }
 }

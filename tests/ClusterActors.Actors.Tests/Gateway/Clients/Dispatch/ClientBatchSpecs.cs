@@ -5,6 +5,8 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Gateway.Clients.Dispatch;
+using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
@@ -14,7 +16,7 @@ using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Transport.Polling;
 
-namespace ClusterActors.Actors.Tests.Gateway.Clients;
+namespace ClusterActors.Actors.Tests.Gateway.Clients.Dispatch;
 
 /// <summary>A client's messages on a worker thread, without one: the connection is real, the thread is the test's.</summary>
 public sealed class ClientBatchSpecs : IAsyncLifetime
@@ -38,6 +40,14 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
             arrived.SetResult(connection);
             return Akka.Actor.Props.Create(() => new Idle(connection, listener));
         }
+    }
+
+    private sealed record Woken;
+
+    /// <summary>Reports that a batch has woken it.</summary>
+    private sealed class Dispatcher(ClientHandle client) : BlockingDispatcher(client)
+    {
+        protected override void Resume() => Client.Tell(new Woken());
     }
 
     private readonly ActorSystem _system = ActorSystem.Create("batch", "akka { loglevel = OFF, stdout-loglevel = OFF }");
@@ -67,15 +77,18 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         await _system.Terminate().WaitAsync(Eventually.Limit);
     }
 
-    private ClientBatch Create(ScriptedHandler handler)
+    private ClientBatch Create(ScriptedHandler handler, bool isLast = false)
     {
         var hubs = new Broadcaster(_loops);
         var clients = new ConnectionLimit(10);
-        handler.Start(new BusinessHost(clients, hubs));
+        var order = new DeliveryOrder(_loops, hubs);
+        handler.Start(new BusinessHost(clients, order));
         var context = new ClientContext(
-            LinkHost.Settings, clients, handler, HandlerPlace.Threads, new WorkerThreads(), hubs, ActorRefs.Nobody, new BusinessFailures(NoLogger.Instance, "test"), 1024, 512, new PortOpening(),
-            NodeMetrics.Of(_system));
-        return new ClientBatch(context, new ClientHandle(_connection!, _actor!.Ref, 1024));
+            LinkHost.Settings, clients, handler, client => new Dispatcher(client), new WorkerThreads(), hubs, ActorRefs.Nobody, new BusinessFailures(NoLogger.Instance, "test"), 1024, 512, new PortOpening(),
+            NodeMetrics.Of(_system))
+        { Order = order, Work = new HandlerWork(NoLogger.Instance, LogThrottle.Of(_system), NodeMetrics.Of(_system).Meter) };
+        var handle = new ClientHandle(_connection!, _actor!.Ref, context);
+        return new ClientBatch(handle, context.CreateDispatcher(handle)) { IsLast = isLast };
     }
 
     private static void Add(ClientBatch batch, params string[] messages)
@@ -98,7 +111,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         Assert.True(batch.Handle());
 
         Assert.Equal(["connected", "a", "", "b"], Calls(handler));
-        Assert.Equal([.. Wire.Text("welcome"), .. Wire.Text("a"), .. Wire.Text(""), .. Wire.Text("b")], batch.Answers.Pending.ToArray());
+        Assert.Equal([.. Wire.Text("welcome"), .. Wire.Text("a"), .. Wire.Text(""), .. Wire.Text("b")], batch.Replies.Pending.ToArray());
         Assert.Null(batch.Failure);
     }
 
@@ -121,7 +134,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
 
         Assert.Equal("no", batch.Failure?.Message);
         Assert.Equal(["good", "bad"], Calls(handler));
-        Assert.Equal([.. Wire.Text("good"), .. Wire.Text("bad")], batch.Answers.Pending.ToArray());
+        Assert.Equal([.. Wire.Text("good"), .. Wire.Text("bad")], batch.Replies.Pending.ToArray());
     }
 
     [Fact]
@@ -137,26 +150,25 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         batch.Handle();
 
         batch.Reset();
-        Assert.Equal(0, batch.Count);
+        Assert.Equal(0, batch.Remaining);
         Add(batch, "again");
         batch.Handle();
 
         Assert.Null(batch.Failure);
         Assert.Equal(["connected", "bad", "again"], Calls(handler));
-        Assert.Equal(Wire.Text("again"), batch.Answers.Pending.ToArray());
+        Assert.Equal(Wire.Text("again"), batch.Replies.Pending.ToArray());
     }
 
     [Fact]
-    public void The_last_batch_tells_of_the_end_and_its_failure_is_nobodys()
+    public void The_last_batch_reports_the_end_and_keeps_its_failure()
     {
         var handler = new ScriptedHandler(neverBlocks: false) { Disconnected = _ => throw new InvalidOperationException("too late") };
-        var batch = Create(handler);
-        batch.IsLast = true;
+        var batch = Create(handler, isLast: true);
 
         Assert.True(batch.Handle());
 
         Assert.Equal(["disconnected"], Calls(handler));
-        Assert.Null(batch.Failure);
+        Assert.Equal("too late", batch.Failure?.Message);
     }
 
     [Fact]
@@ -172,7 +184,8 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
             Assert.Equal(0, _actor!.Waiting);
         }
 
-        Assert.Same(batch, (await _actor!.NextAsync<ClientBatch>()).Message);
+        await _actor!.NextAsync<Woken>();
+        Assert.True(batch.IsDone);
     }
 
     [Fact]
@@ -185,9 +198,10 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
 
         Assert.True(kept!.Say("later"));
 
-        Assert.Equal(0, batch.Answers.Length);
+        Assert.Equal(0, batch.Replies.Length);
         await _actor!.NextAsync<ClientHandle.PushesWait>();
-        Assert.Equal(Wire.Text("later"), ((ClientHandle)kept!).TakePushes()!.Take(out _, out _).ToArray());
+        _loops.RunOnLane(_connection!.LaneNumber, _ => ((ClientHandle)kept!).WritePushes());
+        Assert.Equal(Wire.Text("later"), await _far!.ReadExactlyAsync(Wire.Text("later").Length));
     }
 
     [Fact]
@@ -224,11 +238,11 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         Assert.Equal(0, _actor!.Waiting);
         owed[0].Done();
 
-        Assert.Same(batch, (await _actor.NextAsync<ClientBatch>()).Message);
+        await _actor.NextAsync<Woken>();
         Assert.True(batch.IsDeferred);
-        batch.TellSettled(batch.Answers);
+        batch.Settle(batch.Replies);
         Assert.Equal(["a", "b", "settled"], Calls(handler));
-        Assert.Equal(Wire.Text("both"), batch.Answers.Pending.ToArray());
+        Assert.Equal(Wire.Text("both"), batch.Replies.Pending.ToArray());
     }
 
     [Fact]
@@ -269,7 +283,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
             await Task.WhenAll(done);
 
             if (!isDone)
-                await _actor!.NextAsync<ClientBatch>();
+                await _actor!.NextAsync<Woken>();
             Assert.Equal(0, _actor!.Waiting);
         }
     }
@@ -301,15 +315,15 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         Assert.False(batch.Handle());
         Assert.Equal(["early", "write", "read"], Calls(handler));
         owed!.Done();
-        batch.TellSettled(batch.Answers);
+        batch.Settle(batch.Replies);
         Assert.True(batch.IsUnfinished);
-        Assert.Equal([.. Wire.Text("early"), .. Wire.Text("written")], batch.Answers.Pending.ToArray());
+        Assert.Equal([.. Wire.Text("early"), .. Wire.Text("written")], batch.Replies.Pending.ToArray());
         batch.Continue();
 
         Assert.True(batch.Handle());
         Assert.False(batch.IsUnfinished || batch.IsDeferred);
         Assert.Equal(["early", "write", "read", "settled", "read", "behind"], Calls(handler));
-        Assert.Equal([.. Wire.Text("read"), .. Wire.Text("behind")], batch.Answers.Pending.ToArray());
+        Assert.Equal([.. Wire.Text("read"), .. Wire.Text("behind")], batch.Replies.Pending.ToArray());
     }
 
     [Fact]
@@ -350,11 +364,11 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
 
         Assert.False(batch.Handle());
         owed!.Done();
-        batch.TellSettled(batch.Answers);
+        batch.Settle(batch.Replies);
 
         Assert.Equal("no", batch.Failure?.Message);
         Assert.False(batch.IsUnfinished);
-        Assert.Equal(Wire.Text("written"), batch.Answers.Pending.ToArray());
+        Assert.Equal(Wire.Text("written"), batch.Replies.Pending.ToArray());
     }
 
     [Fact]
@@ -368,7 +382,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         Add(batch, "a");
         batch.Handle();
 
-        batch.TellSettled(batch.Answers);
+        batch.Settle(batch.Replies);
 
         Assert.Equal("no", batch.Failure?.Message);
     }
@@ -381,11 +395,11 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
 
         Assert.True(batch.Handle());
         Assert.True(batch.IsUnfinished);
-        Assert.Equal(2, batch.Answers.Pending.Count((byte)0x81));
+        Assert.Equal(2, batch.Replies.Pending.Count((byte)0x81));
         batch.Continue();
 
         Assert.True(batch.Handle());
         Assert.False(batch.IsUnfinished);
-        Assert.Equal(2, batch.Answers.Pending.Count((byte)0x81));
+        Assert.Equal(2, batch.Replies.Pending.Count((byte)0x81));
     }
 }

@@ -1,0 +1,221 @@
+using System.Collections.Concurrent;
+using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Worker;
+
+namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+
+/// <summary>
+/// Calls an asynchronous handler, one call at a time. Messages that arrive while a call awaits wait in a bounded queue.
+/// The two subclasses decide on which thread a call starts.
+/// </summary>
+internal abstract class AsyncDispatcher : ClientDispatcher
+{
+    private readonly IAsyncBusinessHandler _handler;
+    private ConcurrentQueue<(AsyncCall Call, int Bytes)>? _waiting;
+    private int _waitingBytes;
+    private volatile bool _isRunning;
+    private volatile bool _isExpelled;
+    private Exception? _failure;
+    private Stage _stage;
+
+    protected AsyncDispatcher(ClientHandle client, IAsyncBusinessHandler handler)
+        : base(client)
+    {
+        _handler = handler;
+        client.EnableCancellation();
+    }
+
+    private enum Stage
+    {
+        Connected,
+        Disconnected,
+        LastCallQueued,
+        Ended,
+    }
+
+    /// <inheritdoc/>
+    public override bool IsBusy => !IsIdle || base.IsBusy;
+
+    /// <inheritdoc/>
+    public override bool WantsInput => HasRoom && base.WantsInput;
+
+    /// <inheritdoc/>
+    public override bool CanCancel => true;
+
+    /// <summary>Whether no call is running or waiting, and the result of the last one has been collected.</summary>
+    protected bool IsIdle => !IsStarted && _waiting is null;
+
+    /// <summary>Whether calls were started whose results <see cref="Resume"/> has not collected yet.</summary>
+    protected bool IsStarted { get; private set; }
+
+    protected int WaitingCount => _waiting?.Count ?? 0;
+
+    private bool HasRoom => Volatile.Read(ref _waitingBytes) < ReadAheadBytes;
+
+    /// <inheritdoc/>
+    public override void Connect()
+    {
+        Enqueue(AsyncCall.Connected, 0);
+        Start();
+    }
+
+    /// <inheritdoc/>
+    public override bool Receive(MessageKind kind, ReadOnlySpan<byte> payload)
+    {
+        Enqueue(new AsyncCall(new ReceivedMessage(kind, payload.ToArray())), payload.Length + MessageOverhead);
+        return HasRoom;
+    }
+
+    /// <inheritdoc/>
+    public override void EndRead()
+    {
+        LeaveLoopScope();
+        if (!IsIdle)
+            Resume();
+    }
+
+    /// <inheritdoc/>
+    public override void Disconnect(bool wasExpelled)
+    {
+        _stage = Stage.Disconnected;
+        _isExpelled = wasExpelled;
+        Resume();
+    }
+
+    /// <inheritdoc/>
+    protected override void Resume()
+    {
+        while (!_isRunning && _stage != Stage.Ended)
+        {
+            if (IsStarted)
+                CollectResult();
+            if (_stage == Stage.Disconnected)
+                PrepareLastCall();
+            if (_waiting is not { IsEmpty: false })
+            {
+                BecomeIdle();
+                return;
+            }
+
+            // Disconnect follows when the connection has closed, and decides about the waiting messages.
+            if (Client.IsGone ? _stage == Stage.Connected : Client.WaitForOutput())
+                return;
+            Start();
+        }
+    }
+
+    /// <summary>Has <see cref="RunWaitingCalls"/> called on the thread where calls start.</summary>
+    protected abstract void StartWaitingCalls();
+
+    /// <summary>Returns when the current run of calls began. The call that awaits then records the duration of the run.</summary>
+    protected abstract long TakeStartTime();
+
+    /// <summary>Called on the event loop when no call is running or waiting.</summary>
+    /// <param name="isEnded">Whether the last call has completed.</param>
+    protected virtual void OnIdle(bool isEnded)
+    {
+    }
+
+    /// <summary>Makes waiting calls until one of them has to await, or too many replies are buffered.</summary>
+    /// <returns>True when no call is left running. Otherwise that call wakes the dispatcher when it completes.</returns>
+    protected bool RunWaitingCalls(HandlerScope scope, int limit)
+    {
+        for (; limit > 0 && _waiting!.TryDequeue(out var next); limit--)
+        {
+            Interlocked.Add(ref _waitingBytes, -next.Bytes);
+            if (!TryCall(scope, next.Call))
+                return false;
+            if (_isExpelled || (scope.Client is null ? Client.HasBacklog : Client.IsOutputHigh))
+                break;
+        }
+
+        _isRunning = false;
+        return true;
+    }
+
+    /// <summary>Starts one call.</summary>
+    /// <returns>True when it has already succeeded.</returns>
+    protected bool TryCall(HandlerScope scope, AsyncCall call)
+    {
+        if (HandlerCall.Start(_handler, Client, scope, call) is not { } completion)
+        {
+            // The call may have completed on another thread. What it sent from there goes before the next reply.
+            if (scope.Client is not null)
+                Client.WritePushes();
+            return true;
+        }
+
+        IsStarted = _isRunning = true;
+        _ = WakeAfterAsync(completion, TakeStartTime());
+        return false;
+    }
+
+    /// <summary>Gives up the waiting calls because no thread is left to make them.</summary>
+    protected void Abandon()
+    {
+        SkipWaitingMessages();
+        _isRunning = false;
+    }
+
+    private async Task WakeAfterAsync(Task<Exception?> completion, long begun)
+    {
+        _failure = await completion.ConfigureAwait(false);
+        Context.Metrics.HandlerDuration.End(begun);
+        _isRunning = false;
+        Wake();
+    }
+
+    private void Start()
+    {
+        IsStarted = _isRunning = true;
+        StartWaitingCalls();
+    }
+
+    private void Enqueue(AsyncCall call, int bytes)
+    {
+        Interlocked.Add(ref _waitingBytes, bytes);
+        (_waiting ??= new()).Enqueue((call, bytes));
+    }
+
+    private void CollectResult()
+    {
+        IsStarted = false;
+        Client.WritePushes();
+        Client.Present?.OnCallCompleted();
+        if (_failure is not { } failure)
+            return;
+        _failure = null;
+        SkipWaitingMessages();
+        if (failure is not OperationCanceledException || !Client.Cancellation.IsCancellationRequested)
+            Fail(failure);
+    }
+
+    private void PrepareLastCall()
+    {
+        if (_isExpelled)
+            SkipWaitingMessages();
+        if (_waiting is { IsEmpty: false })
+            return;
+        _stage = Stage.LastCallQueued;
+        Enqueue(AsyncCall.Disconnected, 0);
+    }
+
+    private void SkipWaitingMessages()
+    {
+        Context.Work.CountSkipped(Client.Id, _waiting?.Count(waiting => waiting.Call.Message is not null) ?? 0);
+        _waiting = null;
+        _waitingBytes = 0;
+    }
+
+    private void BecomeIdle()
+    {
+        // An idle client holds no queue.
+        _waiting = null;
+        var isEnded = _stage == Stage.LastCallQueued;
+        OnIdle(isEnded);
+        if (!isEnded)
+            return;
+        _stage = Stage.Ended;
+        Context.Work.End();
+    }
+}

@@ -1,0 +1,69 @@
+using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Worker.Threads;
+
+namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
+
+/// <summary>Starts each call of an asynchronous handler on the client's worker thread (<c>worker.execution = threads</c>).</summary>
+internal sealed class AsyncThreadDispatcher(ClientHandle client, IAsyncBusinessHandler handler) : AsyncDispatcher(client, handler), IThreadWork
+{
+    private ThreadAffinity _affinity = new(client.Context.Threads);
+    private long _queuedAt;
+    private long _startedAt;
+    private int _calls;
+
+    /// <inheritdoc/>
+    public ClientDispatcher Dispatcher => this;
+
+    /// <inheritdoc/>
+    public bool Handle()
+    {
+        Context.Metrics.TimeInQueue.End(_queuedAt);
+        _startedAt = Context.Metrics.HandlerDuration.Begin();
+        var begun = _startedAt;
+
+        // Replies are pushed rather than buffered, because the call may continue on another thread at any moment.
+        var scope = HandlerScope.OfThisThread;
+        scope.Enter(client: null, replies: null, BeginFanOut);
+        var isDone = RunWaitingCalls(scope, _calls);
+        scope.Leave();
+        if (isDone)
+            Context.Metrics.HandlerDuration.End(begun);
+        return isDone;
+    }
+
+    /// <inheritdoc/>
+    public override void LeaveRetiredThread()
+    {
+        if (!IsStarted && _affinity.Thread is not null)
+            _affinity.Join();
+    }
+
+    /// <inheritdoc/>
+    protected override void StartWaitingCalls()
+    {
+        if (_affinity.Join() is not { } thread)
+        {
+            Abandon();
+            Client.Present?.CloseForShutdown();
+            return;
+        }
+
+        // Messages that arrive from now on wait for the next turn, so that one client cannot occupy the thread.
+        _calls = WaitingCount;
+        _queuedAt = Context.Metrics.TimeInQueue.Begin();
+        WorkerOutbox.OfThisThread.Add(thread, this, Connection);
+    }
+
+    /// <inheritdoc/>
+    protected override void OnIdle(bool isEnded)
+    {
+        if (isEnded)
+            _affinity.Thread?.Leave();
+        else
+            LeaveRetiredThread();
+    }
+
+    /// <inheritdoc/>
+    protected override long TakeStartTime() => _startedAt;
+}

@@ -1,0 +1,34 @@
+using System.Collections.Immutable;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Transport.Connections;
+
+namespace ClusterActors.Actors.Gateway.Clients;
+
+/// <summary>
+/// Sends a client the message history of a group as fast as the client reads it. The history may be larger than
+/// <c>connection.outputLimit</c>, and only the piece in flight is copied. Later messages wait behind it.
+/// </summary>
+internal sealed class HistoryReplay(ClientHandle client, ImmutableArray<ExchangeMessage> messages) : IOutputSource
+{
+    private const int PieceBytes = 32 * 1024;
+
+    private int _next;
+
+    /// <summary>Starts the replay after everything that was sent to the client before. On the client's event loop only.</summary>
+    public static void Start(ClientHandle client, ImmutableArray<ExchangeMessage> messages)
+    {
+        client.WritePushes();
+        client.Connection.Send(new HistoryReplay(client, messages));
+    }
+
+    /// <inheritdoc/>
+    public void WriteNext(OutputBuffer output)
+    {
+        while (_next < messages.Length && output.Length < PieceBytes)
+        {
+            var message = messages[_next++];
+            client.WriteFrame(output, ClientHandle.ToOpcode(message.Kind), message.Payload.Span);
+            client.Hub.Counters.Sent(1, message.Payload.Length);
+        }
+    }
+}
