@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures whole servers and compares them with the goals; docs/benchmarks.md tells what and why.
 # usage: run.sh [reports] [echo-loop] [echo-threads] [async] [websocket] [uwebsockets] [wss] [idle] [groups] [links] [commands] [threads]
-#               [authority] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [ready]      (none named: all)
+#               [authority] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [ready] [baseline]      (none named: all)
 # Exit status: 0 every goal was met, 1 one was missed, 2 something could not be measured.
 
 set -u -o pipefail
@@ -20,7 +20,7 @@ AUTHORITY_PAUSE=${AUTHORITY_PAUSE:-8}
 AUTHORITY_LOAD=${AUTHORITY_LOAD:-20}
 AUTHORITY_EVENTS=${AUTHORITY_EVENTS:-} # some of them, separated by spaces; empty: all
 NODE_COMMAND=${NODE_COMMAND:-}   # the node to measure, without "run"; empty: the one of this source, built in Release
-BASELINE=${BASELINE:-}           # an earlier version, likewise, that async and store-slow compare with; empty: the node itself, and store-slow is skipped
+BASELINE=${BASELINE:-}           # an earlier version, likewise, that baseline and store-slow compare with; empty: both are skipped
 UWEBSOCKETS=${UWEBSOCKETS:-}     # an echo server of uWebSockets, which takes its port as argument; empty: scenario uwebsockets is skipped
 PROCESSORS=${PROCESSORS:-none}   # awake in store-local and store-one: none; both, all the time; node, while it works (worker.processors), and not for Redis
 FIRST_PORT=${FIRST_PORT:-$((20000 + RANDOM % 8000))} # of those that servers are started on
@@ -44,6 +44,7 @@ say() { printf '%s\n' "$*" >&2; }
 source "$here/processes.sh"
 source "$here/authority.sh"
 source "$here/store.sh"
+source "$here/baseline.sh"
 
 # ------------------------------------------------------------ figures
 
@@ -86,7 +87,7 @@ load() { # NAME OPTION... : sets line to what wireload printed
   [[ -n $line ]] || { say "wireload printed nothing for $name"; return 1; }
 }
 
-compare() { # SCENARIO LIMIT A_NAME A_PORT A_PID B_NAME B_PORT B_PID DEPTH OPTION... : A B A B, ratio B/A
+compare() { # SCENARIO LIMIT A_NAME A_PORT A_PID B_NAME B_PORT B_PID DEPTH OPTION... : A B A B, ratio B/A; LIMIT - sets no goal
   local scenario=$1 limit=$2 a=$3 a_port=$4 a_pid=$5 b=$6 b_port=$7 b_pid=$8 depth=$9 pair slice a_us b_us errors=0
   local -a ratios=() shown=() a_slices b_slices
   shift 9
@@ -112,7 +113,9 @@ compare() { # SCENARIO LIMIT A_NAME A_PORT A_PID B_NAME B_PORT B_PID DEPTH OPTIO
   done
   local ratio
   ratio=$(median "${ratios[@]}")
-  record "$scenario" "depth $depth, $b/$a us: ${shown[*]}" "$(printf '%.2fx' "$ratio")" "<= ${limit}x" "$(verdict "$ratio" "$limit" "$errors")"
+  local goal="<= ${limit}x"
+  [[ $limit != - ]] || goal=none limit=$ratio
+  record "$scenario" "depth $depth, $b/$a us: ${shown[*]}" "$(printf '%.2fx' "$ratio")" "$goal" "$(verdict "$ratio" "$limit" "$errors")"
 }
 
 # ------------------------------------------------------------ scenarios
@@ -149,19 +152,17 @@ async() { # against the built-in echo, which never blocks, and against the same 
   local -a usual=("${node[@]}")
   local -a node=("${usual[@]}")
   local echo_port echo_pid threads_port threads_pid at_once_port at_once_pid depth
-  [[ -z $BASELINE ]] || read -r -a node <<<"$BASELINE"
   start_node business worker.handler=echo || return 1
   echo_port=$business_port echo_pid=$server_pid
   start_node business worker.handler=echo worker.execution=threads || return 1
   threads_port=$business_port threads_pid=$server_pid
-  node=("${usual[@]}")
   beside_node || return 1
   start_node business 'worker.handler="ClusterActors.Benchmarks.Threads.AsyncEcho, ClusterActors.Benchmarks"' || return 1
   at_once_port=$business_port at_once_pid=$server_pid
   start_node business 'worker.handler="ClusterActors.Benchmarks.Threads.YieldingEcho, ClusterActors.Benchmarks"' || return 1
   for depth in 1 32; do
     compare async 1.1 echo "$echo_port" "$echo_pid" at-once "$at_once_port" "$at_once_pid" "$depth" -P 100 || return 1
-    compare async 1.0 threads "$threads_port" "$threads_pid" yielding "$business_port" "$server_pid" "$depth" -P 100 || return 1
+    compare async - threads "$threads_port" "$threads_pid" yielding "$business_port" "$server_pid" "$depth" -P 100 || return 1
   done
 }
 
@@ -378,7 +379,7 @@ print_table() {
 
 main() {
   local scenario
-  local -a all=(reports echo-loop echo-threads async websocket uwebsockets wss idle groups links commands threads authority store-local store-one store-slow store-memory store-restore ready) chosen=("$@")
+  local -a all=(reports echo-loop echo-threads async websocket uwebsockets wss idle groups links commands threads authority store-local store-one store-slow store-memory store-restore ready baseline) chosen=("$@")
   ((${#chosen[@]})) || chosen=("${all[@]}")
   for scenario in "${chosen[@]}"; do
     [[ " ${all[*]} " == *" $scenario "* ]] && continue

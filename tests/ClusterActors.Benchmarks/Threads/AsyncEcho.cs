@@ -21,3 +21,24 @@ public sealed class YieldingEcho : IAsyncBusinessHandler
         client.Send(message.Kind, message.Bytes);
     }
 }
+
+/// <summary>An asynchronous handler that returns every message through a group whose only member is the sender.</summary>
+public sealed class GroupEcho : IAsyncBusinessHandler
+{
+    private IBusinessHost? _host;
+
+    public void Start(IBusinessHost host) => _host = host;
+
+    public ValueTask OnConnectedAsync(IClient client, CancellationToken cancellation)
+    {
+        client.State = $"client {client.Id}";
+        _host!.Groups.Add(client, (string)client.State);
+        return ValueTask.CompletedTask;
+    }
+
+    public ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation)
+    {
+        _host!.SendToGroup((string)client.State!, message.Kind, message.Bytes);
+        return ValueTask.CompletedTask;
+    }
+}
