@@ -13,7 +13,8 @@ namespace ClusterActors.Web.Api;
 /// What the console can do, as JSON with the members of <c>--json</c>. What changes something also says the line of the console that does the same. <c>openapi.json</c> describes it.
 /// </summary>
 /// <param name="managers">Who is asked.</param>
-internal sealed class ApiEndpoints(ManagerPool managers)
+/// <param name="access">Decides who may see events.</param>
+internal sealed class ApiEndpoints(ManagerPool managers, AccessRules access)
 {
     private const string Document = "ClusterActors.openapi.json";
 
@@ -65,6 +66,14 @@ internal sealed class ApiEndpoints(ManagerPool managers)
     private async Task<string?> ShowFleetAsync(HttpContext context)
     {
         var events = (int)(NumberOf(context, "events", 0, FleetEvent.MaxEvents) ?? 0);
+        if (events > 0 && !access.MaySeeEvents(Guard.UserOf(context)))
+        {
+            context.Response.Headers.WWWAuthenticate = "Bearer";
+            await Problem.WriteAsync(context, StatusCodes.Status401Unauthorized, FailureCode.NotAuthorized,
+                "Events name operators, so they require a secret. Send it as Authorization: Bearer, or omit the parameter events.");
+            return null;
+        }
+
         return ReplyJson.Of(await managers.ViewAsync(events, context.RequestAborted));
     }
 

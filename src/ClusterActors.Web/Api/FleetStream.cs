@@ -13,8 +13,9 @@ namespace ClusterActors.Web.Api;
 /// The fleet as it changes: <c>/api/v1/stream</c>, server-sent events. One question a second to the managers does for all who listen, and none is asked while nobody does.
 /// </summary>
 /// <param name="managers">Who is asked.</param>
+/// <param name="access">Decides who may see events.</param>
 /// <param name="time">The clock.</param>
-internal sealed class FleetStream(ManagerPool managers, TimeProvider time)
+internal sealed class FleetStream(ManagerPool managers, AccessRules access, TimeProvider time)
 {
     private const int MostListeners = 64;
     private const int Events = 50;
@@ -24,8 +25,9 @@ internal sealed class FleetStream(ManagerPool managers, TimeProvider time)
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(15);
 
     private readonly Channel<bool> _somebodyCame = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
-    private ImmutableList<Channel<string>> _listeners = [];
-    private string? _last;
+    private ImmutableList<Channel<FleetSnapshot>> _listeners = [];
+    private FleetSnapshot? _last;
+    private bool _eventsRefused;
 
     /// <summary>Maps it.</summary>
     /// <param name="routes">The routes of the http port.</param>
@@ -47,7 +49,7 @@ internal sealed class FleetStream(ManagerPool managers, TimeProvider time)
                     await Task.Delay(rest, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            _last = null;
+            (_last, _eventsRefused) = (null, false);
         }
     }
 
@@ -63,24 +65,30 @@ internal sealed class FleetStream(ManagerPool managers, TimeProvider time)
         }
     }
 
-    private async Task<string> LookAsync(CancellationToken stop)
+    private async Task<FleetSnapshot> LookAsync(CancellationToken stop)
     {
         try
         {
-            var view = await managers.ViewAsync(Events, stop).ConfigureAwait(false);
+            var view = await managers.ViewAsync(_eventsRefused ? 0 : Events, stop).ConfigureAwait(false);
             managers.Learn(view);
-            return $"event: fleet\ndata: {ReplyJson.Of(view)}\n\n";
+            return _eventsRefused ? FleetSnapshot.WithoutEvents(view) : FleetSnapshot.Of(view);
+        }
+        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.NotAuthorized && !_eventsRefused)
+        {
+            // A dashboard that was started without the fleet's secret may still be allowed to see the servers.
+            _eventsRefused = true;
+            return await LookAsync(stop).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is FleetException or OperationCanceledException)
         {
-            return $"event: lost\ndata: {ReplyJson.Write(json => json.WriteString("detail", failure.Message))}\n\n";
+            return FleetSnapshot.Lost(failure.Message);
         }
     }
 
     private async Task ListenAsync(HttpContext context, CancellationToken stop)
     {
         // Who does not keep up misses what is no longer new.
-        var listener = Channel.CreateBounded<string>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+        var listener = Channel.CreateBounded<FleetSnapshot>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
         if (!ImmutableInterlocked.Update(ref _listeners, static (all, one) => all.Count < MostListeners ? all.Add(one) : all, listener))
         {
             context.Response.Headers.RetryAfter = "10";
@@ -98,9 +106,10 @@ internal sealed class FleetStream(ManagerPool managers, TimeProvider time)
             context.Response.ContentType = "text/event-stream";
             await context.Response.WriteAsync("retry: 1000\n\n", end.Token);
             await context.Response.Body.FlushAsync(end.Token);
-            await foreach (var text in listener.Reader.ReadAllAsync(end.Token))
+            var maySeeEvents = access.MaySeeEvents(Guard.UserOf(context));
+            await foreach (var snapshot in listener.Reader.ReadAllAsync(end.Token))
             {
-                await context.Response.WriteAsync(text, end.Token);
+                await context.Response.WriteAsync(maySeeEvents ? snapshot.Full : snapshot.Redacted, end.Token);
                 await context.Response.Body.FlushAsync(end.Token);
             }
         }

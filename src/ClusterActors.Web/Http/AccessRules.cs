@@ -20,6 +20,9 @@ internal sealed record AccessRules
     /// <summary>Whether anybody can prove anything.</summary>
     public bool HasSecrets => Operators.Length + Viewers.Length > 0;
 
+    /// <summary>Returns whether a user may see events. They name operators, so they need a secret wherever one exists.</summary>
+    public bool MaySeeEvents(WebUser user) => user.MaySee && (user.HasProven || !HasSecrets);
+
     /// <summary>Those of a node.</summary>
     /// <param name="security">Its secrets.</param>
     /// <param name="isOnLoopback">Whether only this machine reaches the port.</param>

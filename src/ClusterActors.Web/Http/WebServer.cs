@@ -46,7 +46,7 @@ internal static class WebServer
         var guard = new Guard(plan.Access, plan.Names, sessions, plan.Time, plan.Refused);
         app.Use((context, next) => guard.InvokeAsync(context, () => next(context)));
         app.MapHealth(plan.Node);
-        var stream = new FleetStream(plan.Managers, plan.Time);
+        var stream = new FleetStream(plan.Managers, plan.Access, plan.Time);
         MapApi(app, plan, guard, sessions, stream, stop);
         plan.Ticket?.Map(app, sessions);
         if (plan.Node is { } node)
@@ -61,7 +61,7 @@ internal static class WebServer
     public static void MapApi(IEndpointRouteBuilder routes, WebPlan plan, Guard guard, Sessions sessions, FleetStream stream, CancellationToken stop)
     {
         routes.MapSession(plan, guard, sessions);
-        new ApiEndpoints(plan.Managers).Map(routes);
+        new ApiEndpoints(plan.Managers, plan.Access).Map(routes);
         routes.MapLog(plan.Node);
         plan.History.Map(routes);
         stream.Map(routes, stop);

@@ -1,5 +1,6 @@
 using System.Net;
 using ClusterActors.Node.Tests.Client;
+using ClusterActors.Node.Tests.Processes;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Operator;
@@ -45,6 +46,26 @@ public sealed class DashboardCommandSpecs : IDisposable
 
         Assert.StartsWith("""{"signedIn":true,"maySee":true,"maySteer":false,""", await browser.GetStringAsync(new Uri("/api/v1/session", UriKind.Relative)), StringComparison.Ordinal);
         Assert.Equal("""{"signedIn":false,"maySee":false,"maySteer":false}""", await stranger.GetStringAsync(new Uri("/api/v1/session", UriKind.Relative)));
+        await _stop.CancelAsync();
+        Assert.Equal(0, await run.WaitAsync(Eventually.Limit));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Without_the_secret_of_the_fleet_it_streams_the_servers_without_events()
+    {
+        await using var node = await NodeProcess.RunManagerAsync($"security.secretFile=\"{_files.Write("secret", "a-secret-for-this-test")}\"");
+        var run = _console.RunAsync(_stop.Token, "dashboard", "--port", "0", "--manager", node.Manager.ToString());
+        using var browser = new HttpClient { BaseAddress = await AddressAsync() };
+
+        using (var stream = new StreamReader(await browser.GetStreamAsync(new Uri("/api/v1/stream", UriKind.Relative))))
+        {
+            using var limit = new CancellationTokenSource(Eventually.Limit);
+            while (await stream.ReadLineAsync(limit.Token) is not ("event: fleet" or null))
+                continue;
+            Assert.Contains("\"eventsHidden\":true", await stream.ReadLineAsync(limit.Token), StringComparison.Ordinal);
+        }
+
         await _stop.CancelAsync();
         Assert.Equal(0, await run.WaitAsync(Eventually.Limit));
     }

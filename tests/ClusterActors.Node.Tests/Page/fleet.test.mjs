@@ -36,6 +36,8 @@ test("a server that left is no trouble, one that was lost is", () => {
   assert.equal(worst(events("came", "draining", "gone"))[0], Level.fact);
   assert.equal(worst(events("came", "unreachable", "gone"))[0], Level.warning);
   assert.equal(worst(gone)[0], Level.warning);
+  assert.equal(worst({ ...gone, eventsHidden: true, left: ["b"] })[0], Level.fact);
+  assert.equal(worst({ ...gone, eventsHidden: true, left: [] })[0], Level.warning);
 });
 
 test("a server without a fleet needs no manager", () =>

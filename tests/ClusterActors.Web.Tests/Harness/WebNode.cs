@@ -81,7 +81,7 @@ internal sealed class WebNode : IAsyncDisposable
             Refused = (_, _) => { },
         };
         var sessions = new Sessions(TimeProvider.System);
-        WebServer.MapApi(routes, plan, new Guard(rules, plan.Names, sessions, plan.Time, plan.Refused), sessions, new FleetStream(plan.Managers, plan.Time), default);
+        WebServer.MapApi(routes, plan, new Guard(rules, plan.Names, sessions, plan.Time, plan.Refused), sessions, new FleetStream(plan.Managers, rules, plan.Time), default);
         return routes.DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>()
             .Where(endpoint => endpoint.Metadata.GetMetadata<IHttpMethodMetadata>() is not null)
             .Select(endpoint => $"{endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods.Single()} {endpoint.RoutePattern.RawText}")

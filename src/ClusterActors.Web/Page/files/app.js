@@ -60,7 +60,7 @@ function Page() {
       <${Plot} title="CPU" what="cpu" unit="%" ...${plot}/>
     </div>
     <${Servers} rows=${rows} events=${events} maySteer=${session.maySteer && !isAlone(fleet)} onAct=${setAction}/>
-    <${Events} events=${events}/>
+    <${Events} events=${events} isHidden=${fleet.eventsHidden}/>
     ${action && html`<${Act} key=${action.id} ...${action} rows=${rows} onEnd=${() => setAction()}/>`}`;
 }
 
@@ -191,10 +191,10 @@ function data(origin, node) {
 
 const clock = time => new Date(time).toLocaleTimeString([], { timeStyle: "medium" });
 
-function Events({ events }) {
+function Events({ events, isHidden }) {
   return html`<section class="card events">
     <header><h2>Newest events</h2></header>
-    ${events.length === 0 ? html`<p class="quiet" style="padding: 0 1rem 1rem">Nothing has happened yet.</p>`
+    ${events.length === 0 ? html`<p class="quiet" style="padding: 0 1rem 1rem">${isHidden ? "Events are shown only with the fleet's secret." : "Nothing has happened yet."}</p>`
       : html`<ol>${events.slice(0, 100).map(event => html`<li key=${`${event.time} ${event.node} ${event.text}`}><time datetime=${new Date(event.time).toISOString()}>${clock(event.time)}</time><span>${told(event)}</span></li>`)}</ol>`}
   </section>`;
 }

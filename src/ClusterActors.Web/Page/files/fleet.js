@@ -54,7 +54,7 @@ export function servers(fleet, rates = new Map()) {
   const listed = new Set(fleet.nodes.map(server => server.node));
   const others = (fleet.voters ?? []).filter(voter => voter.node && !listed.has(voter.node));
   const workers = fleet.nodes.filter(server => server.state !== "gone").length;
-  const left = leavers(fleet.events ?? []);
+  const left = fleet.eventsHidden ? new Set(fleet.left) : leavers(fleet.events ?? []);
   return [
     ...fleet.nodes.map(server => row({ ...server, left: left.has(server.node) }, rates.get(server.node) ?? {}, workers)),
     ...others.map(voter => manager(voter)),
