@@ -33,6 +33,9 @@ public sealed record SecuritySettings
     /// <summary>Proxies and load balancers that business ports believe when they say whom they pass on. Key <c>trustedProxies</c>.</summary>
     public ImmutableArray<IPNetwork> TrustedProxies { get; init; } = [];
 
+    /// <summary>What each network in <see cref="TrustedProxies"/> is declared to send. Undeclared networks are absent.</summary>
+    internal ImmutableDictionary<IPNetwork, ProxyKind> ProxyKinds { get; init; } = ImmutableDictionary<IPNetwork, ProxyKind>.Empty;
+
     /// <summary>Warns of a secret that is none on this machine; <see langword="null"/> when only the owner of its file, and perhaps a group, can read it.</summary>
     /// <param name="secret">The secret.</param>
     public static string? WhyNoSecret(SharedSecret? secret) => secret?.FilePath is { } file && OwnerFiles.IsOpenToOthers(file)
@@ -44,7 +47,7 @@ public sealed record SecuritySettings
 
     internal static SecuritySettings Read(SettingsReader reader)
     {
-        var settings = reader.Complete(new SecuritySettings
+        var settings = new SecuritySettings
         {
             Secret = Read(reader, "secretFile"),
             OperatorSecret = Read(reader, "operatorSecretFile"),
@@ -53,12 +56,28 @@ public sealed record SecuritySettings
             Insecure = reader.OnOff("insecure"),
             AllowedOrigins = reader.List<string>(
                 "allowedOrigins", "a list of origins like https://chat.example.com, of null for pages from the disk, or of * for all", SettingParsers.Origin),
-            TrustedProxies = reader.List<IPNetwork>("trustedProxies", "a list of addresses and networks, as 10.0.0.7 or 10.0.0.0/24", SettingParsers.Network),
-        });
-
+        };
+        settings = reader.Complete(WithProxies(settings, reader));
         if (settings.Secret is null)
             RefuseWhatNeedsSecret(reader, settings);
         return settings;
+    }
+
+    private static SecuritySettings WithProxies(SecuritySettings settings, SettingsReader reader)
+    {
+        const string Allowed = "a list of addresses and networks, as 10.0.0.7 or 10.0.0.0/24, each optionally followed by " +
+            $"{TrustedProxy.ProxyProtocolWord} or {TrustedProxy.XForwardedForWord}";
+        var proxies = reader.List<TrustedProxy>("trustedProxies", Allowed, TrustedProxy.Parse);
+        if (proxies.Distinct().GroupBy(proxy => proxy.Network).FirstOrDefault(same => same.Count() > 1) is { } conflict)
+            reader.Refuse("trustedProxies", $"{conflict.Key} is listed with different declarations", "one entry for each network");
+        return proxies.IsEmpty ? settings : settings with
+        {
+            TrustedProxies = [.. proxies.Select(proxy => proxy.Network)],
+            ProxyKinds = proxies
+                .Where(proxy => proxy.Kind != ProxyKind.Undeclared)
+                .DistinctBy(proxy => proxy.Network)
+                .ToImmutableDictionary(proxy => proxy.Network, proxy => proxy.Kind),
+        };
     }
 
     private static SharedSecret? Read(SettingsReader reader, string name) => reader.Secret(

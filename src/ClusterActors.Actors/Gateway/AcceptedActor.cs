@@ -108,9 +108,12 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         var status = OpeningReader().TryRead(bytes, out var peer, out var consumed, out var reason);
         if (status == ReadStatus.NeedMore)
             return 0;
-        if (_isHttp)
-            Settings.Proxies?.FindClient(Connection, bytes);
-        if (status == ReadStatus.Done)
+
+        // Health checks and the static page are already answered. They need no client address.
+        var proxyError = takesHttp ? Settings.Proxies?.FindClient(Connection, _isHttp ? bytes : []) : null;
+        if (status == ReadStatus.Done && proxyError is not null)
+            TurnAway(peer!, HttpRefusal.BadRequest(proxyError), ClientCount.RefusedOpening);
+        else if (status == ReadStatus.Done)
             TakePlace(peer!, bytes[..consumed]);
         else if (reason is null)
             Refused(Answered);
@@ -135,7 +138,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     private int RefuseProxy(ReadOnlySpan<byte> bytes)
     {
         // Most clients behind a load balancer are browsers, and all others read it in the log.
-        var reason = TrustedProxies.WhyNot(Connection, bytes);
+        var reason = TrustedProxies.WhyNot(Settings.Proxies, Connection, bytes);
         WebSocketWriter.WriteRefusal(Connection.Output, HttpRefusal.BadRequest(reason));
         Refuse(reason, ClientCount.RefusedOpening);
         return bytes.Length;

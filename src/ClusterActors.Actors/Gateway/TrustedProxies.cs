@@ -1,63 +1,108 @@
 using System.Collections.Immutable;
 using System.Net;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway;
 
-/// <summary>The proxies and load balancers that are believed when they say whom they pass on: <c>security.trustedProxies</c> (PROTOCOL.md section 7.2).</summary>
-/// <param name="networks">Where they are.</param>
-internal sealed class TrustedProxies(ImmutableArray<IPNetwork> networks)
+/// <summary>
+/// Finds the address of a client behind the proxies in <c>security.trustedProxies</c> (PROTOCOL.md section 7.2). Immutable.
+/// </summary>
+internal sealed class TrustedProxies
 {
-    private sealed class Preface(Connection connection) : IPreface
+    private sealed class Preface(Connection connection, bool isRequired) : IPreface
     {
+        public bool IsMissing { get; private set; } = isRequired;
+
         public int? Read(ReadOnlySpan<byte> bytes)
         {
-            // What is wrong with a header is said by who reads the opening: it finds the header there.
+            // A malformed header stays in the input. The reader of the handshake finds it there and reports the error.
             if (ProxyHeader.TryRead(bytes, out var header, out var consumed, out _) == ReadStatus.NeedMore)
                 return null;
+            IsMissing &= header is null;
             if (header?.Source is { } client)
                 connection.Remote = client;
             return consumed;
         }
     }
 
-    /// <summary>Has the header of the PROXY protocol read where the connection may begin with one. To be called before it is opened.</summary>
+    private const string Declared = "security.trustedProxies declares its address as";
+
+    // The most specific network comes first.
+    private readonly ImmutableArray<TrustedProxy> _proxies;
+
+    private TrustedProxies(SecuritySettings security) => _proxies =
+    [
+        .. security.TrustedProxies
+            .OrderByDescending(network => network.PrefixLength)
+            .Select(network => new TrustedProxy(network, security.ProxyKinds.GetValueOrDefault(network))),
+    ];
+
+    /// <summary>The networks whose HTTP headers may be trusted. <see cref="TrustsHttpHeadersOf"/> decides for one address.</summary>
+    public IEnumerable<IPNetwork> HttpNetworks =>
+        _proxies.Where(proxy => proxy.Kind != ProxyKind.ProxyProtocol).Select(proxy => proxy.Network);
+
+    /// <summary>Returns the configured proxies, or <see langword="null"/> if there are none.</summary>
+    public static TrustedProxies? Of(SecuritySettings security) => security.TrustedProxies.IsEmpty ? null : new(security);
+
+    /// <summary>Returns whether an address belongs to a proxy that writes <c>X-Forwarded-*</c> headers.</summary>
+    public bool TrustsHttpHeadersOf(IPAddress address) => KindOf(address) is ProxyKind.Undeclared or ProxyKind.XForwardedFor;
+
+    /// <summary>Makes a connection read the PROXY header if its peer may send one. Call it before the connection opens.</summary>
     public void Prepare(Connection connection)
     {
-        if (Includes(connection.Remote.Address))
-            connection.Preface = new Preface(connection);
+        if (KindOf(connection.Remote.Address) is (ProxyKind.Undeclared or ProxyKind.ProxyProtocol) and var kind)
+            connection.Preface = new Preface(connection, isRequired: kind == ProxyKind.ProxyProtocol);
     }
 
-    /// <summary>Takes the client's address from the headers of an HTTP request, where proxies have passed it on.</summary>
-    /// <param name="connection">The connection, whose address is that of the client then.</param>
-    /// <param name="opening">The request.</param>
-    public void FindClient(Connection connection, ReadOnlySpan<byte> opening)
-    {
-        if (Includes(connection.Remote.Address))
-            connection.Remote = ForwardedFor.Find(opening, connection.Remote, Includes);
-    }
-
-    /// <summary>Says why a connection that begins with a header of the PROXY protocol is refused.</summary>
+    /// <summary>Sets <see cref="Connection.Remote"/> to the client's address, and checks that the proxy sent what was declared.</summary>
     /// <param name="connection">The connection.</param>
-    /// <param name="opening">What is left to be read of it.</param>
-    public static string WhyNot(Connection connection, ReadOnlySpan<byte> opening)
+    /// <param name="request">Its HTTP request. Empty for a raw client.</param>
+    /// <returns>Why the client must be refused, or <see langword="null"/>.</returns>
+    public string? FindClient(Connection connection, ReadOnlySpan<byte> request)
+    {
+        if (connection.Preface is Preface { IsMissing: true })
+            return $"it has no PROXY header, but {Declared} {TrustedProxy.ProxyProtocolWord}; enable the PROXY protocol at the proxy";
+        var peer = connection.Remote;
+        if (KindOf(peer.Address) is not { } kind)
+            return null;
+        var named = ForwardedFor.Find(request, peer, TrustsHttpHeadersOf, address => KindOf(address) == ProxyKind.Undeclared);
+        connection.Remote = named ?? peer;
+
+        // After a PROXY header the address may be that of a client which shares a network with a proxy.
+        return named is null && kind == ProxyKind.XForwardedFor && connection.Preface is null
+            ? $"it has no address in X-Forwarded-For, but {Declared} {TrustedProxy.XForwardedForWord}; set that header at the proxy"
+            : null;
+    }
+
+    /// <summary>Explains why a connection whose remaining input starts with a PROXY header is refused.</summary>
+    /// <param name="proxies">The trusted proxies, if any.</param>
+    /// <param name="connection">The connection.</param>
+    /// <param name="opening">Its remaining input.</param>
+    public static string WhyNot(TrustedProxies? proxies, Connection connection, ReadOnlySpan<byte> opening)
     {
         if (connection.Preface is null)
-            return "it begins with the PROXY protocol, which is taken only from addresses in security.trustedProxies";
+        {
+            return proxies?.KindOf(connection.Remote.Address) is null
+                ? "it begins with the PROXY protocol, which is taken only from addresses in security.trustedProxies"
+                : $"it begins with the PROXY protocol, but {Declared} {TrustedProxy.XForwardedForWord}";
+        }
+
         _ = ProxyHeader.TryRead(opening, out _, out _, out var reason);
         return $"its header of the PROXY protocol is not taken: {reason ?? "it is the second one"}";
     }
 
-    private bool Includes(IPAddress address)
+    private ProxyKind? KindOf(IPAddress address)
     {
-        foreach (var network in networks)
+        address = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+        foreach (var proxy in _proxies)
         {
-            if (network.Contains(address))
-                return true;
+            if (proxy.Network.Contains(address))
+                return proxy.Kind;
         }
 
-        return false;
+        return null;
     }
 }

@@ -123,18 +123,34 @@ public static class ForwardedFor
     /// <param name="from">Where the connection comes from, as far as is known.</param>
     /// <param name="isTrusted">Whether an address is that of a proxy that is believed.</param>
     /// <returns>The client, with port 0 where the proxy does not tell it.</returns>
-    public static IPEndPoint Find(ReadOnlySpan<byte> opening, IPEndPoint from, Func<IPAddress, bool> isTrusted)
+    public static IPEndPoint Find(ReadOnlySpan<byte> opening, IPEndPoint from, Func<IPAddress, bool> isTrusted) =>
+        Find(opening, from, isTrusted, isTrusted) ?? from;
+
+    /// <summary>Finds the client like the other overload, with separate trust for each of the two headers.</summary>
+    /// <param name="opening">The first bytes of the connection.</param>
+    /// <param name="from">The peer of the connection.</param>
+    /// <param name="trustsXForwardedFor">Returns whether a proxy at an address writes <c>X-Forwarded-For</c>.</param>
+    /// <param name="trustsForwarded">Returns whether a proxy at an address writes <c>Forwarded</c>.</param>
+    /// <returns>The client, or <see langword="null"/> if no trusted header names one.</returns>
+    public static IPEndPoint? Find(
+        ReadOnlySpan<byte> opening, IPEndPoint from, Func<IPAddress, bool> trustsXForwardedFor, Func<IPAddress, bool> trustsForwarded)
     {
         ArgumentNullException.ThrowIfNull(from);
-        ArgumentNullException.ThrowIfNull(isTrusted);
-        var chain = isTrusted(from.Address) ? ReadChain(opening) : [];
-        for (var i = chain.Count - 1; i >= 0 && isTrusted(from.Address) && FarAddressText.ReadEndPoint(chain[i]) is { } before; i--)
-            from = before;
-        return from;
+        ArgumentNullException.ThrowIfNull(trustsXForwardedFor);
+        ArgumentNullException.ThrowIfNull(trustsForwarded);
+        if (!trustsXForwardedFor(from.Address) && !trustsForwarded(from.Address))
+            return null;
+        var chain = ReadChain(opening, out var isStandard);
+        var isTrusted = isStandard ? trustsForwarded : trustsXForwardedFor;
+        IPEndPoint? client = null;
+        for (var i = chain.Count - 1; i >= 0 && isTrusted((client ?? from).Address) && FarAddressText.ReadEndPoint(chain[i]) is { } before; i--)
+            client = before;
+        return client;
     }
 
-    private static List<string> ReadChain(ReadOnlySpan<byte> opening)
+    private static List<string> ReadChain(ReadOnlySpan<byte> opening, out bool isStandard)
     {
+        isStandard = false;
         var start = OpeningDetector.BlankLinesOf(opening);
         var length = HttpHeadReader.LengthOf(opening[start..], takesBareLf: true);
         if (length <= 0)
@@ -151,7 +167,8 @@ public static class ForwardedFor
                 standard.AddRange(Encoding.Latin1.GetString(value).Split(',').Select(ForOf));
         }
 
-        return common.Count > 0 ? common : standard;
+        isStandard = common.Count == 0;
+        return isStandard ? standard : common;
     }
 
     /// <summary>The node of <c>for=192.0.2.60;proto=http</c>, without its quotes.</summary>

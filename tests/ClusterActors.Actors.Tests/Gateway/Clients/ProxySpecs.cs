@@ -1,4 +1,5 @@
 using System.Net.Security;
+using ClusterActors.Actors.Tests.Configuration;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 
@@ -164,8 +165,70 @@ public sealed class ProxySpecs : IDisposable
         await manager.HasLoggedAsync("from 203.0.113.8:99 is open");
     }
 
-    private static byte[] Forwarded(string addresses) =>
-        Wire.Ascii(System.Text.Encoding.ASCII.GetString(Wire.Upgrade()).Replace("\r\n\r\n", $"\r\nX-Forwarded-For: {addresses}\r\n\r\n", StringComparison.Ordinal));
+    [Fact]
+    public async Task A_proxy_declared_as_proxy_protocol_must_send_the_header_and_its_HTTP_headers_are_ignored()
+    {
+        await using var node = await TestNode.StartAsync(Declaring("127.0.0.0/8 proxy-protocol"), new Mirror());
+        var forged = Forwarded("203.0.113.9");
+
+        Assert.Equal("203.0.113.7:56324", await WhoAsync(node, Wire.Ascii(Text), forged));
+        Assert.Equal("203.0.113.8:99", await WhoAsync(node, Binary, Wire.Request()));
+        Assert.StartsWith("127.0.0.1:", await WhoAsync(node, Check, forged), StringComparison.Ordinal);
+        Assert.Equal("127.0.0.5:1", await WhoAsync(node, Wire.Ascii("PROXY TCP4 127.0.0.5 127.0.0.1 1 2\r\n"), forged));
+        Assert.Matches("^HTTP/1.1 400 (?s:.*)it has no PROXY header", await ReplyAsync(node, forged));
+        Assert.Contains("Error:it has no PROXY header", await ReplyAsync(node, Wire.Request()), StringComparison.Ordinal);
+        Assert.StartsWith("HTTP/1.1 200 ", await ReplyAsync(node, HealthCheck), StringComparison.Ordinal);
+        await node.HasLoggedAsync("it has no PROXY header");
+    }
+
+    [Fact]
+    public async Task A_proxy_declared_as_x_forwarded_for_must_send_that_header_and_no_other()
+    {
+        await using var node = await TestNode.StartAsync(Declaring("127.0.0.1 X-Forwarded-For"), new Mirror());
+
+        Assert.Equal("203.0.113.9:0", await WhoAsync(node, [], Forwarded("1.1.1.1, 203.0.113.9")));
+        Assert.Equal("127.0.0.1:0", await WhoAsync(node, [], Forwarded("127.0.0.1"))); // a client on the proxy's machine
+        foreach (var opening in new[] { Wire.Upgrade(), Wire.Request(), Forwarded("unknown"), UpgradeWith("Forwarded: for=203.0.113.9") })
+            Assert.Contains("it has no address in X-Forwarded-For", await ReplyAsync(node, opening), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "it begins with the PROXY protocol, but security.trustedProxies declares its address as x-forwarded-for\n",
+            await ReplyAsync(node, [.. Wire.Ascii(Text), .. Forwarded("203.0.113.9")]),
+            StringComparison.Ordinal);
+        Assert.StartsWith("HTTP/1.1 200 ", await ReplyAsync(node, HealthCheck), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Each_proxy_of_a_chain_has_the_declaration_of_its_most_specific_network()
+    {
+        await using var node = await TestNode.StartAsync(Declaring("127.0.0.0/8 x-forwarded-for, 127.0.0.1 proxy-protocol"), new Mirror());
+        var fromSecondProxy = Wire.Ascii("PROXY TCP4 127.0.0.5 127.0.0.1 1 2\r\n");
+
+        Assert.Equal("203.0.113.9:0", await WhoAsync(node, fromSecondProxy, Forwarded("203.0.113.9")));
+        Assert.Equal("127.0.0.5:1", await WhoAsync(node, fromSecondProxy, UpgradeWith("Forwarded: for=203.0.113.9")));
+    }
+
+    [Theory]
+    [InlineData("10.0.0.7 proxy", "the word after the address is neither proxy-protocol nor x-forwarded-for")]
+    [InlineData("proxy.example.com proxy-protocol", "it is no network and no address")]
+    [InlineData("10.0.0.7 proxy-protocol, 10.0.0.7", "10.0.0.7/32 is listed with different declarations")]
+    public void A_wrong_declaration_is_a_configuration_error(string entries, string error) => Assert.Contains(
+        error, Assert.Single(Loading.Errors(() => Loading.Sets($"security.trustedProxies={entries}"))).Sentence, StringComparison.Ordinal);
+
+    private static byte[] HealthCheck => Wire.Ascii("GET /healthz HTTP/1.0\r\n\r\n");
+
+    private static string Declaring(string entries) => $"clustersSwitch = 0, security.trustedProxies = \"{entries}\"";
+
+    private static byte[] Forwarded(string addresses) => UpgradeWith($"X-Forwarded-For: {addresses}");
+
+    private static byte[] UpgradeWith(string header) =>
+        Wire.Ascii(System.Text.Encoding.ASCII.GetString(Wire.Upgrade()).Replace("\r\n\r\n", $"\r\n{header}\r\n\r\n", StringComparison.Ordinal));
+
+    private static async Task<string> ReplyAsync(TestNode node, byte[] opening)
+    {
+        using var client = await FramePeer.ConnectAsync(node.BusinessPort);
+        await client.Tcp.SendAsync(opening);
+        return await client.ReadToEndAsync();
+    }
 
     /// <summary>The address that business code sees, when it lets the client in and afterwards.</summary>
     private static async Task<string> WhoAsync(TestNode node, byte[] header, byte[] opening)
