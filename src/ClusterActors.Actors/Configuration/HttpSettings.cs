@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Net;
+using System.Text;
 
 namespace ClusterActors.Actors.Configuration;
 
@@ -17,6 +19,9 @@ public sealed record HttpSettings
     /// <summary>How it is encrypted; <see langword="null"/>: not at all. Keys <c>certificate</c>, <c>key</c> and <c>passwordFile</c>.</summary>
     public required PortTlsSettings? Tls { get; init; }
 
+    /// <summary>The host names under which a proxy or ingress publishes the port. Key <c>publicNames</c>.</summary>
+    public ImmutableArray<string> PublicNames { get; init; } = [];
+
     /// <summary>Whether only this machine reaches it.</summary>
     public bool IsOnLoopback => IPAddress.IsLoopback(Host);
 
@@ -26,7 +31,11 @@ public sealed record HttpSettings
         Host = AddressOf(reader.Text("host", "an IP address of this machine; 0.0.0.0 or \"::\" for all, 127.0.0.1 for itself alone", text => AddressOf(text) is not null))!,
         Port = reader.Integer("port", 0, IPEndPoint.MaxPort),
         Tls = PortTlsSettings.ReadOwn(reader),
+        PublicNames = reader.List(
+            "publicNames", "a list of host names in ASCII, such as ops.example.com, without scheme, port or path", SettingParsers.Text(IsHostName)),
     });
+
+    private static bool IsHostName(string text) => Ascii.IsValid(text) && Uri.CheckHostName(text) != UriHostNameType.Unknown;
 
     private static IPAddress? AddressOf(string text) =>
         text.Equals("localhost", StringComparison.OrdinalIgnoreCase) ? IPAddress.Loopback : IPAddress.TryParse(text.Trim('[', ']'), out var address) ? address : null;

@@ -21,14 +21,14 @@ internal sealed class ApiEndpoints(ManagerPool managers, AccessRules access)
     /// <summary>Maps it below <c>/api/v1</c>.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/v1/fleet", context => AnswerAsync(context, ShowFleetAsync));
-        routes.MapGet("/api/v1/backups", context => AnswerAsync(context, ShowBackupsAsync));
+        routes.MapRead("/api/v1/fleet", context => AnswerAsync(context, ShowFleetAsync));
+        routes.MapRead("/api/v1/backups", context => AnswerAsync(context, ShowBackupsAsync));
         routes.MapPost("/api/v1/allocations", context => AnswerAsync(context, AllocateAsync));
         routes.MapPost("/api/v1/authority", context => AnswerAsync(context, HandOverAsync));
         routes.MapPost("/api/v1/servers/{node}/commands", context => AnswerAsync(context, CommandAsync));
         routes.MapPost("/api/v1/servers/{node}/disconnect", context => AnswerAsync(context, DisconnectAsync));
-        routes.MapGet("/api/v1/servers/{node}/clients", context => AnswerAsync(context, ShowClientsAsync));
-        routes.MapGet("/api/v1/openapi.json", ShowDocumentAsync);
+        routes.MapRead("/api/v1/servers/{node}/clients", context => AnswerAsync(context, ShowClientsAsync));
+        routes.MapRead("/api/v1/openapi.json", ShowDocumentAsync);
         routes.MapFallback("/api/{**path}", context => Problem.WriteAsync(
             context, StatusCodes.Status404NotFound, FailureCode.UnknownAction, $"There is no {context.Request.Method} {context.Request.Path} here; /api/v1/openapi.json says what there is."));
     }

@@ -3,7 +3,6 @@ using System.Threading.Channels;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Web.Http;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
@@ -32,7 +31,7 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
     /// <summary>Maps it.</summary>
     /// <param name="routes">The routes of the http port.</param>
     /// <param name="stop">Ends all streams.</param>
-    public void Map(IEndpointRouteBuilder routes, CancellationToken stop) => routes.MapGet("/api/v1/stream", context => ListenAsync(context, stop));
+    public void Map(IEndpointRouteBuilder routes, CancellationToken stop) => routes.MapRead("/api/v1/stream", context => ListenAsync(context, stop));
 
     /// <summary>Asks while somebody listens.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -85,8 +84,22 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
         }
     }
 
+    // Proxies must neither buffer nor compress the stream, or events arrive minutes late.
+    private static void SetHeaders(HttpResponse response)
+    {
+        response.ContentType = "text/event-stream";
+        response.Headers.CacheControl = "no-store, no-transform";
+        response.Headers["X-Accel-Buffering"] = "no";
+    }
+
     private async Task ListenAsync(HttpContext context, CancellationToken stop)
     {
+        if (HttpMethods.IsHead(context.Request.Method))
+        {
+            SetHeaders(context.Response);
+            return;
+        }
+
         // Who does not keep up misses what is no longer new.
         var listener = Channel.CreateBounded<FleetSnapshot>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
         if (!ImmutableInterlocked.Update(ref _listeners, static (all, one) => all.Count < MostListeners ? all.Add(one) : all, listener))
@@ -103,7 +116,7 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
             if (_last is { } last)
                 listener.Writer.TryWrite(last);
             _somebodyCame.Writer.TryWrite(true);
-            context.Response.ContentType = "text/event-stream";
+            SetHeaders(context.Response);
             await context.Response.WriteAsync("retry: 1000\n\n", end.Token);
             await context.Response.Body.FlushAsync(end.Token);
             var maySeeEvents = access.MaySeeEvents(Guard.UserOf(context));

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
-using Microsoft.AspNetCore.Builder;
+using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace ClusterActors.Web.Api;
@@ -37,7 +37,7 @@ internal sealed class HistoryKeeper(TimeProvider time)
     }
 
     /// <summary>Maps <c>/api/v1/history</c>.</summary>
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/history", async context =>
+    public void Map(IEndpointRouteBuilder routes) => routes.MapRead("/api/v1/history", async context =>
     {
         _wanted.TrySetResult();
         context.Response.ContentType = "application/json";

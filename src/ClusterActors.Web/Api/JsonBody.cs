@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Http;
@@ -12,19 +14,26 @@ internal sealed class JsonBody(JsonElement members)
     /// <summary>The first thing that is wrong with it, in a sentence.</summary>
     public string? Mistake { get; private set; }
 
-    /// <summary>Reads it; answers the request and gives <see langword="null"/> when it is no JSON object.</summary>
+    /// <summary>Reads the body. If it is not a valid JSON object, replies with the error and returns <see langword="null"/>.</summary>
     public static async Task<JsonBody?> ReadAsync(HttpContext context)
     {
         try
         {
-            using var document = await JsonDocument.ParseAsync(context.Request.Body, cancellationToken: context.RequestAborted);
-            if (document.RootElement.ValueKind == JsonValueKind.Object)
-                return new JsonBody(document.RootElement.Clone());
-            await RefuseAsync(context, "What was sent is no JSON object, as {\"command\":\"drain\"} is one.");
+            using var body = new MemoryStream();
+            await context.Request.Body.CopyToAsync(body, context.RequestAborted);
+            if (Parse(body.ToArray(), out var members) is not { } error)
+                return new JsonBody(members);
+            await RefuseAsync(context, error);
         }
-        catch (JsonException failure)
+        catch (BadHttpRequestException failure)
         {
-            await RefuseAsync(context, $"What was sent is no JSON: {failure.Message}");
+            // The body is too large, too slow, cut short or wrongly chunked.
+            await Problem.WriteAsync(context, failure.StatusCode, FailureCode.BadRequest, failure.Message);
+        }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException)
+        {
+            // The connection is lost, so no reply can be sent.
+            context.Abort();
         }
 
         return null;
@@ -82,6 +91,33 @@ internal sealed class JsonBody(JsonElement members)
     {
         if (Mistake is { } mistake)
             throw new ArgumentException(mistake);
+    }
+
+    /// <returns>The error, or <see langword="null"/> if the body is a JSON object whose strings can all be decoded.</returns>
+    private static string? Parse(ReadOnlySpan<byte> body, out JsonElement members)
+    {
+        members = default;
+        body = body.StartsWith(Encoding.UTF8.Preamble) ? body[Encoding.UTF8.Preamble.Length..] : body;
+        if (!Utf8.IsValid(body))
+            return "The body is not valid UTF-8. Encode it as UTF-8, or write other characters than ASCII as \\u escapes.";
+        var reader = new Utf8JsonReader(body);
+        try
+        {
+            // The parser checks escapes only when a string is decoded.
+            while (reader.Read())
+                _ = reader.ValueIsEscaped ? reader.GetString() : null;
+        }
+        catch (JsonException failure)
+        {
+            return $"What was sent is no JSON: {failure.Message}";
+        }
+        catch (InvalidOperationException)
+        {
+            return $"The string at byte {reader.TokenStartIndex} has a \\u escape that is only half of a surrogate pair.";
+        }
+
+        members = JsonElement.Parse(body);
+        return members.ValueKind == JsonValueKind.Object ? null : "What was sent is no JSON object, as {\"command\":\"drain\"} is one.";
     }
 
     private JsonElement? Member(string name) => members.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null ? value : null;

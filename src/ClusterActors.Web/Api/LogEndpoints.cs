@@ -20,7 +20,7 @@ internal static class LogEndpoints
     /// <param name="node">This server; <see langword="null"/>: the process only shows a fleet.</param>
     public static void MapLog(this IEndpointRouteBuilder routes, RunningNode? node)
     {
-        routes.MapGet(Path, context => node is null ? RefuseAsync(context) : WriteAsync(context, LogLevels.Of(node.System)));
+        routes.MapRead(Path, context => node is null ? RefuseAsync(context) : WriteAsync(context, LogLevels.Of(node.System)));
         routes.MapPost(Path, context => node is null ? RefuseAsync(context) : SetAsync(context, node));
     }
 

@@ -16,7 +16,7 @@ internal static class SessionEndpoints
     /// <summary>Maps GET, who am I and what may I do; POST with <c>secret</c> and, if wanted, <c>name</c>; and DELETE.</summary>
     public static void MapSession(this IEndpointRouteBuilder routes, WebPlan plan, Guard guard, Sessions sessions)
     {
-        routes.MapGet(Path, context => WriteAsync(context, Guard.UserOf(context), plan.Identity));
+        routes.MapRead(Path, context => WriteAsync(context, Guard.UserOf(context), plan.Identity));
         routes.MapPost(Path, async context =>
         {
             var body = await JsonBody.ReadAsync(context);
@@ -33,9 +33,9 @@ internal static class SessionEndpoints
         });
         routes.MapDelete(Path, context =>
         {
-            if (context.Request.Cookies[Guard.CookieOf(context)] is { } id)
+            if (context.Request.Cookies[sessions.CookieOf(context)] is { } id)
                 sessions.End(id);
-            context.Response.Cookies.Delete(Guard.CookieOf(context), Options(context, null));
+            context.Response.Cookies.Delete(sessions.CookieOf(context), Options(context, null));
             context.Response.StatusCode = StatusCodes.Status204NoContent;
             return Task.CompletedTask;
         });
@@ -43,14 +43,23 @@ internal static class SessionEndpoints
 
     /// <summary>Begins a session: the answer brings its cookie.</summary>
     public static void Begin(HttpContext context, Sessions sessions, WebUser user) =>
-        context.Response.Cookies.Append(Guard.CookieOf(context), sessions.Begin(user), Options(context, Sessions.Length));
+        context.Response.Cookies.Append(sessions.CookieOf(context), sessions.Begin(user), Options(context, Sessions.Length));
 
-    private static CookieOptions Options(HttpContext context, TimeSpan? length) =>
-        new() { HttpOnly = true, SameSite = SameSiteMode.Strict, Secure = context.Request.IsHttps, Path = "/", MaxAge = length, IsEssential = true };
+    private static CookieOptions Options(HttpContext context, TimeSpan? length) => new()
+    {
+        HttpOnly = true,
+        SameSite = SameSiteMode.Strict,
+
+        // Origin reveals a proxy that terminates TLS without sending X-Forwarded-Proto.
+        Secure = context.Request.IsHttps || context.Request.Headers.Origin.ToString().StartsWith("https:", StringComparison.Ordinal),
+        Path = "/",
+        MaxAge = length,
+        IsEssential = true,
+    };
 
     private static string NameOf(string given)
     {
-        var name = given.Length <= MaxNameLength ? given : given[..MaxNameLength];
+        var name = given.Length <= MaxNameLength ? given : given[..(char.IsLowSurrogate(given[MaxNameLength]) ? MaxNameLength - 1 : MaxNameLength)];
         return CommandRequest.IsName(name) ? name : "somebody";
     }
 

@@ -1,7 +1,7 @@
 using ClusterActors.Actors;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
-using Microsoft.AspNetCore.Builder;
+using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
@@ -15,8 +15,8 @@ internal static class HealthEndpoints
     /// <param name="node">The node; <see langword="null"/> in a process that only shows the fleet.</param>
     public static void MapHealth(this IEndpointRouteBuilder routes, RunningNode? node)
     {
-        routes.MapGet("/livez", static context => context.Response.WriteAsync("ok\n"));
-        routes.MapGet("/readyz", context =>
+        routes.MapRead("/livez", static context => context.Response.WriteAsync("ok\n"));
+        routes.MapRead("/readyz", context =>
         {
             string[] reasons = node is null ? [] : [.. WhyNotReady(node.Startup, Readiness.Of(node.System).WhyNot)];
             context.Response.StatusCode = reasons.Length == 0 ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;

@@ -52,9 +52,6 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
     /// <summary>Who sent a request that was let in.</summary>
     public static WebUser UserOf(HttpContext context) => (WebUser)context.Items[typeof(WebUser)]!;
 
-    /// <summary>The name of the cookie. Browsers send it to every port of a host, so that each has its own.</summary>
-    public static string CookieOf(HttpContext context) => $"{(context.Request.IsHttps ? "__Host-" : "")}clusteractors-{context.Connection.LocalPort}";
-
     /// <summary>Lets a request in, or answers it.</summary>
     public async Task InvokeAsync(HttpContext context, Func<Task> next)
     {
@@ -71,10 +68,12 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         var user = token is null || !rules.HasSecrets ? null : await ProveAsync(context, token, "token");
         if (user is null && context.Response.StatusCode == StatusCodes.Status401Unauthorized)
             return;
-        if (user is null && !names.Has(request.Host.Host))
+        var host = SameOrigin.HostOf(request).Host;
+        if (user is null && !names.Has(host))
         {
             await Problem.WriteAsync(context, StatusCodes.Status421MisdirectedRequest, FailureCode.BadRequest,
-                $"This port is not called {Short(request.Host.Host)}: use its address, localhost, or the name in the setting host. With a secret as Authorization: Bearer any name will do.");
+                $"This port is not called {Short(host)}. Add that name to http.publicNames, or use the port's address. "
+                + "A request with a secret as Authorization: Bearer may use any name.");
             return;
         }
 
@@ -106,15 +105,16 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
     }
 
     private WebUser Known(HttpContext context) =>
-        (context.Request.Cookies[CookieOf(context)] is { } id ? sessions.Find(id) : null) ?? new WebUser(rules.Everyone, "somebody", HasProven: false);
+        (context.Request.Cookies[sessions.CookieOf(context)] is { } id ? sessions.Find(id) : null) ?? new WebUser(rules.Everyone, "somebody", HasProven: false);
 
-    private static async Task<bool> MayAsync(HttpContext context, WebUser user)
+    private async Task<bool> MayAsync(HttpContext context, WebUser user)
     {
         var request = context.Request;
         var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
-        if ((!isRead || request.Path.StartsWithSegments("/api")) && IsForeign(request.Headers, request.Host.Value ?? ""))
+        if ((!isRead || request.Path.StartsWithSegments("/api")) && SameOrigin.IsViolated(context, names))
         {
-            await Problem.WriteAsync(context, StatusCodes.Status403Forbidden, FailureCode.NotAuthorized, "This comes from a page of another server, which may neither see the fleet nor command it.");
+            await Problem.WriteAsync(context, StatusCodes.Status403Forbidden, FailureCode.NotAuthorized,
+                "Pages of other sites may not use this API. If this is the dashboard behind a proxy, add its name to http.publicNames.");
             return false;
         }
 
@@ -133,18 +133,6 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
             $"{(user.HasProven ? "A viewer" : "Who has not signed in")} may not {(need == Need.See ? "see the fleet" : "command the fleet")} here; "
             + "sign in on the page, or send the content of the file with the secret as Authorization: Bearer.");
         return false;
-    }
-
-    /// <summary>Whether a request was made by a page of another server.</summary>
-    /// <param name="headers">Its headers.</param>
-    /// <param name="host">Host and port of the request.</param>
-    public static bool IsForeign(IHeaderDictionary headers, string host)
-    {
-        // Another port of the same host is the same site to a browser.
-        if (headers["Sec-Fetch-Site"].ToString() is not ("" or "same-origin" or "none"))
-            return true;
-        var origin = headers.Origin.ToString();
-        return origin.Length > 0 && !(Uri.TryCreate(origin, UriKind.Absolute, out var page) && page.Authority.Equals(host, StringComparison.OrdinalIgnoreCase));
     }
 
     private static void AddHeaders(IHeaderDictionary headers)

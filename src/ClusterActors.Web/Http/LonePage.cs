@@ -34,6 +34,7 @@ internal sealed class LonePage(IReadOnlyList<ServerAddress> managers, ClientSett
             Ticket = ticket is null ? null : new TicketEndpoint(ticket, new WebUser(key!.Scope, by, HasProven: true)),
             Time = time,
             Refused = (what, address) => warn($"Refused {what} from {address}."),
+            Evicted = address => warn($"Closed an old connection from {address}: {WebServer.MaxConnections} connections are open."),
         };
         opened(new Uri($"http://127.0.0.1:{((IPEndPoint)socket.LocalEndPoint!).Port}/{(ticket is null ? "" : $"enter/{ticket}")}"));
         await WebServer.RunAsync(plan, new ClaimedListener(socket, first: null), tls: null, new WarningLoggerProvider((_, text) => warn(text)), stop).ConfigureAwait(false);

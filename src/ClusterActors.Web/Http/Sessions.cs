@@ -1,11 +1,15 @@
 using System.Collections.Concurrent;
+using System.IO.Hashing;
 using System.Security.Cryptography;
+using System.Text;
+using Microsoft.AspNetCore.Http;
 
 namespace ClusterActors.Web.Http;
 
 /// <summary>Who has signed in on the page. The cookie of a session is a random number, which is worth nothing once the session has ended. Safe to share.</summary>
 /// <param name="time">The clock.</param>
-internal sealed class Sessions(TimeProvider time)
+/// <param name="node">The node id, which distinguishes the cookies of several nodes behind one name.</param>
+internal sealed class Sessions(TimeProvider time, string node)
 {
     private sealed record Session(WebUser User, DateTimeOffset End);
 
@@ -16,6 +20,11 @@ internal sealed class Sessions(TimeProvider time)
     private const int Bytes = 32;
 
     private readonly ConcurrentDictionary<string, Session> _sessions = new(StringComparer.Ordinal);
+    private readonly uint _nodeHash = XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(node));
+
+    /// <summary>Returns the name of the session cookie. Browsers send it to every port and path of a host, so each port has its own.</summary>
+    public string CookieOf(HttpContext context) =>
+        $"{(context.Request.IsHttps ? "__Host-" : "")}clusteractors-{context.Connection.LocalPort}-{_nodeHash:x8}";
 
     /// <summary>Begins one; with very many the oldest ends.</summary>
     /// <returns>The value of its cookie.</returns>

@@ -1,4 +1,5 @@
 using System.Net;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Web.Api;
 
@@ -12,6 +13,9 @@ internal sealed record WebPlan
 
     /// <summary>How the port is called.</summary>
     public required HostNames Names { get; init; }
+
+    /// <summary>The proxies whose forwarded headers are trusted, if any.</summary>
+    public TrustedProxies? Proxies { get; init; }
 
     /// <summary>Who is asked about the fleet.</summary>
     public required ManagerPool Managers { get; init; }
@@ -33,6 +37,9 @@ internal sealed record WebPlan
 
     /// <summary>Logs a refusal: its kind, and the address it went to.</summary>
     public required Action<string, IPAddress?> Refused { get; init; }
+
+    /// <summary>Logs that the connection of a peer was closed to make room for a new one.</summary>
+    public required Action<IPAddress?> Evicted { get; init; }
 }
 
 /// <summary>Who answers over http.</summary>

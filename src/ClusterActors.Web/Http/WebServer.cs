@@ -20,7 +20,9 @@ namespace ClusterActors.Web.Http;
 /// <summary>ASP.NET Core's Kestrel with everything that is served over http.</summary>
 internal static class WebServer
 {
-    private const int MaxConnections = 1000;
+    /// <summary>The maximum number of open connections.</summary>
+    public const int MaxConnections = 1000;
+
     private const int MaxBodyBytes = 64 * 1024;
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(1);
 
@@ -35,15 +37,19 @@ internal static class WebServer
         // Empty: files and environment variables that are meant for other programs must not change a node.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "ClusterActors", ContentRootPath = AppContext.BaseDirectory });
         builder.Logging.AddProvider(log);
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, listener, tls));
+        var slots = new ConnectionSlots(MaxConnections, plan.Evicted);
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, listener, slots, tls));
         builder.Services
             .AddSingleton<IConnectionListenerFactory>(listener)
             .AddSingleton<IHostLifetime, NoLifetime>()
             .Configure<HostOptions>(host => host.ShutdownTimeout = StopLimit)
             .AddRoutingCore();
         await using var app = builder.Build();
-        var sessions = new Sessions(plan.Time);
+        var sessions = new Sessions(plan.Time, plan.Identity.Node);
         var guard = new Guard(plan.Access, plan.Names, sessions, plan.Time, plan.Refused);
+        app.Use(slots.TrackAsync);
+        if (plan.Proxies is { } proxies)
+            app.UseProxyHeaders(proxies);
         app.Use((context, next) => guard.InvokeAsync(context, () => next(context)));
         app.MapHealth(plan.Node);
         var stream = new FleetStream(plan.Managers, plan.Access, plan.Time);
@@ -67,14 +73,14 @@ internal static class WebServer
         stream.Map(routes, stop);
     }
 
-    private static void Configure(KestrelServerOptions kestrel, ClaimedListener listener, PortTls? tls)
+    private static void Configure(KestrelServerOptions kestrel, ClaimedListener listener, ConnectionSlots slots, PortTls? tls)
     {
         kestrel.AddServerHeader = false;
-        kestrel.Limits.MaxConcurrentConnections = MaxConnections;
         kestrel.Limits.MaxRequestBodySize = MaxBodyBytes;
         kestrel.Listen(listener.EndPoint, open =>
         {
             open.Protocols = tls is null ? HttpProtocols.Http1 : HttpProtocols.Http1AndHttp2;
+            open.Use(next => connection => slots.HoldAsync(connection, next));
             if (tls is not null)
                 Encrypt(open, tls);
         });

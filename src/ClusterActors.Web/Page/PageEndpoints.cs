@@ -1,6 +1,6 @@
 using System.IO.Hashing;
 using System.Reflection;
-using Microsoft.AspNetCore.Builder;
+using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Net.Http.Headers;
@@ -21,7 +21,7 @@ internal static class PageEndpoints
         foreach (var resource in assembly.GetManifestResourceNames().Where(name => name.StartsWith(Prefix, StringComparison.Ordinal)))
         {
             var name = resource[Prefix.Length..].Replace('\\', '/');
-            routes.MapGet(name == First ? "/" : $"/{name}", context => WriteAsync(context, assembly, resource));
+            routes.MapRead(name == First ? "/" : $"/{name}", context => WriteAsync(context, assembly, resource));
         }
     }
 

@@ -54,7 +54,7 @@ public class PageSpecs
 
     private static Task ShowsAsync(BrowserTab page, string text) => page.HoldsAsync($"document.querySelector('.judgement')?.textContent.includes('{text}')");
 
-    private static async Task PressAsync(BrowserTab page, string selector, string text)
+    internal static async Task PressAsync(BrowserTab page, string selector, string text)
     {
         var button = $"[...document.querySelectorAll('{selector}')].find(button => button.textContent.startsWith('{text}'))";
         await page.HoldsAsync($"{button} !== undefined");

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using Akka.Actor;
@@ -38,6 +39,9 @@ internal sealed class WebNode : IAsyncDisposable
 
     public ActorSystem System => _host.Services.GetRequiredService<ActorSystem>();
 
+    /// <summary>The warnings and errors that the node has logged since its HTTP port opened.</summary>
+    public ConcurrentQueue<string> Warnings { get; private init; } = [];
+
     /// <summary>A manager that serves clients too, called node-1.</summary>
     /// <param name="settings"><c>key=value</c>.</param>
     public static Task<WebNode> StartAsync(params string[] settings) => StartAsync(null, settings);
@@ -52,14 +56,15 @@ internal sealed class WebNode : IAsyncDisposable
         string[] all =
         [
             "node=node-1", "port=0", "akkaMember=off", $"clustersPort={cluster}", $"clustersServer=127.0.0.1:{cluster}", "http.port=0", "worker.handler=echo",
-            $"dataDirectory=\"{files.Root}\"", "akka.stdout-loglevel=OFF", "akka.loglevel=OFF", .. prepare?.Invoke(files) ?? [], .. settings,
+            $"dataDirectory=\"{files.Root}\"", "akka.stdout-loglevel=OFF", "akka.loglevel=WARNING", "akka.loggers=[]",
+            .. prepare?.Invoke(files) ?? [], .. settings,
         ];
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddAkka("web", akka => akka.AddClusterActors(ConfigurationLoader.Load(null, all)).AddClusterActorsHttp());
         var host = builder.Build();
         await host.StartAsync().WaitAsync(Eventually.Limit);
         var address = await HttpPort.AddressIn(host.Services.GetRequiredService<ActorSystem>()).WaitAsync(Eventually.Limit);
-        return new WebNode(files, host, address!, handler);
+        return new WebNode(files, host, address!, handler) { Warnings = WarningRecorder.Start(host.Services.GetRequiredService<ActorSystem>()) };
     }
 
     /// <summary>What the port answers below /api, as <c>GET /api/v1/fleet</c>, in order.</summary>
@@ -79,12 +84,13 @@ internal sealed class WebNode : IAsyncDisposable
             Identity = new WebIdentity("", 0),
             Time = TimeProvider.System,
             Refused = (_, _) => { },
+            Evicted = _ => { },
         };
-        var sessions = new Sessions(TimeProvider.System);
+        var sessions = new Sessions(TimeProvider.System, "");
         WebServer.MapApi(routes, plan, new Guard(rules, plan.Names, sessions, plan.Time, plan.Refused), sessions, new FleetStream(plan.Managers, rules, plan.Time), default);
         return routes.DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>()
             .Where(endpoint => endpoint.Metadata.GetMetadata<IHttpMethodMetadata>() is not null)
-            .Select(endpoint => $"{endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods.Single()} {endpoint.RoutePattern.RawText}")
+            .Select(endpoint => $"{endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods.Single(method => method != "HEAD")} {endpoint.RoutePattern.RawText}")
             .Order(StringComparer.Ordinal);
     }
 
