@@ -1,7 +1,10 @@
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
 
@@ -17,13 +20,20 @@ internal static class MetricsEndpoints
     /// <param name="node">The node.</param>
     public static void MapMetrics(this IEndpointRouteBuilder routes, RunningNode node)
     {
+        if (OtelEnvironment.OfProcess.IsDisabled)
+        {
+            routes.MapRead(Path, context => Problem.WriteAsync(
+                context, StatusCodes.Status404NotFound, FailureCode.UnknownAction, "Metrics are turned off by OTEL_SDK_DISABLED=true."));
+            return;
+        }
+
         var scrape = new Lazy<RequestDelegate>(() => Begin(routes.CreateApplicationBuilder(), node));
-        routes.MapGet(Path, context => scrape.Value(context));
+        routes.MapRead(Path, context => scrape.Value(context));
     }
 
     private static RequestDelegate Begin(IApplicationBuilder app, RunningNode node)
     {
-        var provider = NodeMeters.Of(node).AddPrometheusExporter(Configure).Build();
+        var provider = Sdk.CreateMeterProviderBuilder().AddNode(node).AddPrometheusExporter(Configure).Build();
         node.System.RegisterOnTermination(provider.Dispose);
         return app.UseOpenTelemetryPrometheusScrapingEndpoint(provider, predicate: null, Path, configureBranchedPipeline: null, optionsName: null).Build();
     }

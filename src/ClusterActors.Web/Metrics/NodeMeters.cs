@@ -1,6 +1,5 @@
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Metrics;
-using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 
@@ -12,11 +11,18 @@ internal static class NodeMeters
     private const string Runtime = "System.Runtime";
     private const string Service = "cluster-actors";
 
-    /// <summary>Begins to set up an export.</summary>
+    /// <summary>Adds the meters and the resource of a node to an export.</summary>
+    /// <param name="builder">The export.</param>
     /// <param name="node">The node; others of this process are left out.</param>
-    public static MeterProviderBuilder Of(RunningNode node) => Sdk.CreateMeterProviderBuilder()
-        .ConfigureResource(resource => resource.AddService(
-            Service, serviceVersion: typeof(NodeMetrics).Assembly.GetName().Version?.ToString(3), autoGenerateServiceInstanceId: false, serviceInstanceId: node.Settings.Node))
+    public static MeterProviderBuilder AddNode(this MeterProviderBuilder builder, RunningNode node) => builder
+        .ConfigureResource(resource => Describe(resource, node.Settings.Node))
         .AddMeter(NodeMetrics.MeterName, Runtime)
         .AddView(instrument => instrument.Meter.Name == Runtime || instrument.Meter.Scope == node.System ? null : MetricStreamConfiguration.Drop);
+
+    // Later values win. OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override the defaults, but the instance is always
+    // the node id, which dashboards and alert rules rely on.
+    private static ResourceBuilder Describe(ResourceBuilder resource, string node) => resource
+        .AddService(Service, serviceVersion: typeof(NodeMetrics).Assembly.GetName().Version?.ToString(3), autoGenerateServiceInstanceId: false)
+        .AddEnvironmentVariableDetector()
+        .AddAttributes([new("service.instance.id", node)]);
 }

@@ -1,36 +1,42 @@
 using Akka.Event;
 using Akka.Hosting;
 using ClusterActors.Actors.Hosting;
-using OpenTelemetry.Metrics;
+using ClusterActors.Actors.Logs;
+using OpenTelemetry;
 
 namespace ClusterActors.Web.Metrics;
 
 /// <summary>
-/// Sends what is measured to a collector, where the environment names one in the variables that OpenTelemetry has for that. They say all the rest as well: protocol, headers,
-/// interval. For the program that runs a node; a host of one's own has an export of its own.
+/// Sends metrics to the collector that the standard OpenTelemetry variables name. The console uses it. A custom host
+/// configures its own export.
 /// </summary>
 internal static class OtlpExport
 {
-    private static readonly string[] Variables = ["OTEL_EXPORTER_OTLP_METRICS_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT"];
-
-    /// <summary>Begins once the node has been put into its actor system.</summary>
+    /// <summary>Starts the export after the node has been added to its actor system.</summary>
     public static AkkaConfigurationBuilder AddOtlpExport(this AkkaConfigurationBuilder builder) => builder.AddStartup((system, _) =>
     {
-        if (RunningNode.In(system) is { } node && Variables.Select(Environment.GetEnvironmentVariable).FirstOrDefault(value => !string.IsNullOrWhiteSpace(value)) is { } endpoint)
-            Begin(node, endpoint);
+        if (RunningNode.In(system) is { } node
+            && OtelEnvironment.OfProcess.FindCollector(warning => system.Log.Warning("{Warning}", warning)) is { } collector)
+            Begin(node, collector);
     });
 
-    private static void Begin(RunningNode node, string endpoint)
+    private static void Begin(RunningNode node, Uri collector)
     {
+        var (log, throttle) = (node.System.Log, LogThrottle.Of(node.System));
+        var endpoint = collector.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
+        var failures = new OtlpFailureListener((kind, problem) =>
+            throttle.Log(log, LogLevel.WarningLevel, kind, "The export of metrics to {Endpoint} failed: {Problem}", endpoint, problem));
+        node.System.RegisterOnTermination(failures.Dispose);
         try
         {
-            var provider = NodeMeters.Of(node).AddOtlpExporter().Build();
-            node.System.RegisterOnTermination(provider.Dispose);
-            node.System.Log.Info("Metrics are sent to {Endpoint}", endpoint);
+            // Unlike AddOtlpExporter, UseOtlpExporter also reads the OTEL_EXPORTER_OTLP_METRICS_* variables.
+            var sdk = OpenTelemetrySdk.Create(builder => builder.WithMetrics(metrics => metrics.AddNode(node)).UseOtlpExporter());
+            node.System.RegisterOnTermination(sdk.Dispose);
+            log.Info("Metrics are sent to {Endpoint}", endpoint);
         }
         catch (Exception failure)
         {
-            node.System.Log.Warning("Metrics are not sent to {Endpoint}; the node serves on without: {Problem}", endpoint, failure.Message);
+            log.Warning("Metrics are not sent to {Endpoint}; the node serves on without: {Problem}", endpoint, failure.Message);
         }
     }
 }
