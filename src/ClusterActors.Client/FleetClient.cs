@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace ClusterActors.Client;
 
 /// <summary>Connects client applications to the workers of a fleet: asks a manager for one, then dials it and claims the lease.</summary>
@@ -10,6 +12,7 @@ public sealed class FleetClient
     private readonly ClientSettings _settings;
     private readonly TimeProvider _time;
     private readonly LinkDialer _dialer;
+    private readonly LinkDialer _trialDialer;
     private UnreachableWorkers _unreachable = UnreachableWorkers.None;
 
     /// <summary>A client that asks through <paramref name="managers"/>, which stays the caller's to dispose of.</summary>
@@ -23,6 +26,9 @@ public sealed class FleetClient
         _settings = settings ?? new ClientSettings();
         _time = time ?? TimeProvider.System;
         _dialer = new LinkDialer(_settings, _settings.MaxMessageBytes, _time);
+
+        // A refusal also proves that a worker is alive, so a trial must not depend on the application's token callback.
+        _trialDialer = _settings.Token is null ? _dialer : new LinkDialer(_settings with { Token = null }, _settings.MaxMessageBytes, _time);
     }
 
     /// <summary>Makes a session, which connects again whenever its worker goes away.</summary>
@@ -43,7 +49,7 @@ public sealed class FleetClient
     /// </remarks>
     /// <exception cref="ManagerUnreachableException">No manager answered.</exception>
     /// <exception cref="RequestRefusedException">A manager refused.</exception>
-    /// <exception cref="WorkerUnreachableException">The worker that was allocated took no connection.</exception>
+    /// <exception cref="WorkerUnreachableException">The allocated worker is unreachable or refused the client.</exception>
     public async Task<WorkerConnection> ConnectAsync(string? key = null, string? origin = null, CancellationToken cancellation = default)
     {
         var allocation = await _managers.AllocateAnotherAsync(key, origin, _unreachable.At(_time.GetUtcNow()), cancellation);
@@ -55,8 +61,10 @@ public sealed class FleetClient
         }
         catch (LinkException failure)
         {
-            _unreachable = _unreachable.Add(allocation.Node, _time.GetUtcNow());
-            throw new WorkerUnreachableException(allocation.Dialed, failure.Message);
+            // 401 and 403 are about this client. Another worker would refuse it too.
+            if ((HttpStatusCode?)failure.Status is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden))
+                _unreachable = _unreachable.Add(allocation.Node, _time.GetUtcNow());
+            throw new WorkerUnreachableException(allocation.Dialed, failure.Message) { Status = failure.Status };
         }
     }
 
@@ -64,7 +72,7 @@ public sealed class FleetClient
     {
         try
         {
-            await using var connection = await _dialer.DialWorkerAsync(worker, lease: null, TrialTimeout, cancellation);
+            await using var connection = await _trialDialer.DialWorkerAsync(worker, lease: null, TrialTimeout, cancellation);
             return true;
         }
         catch (LinkException failure)

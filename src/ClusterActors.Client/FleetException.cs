@@ -13,6 +13,9 @@ internal sealed class LinkException(string reason) : Exception(reason)
 {
     /// <summary>Whether the far end has answered, so that it lives, and only does not want what was asked.</summary>
     public bool IsAnswer { get; init; }
+
+    /// <summary>The HTTP status of a refused handshake, if the peer sent one.</summary>
+    public int? Status { get; init; }
 }
 
 /// <summary>The connection to a worker has ended, by a close of the worker or by a failure.</summary>
@@ -108,4 +111,10 @@ public sealed class WorkerUnreachableException(ServerAddress worker, string reas
 {
     /// <summary>Its business port.</summary>
     public ServerAddress Worker { get; } = worker;
+
+    /// <summary>
+    /// The HTTP status with which the worker refused the client: 401 for a rejected token, 403 when the handler denies
+    /// access, 503 when the worker is full. <see langword="null"/> if the worker did not reply or sent no status.
+    /// </summary>
+    public int? Status { get; init; }
 }

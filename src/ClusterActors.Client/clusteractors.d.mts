@@ -11,6 +11,10 @@ export interface FleetState {
   address?: string;
   /** Why it is so, in words. */
   why?: string;
+  /** While `waiting`: the HTTP status with which a worker refused the client, such as 401 for a rejected token. */
+  status?: number;
+  /** While `waiting`: the WebSocket close code of the connection that ended. */
+  code?: number;
 }
 
 export interface FleetOptions {

@@ -1,57 +1,63 @@
-// A client of a fleet of ClusterActors in a browser, or in Node.js: asks a manager for a worker, connects to it with the lease it is given, and
-// does both again when that worker goes away. It also asks CshBBrain (Java) managers. PROTOCOL.md, sections 4.2, 5 and 7.
+// The ClusterActors client for browsers and Node.js. It asks a manager for a worker, connects with the lease that it
+// receives, and repeats both steps when the connection is lost. It also works with CshBBrain (Java) managers.
+// See PROTOCOL.md, sections 4.2, 5 and 7.
 //
-//   const fleet = new FleetClient({ managers: ["127.0.0.1:9090"] });   // business ports of managers, tried in turn
+//   const fleet = new FleetClient({ managers: ["127.0.0.1:9090"] });   // client ports of managers, tried in turn
 //   fleet.onmessage = data => console.log(data);
 //   fleet.onstate = state => console.log(state.name, state.why);       // asking, connected, waiting, closed
 //   fleet.send("hello");                                               // false: not connected, and not sent
 //   fleet.close();
 //
-// This file needs no build: <script src="clusteractors.js"></script>. As an ES module: import { FleetClient } from "./clusteractors.mjs";
+// This file needs no build step: <script src="clusteractors.js"></script>. The ES module is clusteractors.mjs.
 //
-// Nothing is ever sent again by itself: what was under way when a connection ended may have arrived or not.
+// The client never resends. A message that was in flight when a connection ended may or may not have arrived.
 class FleetClient {
-  // In ms. Clients that have lost their worker come back at a random moment within a time that doubles from failure to failure, from the
-  // first to the second of these, and is never shorter than the worker wanted it for all of its clients, which may be up to the third
-  // (PROTOCOL.md section 7.1). A connection that lasted for the fourth was no failure.
+  // Reconnect delays in ms (PROTOCOL.md section 7.1). The delay is a random part of a window that doubles after each
+  // failure, from #shortest to #longest. A worker can widen the window, up to #widest. A connection that lasted for
+  // #stable resets the count of failures.
   static #shortest = 2000; static #longest = 10000; static #widest = 60000; static #stable = 5000;
 
-  // A worker says something every so many seconds, where it knows this parameter.
+  // The heartbeat interval that the client requests, in seconds.
   static #heartbeat = 15;
 
-  // How often, in ms, it is looked whether the worker has said anything, and after how many looks in vain it is tried whether it still
-  // takes connections, for so many ms. Looks are counted and not the time: a laptop that slept, or a tab in the background, looks less often.
+  // The client checks for silence every #look ms. After #silent checks it tries a second connection, for #trial ms.
+  // It counts checks instead of time, because timers stop while a laptop sleeps and slow down in a background tab.
   static #look = 5000; static #silent = 5; static #trial = 10000;
 
-  // For so long, in ms, a worker that could not be connected to is named to the managers, which then give another one; and how many are.
+  // For #avoidance ms, managers are asked to avoid a worker that was unreachable. At most #avoided workers are named.
   static #avoidance = 300000; static #avoided = 16;
 
-  // A page that came by https may open wss:// only, and so a manager is asked for a worker that has it.
+  // How long to wait, in ms, for a refusal or the first heartbeat. Only servers without heartbeats use all of it.
+  static #verdict = 1000;
+
+  // A page that was loaded over https may open only wss:// connections.
   static #secure = globalThis.location?.protocol === "https:";
 
   #managers; #worker; #key; #token; #timeout; #webSocket; #closed = false;
   #socket = null;
   #spread = 0;
-  #unreachable = new Map();  // node id: when
-  #wake = () => {};
-  #leave = () => {};
+  #hasFailed = false;        // whether the last attempt to connect to a worker failed
+  #unreachable = new Map();  // node id -> time of the failure
+  #pending = new Set();      // functions that cancel the current waits
 
-  /** A message has come: a string, or an ArrayBuffer. */
+  /** Called for each message, with a string or an ArrayBuffer. */
   onmessage = () => {};
 
   /**
-   * Something has changed: { name, node, address, why }. "asking" for a worker; "connected" to node at address; "waiting" before it
-   * asks again, and why; "closed" by close().
+   * Called when the state changes, with { name, node, address, why, status, code }. The name is "asking" (for a worker),
+   * "connected", "waiting" (before the next attempt) or "closed" (by close()). While "waiting", status is the HTTP
+   * status with which a worker refused the client, such as 401 for a rejected token, and code is the WebSocket close
+   * code of a connection that ended.
    */
   onstate = () => {};
 
   /**
-   * @param managers Business ports of managers, as "host:port" or "wss://host:port/". Without a scheme it is that of the page.
-   * @param worker   A worker to begin with, without asking; also the one to return to where no manager answers.
-   * @param key      Stays with the same worker while that is up.
-   * @param token    Proves to the workers who this is: a string, or a function that gets one, or a promise of one, before each connection.
-   * @param timeout  How long a server may take to answer, in ms.
-   * @param webSocket  The class to connect with, where there is none built in: that of the package ws, before Node.js 22.
+   * @param managers  Client ports of managers, as "host:port" or "wss://host:port/". The default scheme follows the page.
+   * @param worker    A worker to connect to first. It is also the fallback when no manager replies.
+   * @param key       Clients with the same key get the same worker while it is up.
+   * @param token     The access token: a string, or a function that returns one (or a promise) before each connection.
+   * @param timeout   How long a server may take to reply, in ms.
+   * @param webSocket The WebSocket class. Before Node.js 22, pass the one from the package ws.
    */
   constructor({ managers = [], worker = null, key = null, token = null, timeout = 5000, webSocket = globalThis.WebSocket }) {
     if (!webSocket) throw new Error("There is no WebSocket here; give FleetClient one, as { webSocket: require('ws') }");
@@ -60,175 +66,284 @@ class FleetClient {
     setTimeout(() => this.#run());
   }
 
-  /** Sends a string, an ArrayBuffer or a Blob; false when there is no connection, and then nothing is sent. */
+  /** Sends a string, an ArrayBuffer or a Blob. Returns false, and sends nothing, if there is no connection. */
   send(data) {
     if (this.#socket?.readyState !== 1) return false;  // 1: open
     this.#socket.send(data);
     return true;
   }
 
-  /** Leaves for good. */
+  /** Closes the connection and stops reconnecting. */
   close() {
     this.#closed = true;
-    this.#leave();
-    this.#wake();
+    for (const cancel of [...this.#pending]) cancel();
   }
 
   async #run() {
     let place = this.#worker && { address: this.#worker, why: "the worker it was told" };
     for (let failures = 0; !this.#closed;) {
-      let why, began = Infinity;
+      let outcome, began = Infinity;
       try {
         place ??= await this.#allocate();
-        if (this.#closed) break;
-        this.#socket = await this.#connect(place);
+        const link = await this.#connect(place);
         began = Date.now();
-        why = await this.#serve(place);
+        outcome = await this.#serve(link, place);
       } catch (failure) {
-        why = failure.message;
+        outcome = { why: failure.message, ...(failure.status && { status: failure.status }) };
       }
       this.#socket = place = null;
       if (this.#closed) break;
       failures = Date.now() - began >= FleetClient.#stable ? 0 : failures + 1;
-      this.onstate({ name: "waiting", why });
+      this.#emit(this.onstate, { name: "waiting", ...outcome });
       const pause = Math.random() * Math.max(this.#spread, Math.min(FleetClient.#longest, FleetClient.#shortest * 2 ** failures));
-      await new Promise(done => { this.#wake = done; setTimeout(done, pause); });
+      await this.#wait(pause);
     }
-    this.onstate({ name: "closed" });
+    this.#emit(this.onstate, { name: "closed" });
+  }
+
+  // As with a DOM event, an exception in a callback is reported as uncaught and does not affect the connection.
+  #emit(callback, value) {
+    try {
+      callback?.call(this, value);
+    } catch (failure) {
+      setTimeout(() => { throw failure; });
+    }
   }
 
   async #connect(place) {
+    const token = await this.#getToken();
+    const parameters = { lease: place.lease, heartbeat: FleetClient.#heartbeat, access_token: token };
     try {
-      const token = typeof this.#token === "function" ? await this.#token() : this.#token;
-      const socket = await this.#open(place.address, { lease: place.lease, heartbeat: FleetClient.#heartbeat, access_token: token });
+      const link = await this.#dial(place.address, parameters);
+      this.#hasFailed = false;
       this.#unreachable.delete(place.node);
-      return socket;
+      return link;
     } catch (failure) {
-      if (place.node) this.#unreachable.set(place.node, Date.now());
+      this.#hasFailed = true;
+      if (place.isManager) this.#rotateManagers();
+
+      // 401 and 403 are about this client. Another worker would refuse it too.
+      if (place.node && failure.status !== 401 && failure.status !== 403) this.#unreachable.set(place.node, Date.now());
       throw failure;
     }
   }
 
-  // Resolves when the connection has ended, or its worker answers nothing any more, with the reason.
-  #serve(place) {
-    const socket = this.#socket;
+  async #getToken() {
+    try {
+      return typeof this.#token === "function" && !this.#closed ? await this.#token() : this.#token;
+    } catch (failure) {
+      throw new Error(`the token function failed: ${failure?.message ?? failure}`);
+    }
+  }
+
+  // A browser does not reveal why a handshake failed. After a failure the client therefore asks the worker to complete
+  // the handshake and to send a refusal as a close frame (PROTOCOL.md section 7.3).
+  async #dial(address, parameters) {
+    if (!this.#hasFailed) {
+      try {
+        return await this.#open(address, parameters);
+      } catch (failure) {
+        if (failure.late || failure.isNetworkError) throw failure;
+      }
+    }
+    const link = await this.#open(address, { ...parameters, clusteractors: "explain" });
+    if (link.backlog.length === 0) await this.#wait(FleetClient.#verdict, done => { link.onbacklog = done; });
+    const refusal = FleetClient.#refusalOf(address, link.backlog[0]);
+    if (refusal) throw refusal;
+    return link;
+  }
+
+  static #refusalOf(address, event) {
+    if (!(event?.code >= 4400 && event.code <= 4599)) return null;
+    const status = event.code - 4000;
+    return Object.assign(new Error(`${address} refused the connection (${status}): ${event.reason}`), { status });
+  }
+
+  // Resolves with { why, code } when the connection has ended or the worker has stopped responding.
+  #serve(link, place) {
     return new Promise(done => {
       let silent = 0, doubts = 0;
-      const end = why => {
+      const end = (why, code) => {
         clearInterval(looks);
-        socket.onmessage = socket.onclose = null;
-        socket.close(1000);
-        done(why);
+        this.#pending.delete(leave);
+        link.close();
+        done({ why, ...(code && { code }) });
       };
+      const leave = () => end("left");
       const looks = setInterval(async () => {
         if (++silent !== FleetClient.#silent) return;
         const doubt = await this.#doubt(place.address);
-        if (silent < FleetClient.#silent) return;  // it has said something meanwhile
+        if (silent < FleetClient.#silent) return;  // a message has arrived meanwhile
         doubts = doubt && doubts + doubt;
         if (doubts >= 2) end(`${place.address} does not answer any more`);
-        else silent = doubts && FleetClient.#silent - 3;  // in doubt it is tried again soon
+        else silent = doubts && FleetClient.#silent - 3;  // if in doubt, try again soon
       }, FleetClient.#look);
-      socket.onmessage = event => {
+      if (this.#closed) return leave();
+      this.#pending.add(leave);
+      this.#socket = link.socket;
+      this.#emit(this.onstate, { name: "connected", node: place.node, address: place.address, why: place.why });
+      link.listen(event => {
+        if (event.isClose) return end(`${place.address} ${event.reason ? `closed: ${event.reason}` : "is gone"}`, event.code);
         silent = doubts = 0;
-        const beat = typeof event.data === "string" && /^clusteractors:heartbeat=(\d+)$/.exec(event.data);
+        const beat = FleetClient.#heartbeatOf(event.data);
         if (beat) this.#spread = Math.min(FleetClient.#widest, Number(beat[1]));
-        else this.onmessage(event.data);
-      };
-      socket.onclose = event => end(`${place.address} ${event.reason ? `closed: ${event.reason}` : "is gone"}`);
-      this.#leave = () => end("left");
-      if (this.#closed) this.#leave();
-      else this.onstate({ name: "connected", node: place.node, address: place.address, why: place.why });
+        else this.#emit(this.onmessage, event.data);
+      });
     });
   }
 
-  // Tries whether a silent worker still takes connections. 2: it does not answer. 1: it cannot be reached, which may be for a moment.
+  static #heartbeatOf(data) {
+    return typeof data === "string" && /^clusteractors:heartbeat=(\d+)$/.exec(data);
+  }
+
+  // Tests whether a silent worker still accepts connections. 0: it does. 1: it is unreachable, perhaps only briefly.
+  // 2: it does not reply.
   async #doubt(address) {
     try {
-      (await this.#open(address, {}, FleetClient.#trial)).close(1000);
+      (await this.#open(address, {}, FleetClient.#trial)).close();
       return 0;
     } catch (failure) {
       if (failure.late) return 2;
     }
-    // One that is full refuses, and says so to a plain request. A script may not read that, but sees that there is an answer.
+    // A full worker refuses WebSockets but replies to a plain request. A script cannot read the reply, but sees that there is one.
     const url = FleetClient.#url(address).href.replace(/^ws/, "http");
     return this.#within(address, FleetClient.#trial, (done, fail) => fetch(url, { mode: "no-cors" }).then(done, fail)).then(() => 0, () => 1);
   }
 
   async #allocate() {
-    this.onstate({ name: "asking" });
-    const said = [];
+    this.#emit(this.onstate, { name: "asking" });
+    const errors = [];
     let refused = false;
     for (const manager of [...this.#managers]) {
       try {
         const reply = await this.#ask(manager);
-        if (FleetClient.#isOfWorker(reply)) return { address: manager, why: "it serves clients itself" };
+        if (FleetClient.#isFromWorker(reply)) return { address: manager, isManager: true, why: "it serves clients itself" };
+        if (reply.isClose) throw new Error(reply.reason || "closed without an answer");
         refused = true;
-        return FleetClient.#read(reply);
+        return FleetClient.#read(reply.data);
       } catch (failure) {
-        said.push(`${manager}: ${failure.message}`);
-        this.#managers.push(this.#managers.shift());  // the next one is asked first from now on
+        errors.push(`${manager}: ${failure.message}`);
+        this.#rotateManagers();
       }
     }
-    // A manager that refuses is one that will know more soon.
-    if (refused || !this.#worker) throw new Error(said.join("; "));
-    return { address: this.#worker, why: said.length ? "no manager answers" : "no manager is known" };
+    // A manager that refuses is alive and will soon know a worker, so the fallback is not used.
+    if (refused || !this.#worker) throw new Error(errors.join("; "));
+    return { address: this.#worker, why: errors.length ? "no manager answers" : "no manager is known" };
   }
 
+  #rotateManagers() {
+    this.#managers.push(this.#managers.shift());
+  }
+
+  // Resolves with the first event after the request: a message, or the end of the connection.
   async #ask(manager) {
-    const socket = await this.#open(manager);
+    const link = await this.#open(manager, { clusteractors: "ask", heartbeat: FleetClient.#heartbeat });
     try {
-      return await this.#within(manager, this.#timeout, (done, fail) => {
-        socket.onmessage = event => done(event.data);
-        socket.onclose = () => fail(new Error("closed without an answer"));
-        socket.send(`action=0${this.#key ? `&key=${encodeURIComponent(this.#key)}` : ""}${FleetClient.#secure ? "&secure=1" : ""}${this.#avoid()}`);
+      return await this.#within(manager, this.#timeout, done => {
+        if (link.backlog.length === 0)
+          link.socket.send(`action=0${this.#key ? `&key=${encodeURIComponent(this.#key)}` : ""}${FleetClient.#secure ? "&secure=1" : ""}${this.#avoid()}`);
+        link.listen(done);
       });
     } finally {
-      socket.close(1000);
+      link.close();
     }
   }
 
-  // Names the workers that could not be connected to lately.
+  // Returns the parameter that names the workers which were recently unreachable.
   #avoid() {
     for (const [node, since] of this.#unreachable) if (Date.now() - since > FleetClient.#avoidance) this.#unreachable.delete(node);
     const nodes = [...this.#unreachable.keys()].slice(-FleetClient.#avoided);
     return nodes.length ? `&avoid=${encodeURIComponent(nodes.map(node => node.replace(/%/g, "%25").replace(/,/g, "%2C")).join(","))}` : "";
   }
 
-  // A server that manages and serves clients too has its business port for clients alone: its handler answers, here one of data, echo or broadcast.
-  static #isOfWorker(reply) {
-    return typeof reply === "string" && /^(ok=0&code=|action=0(&|$))/.test(reply);
+  // The client port of a node that is both manager and worker belongs to its handler, and closes with 4421. An older
+  // node is recognized by its heartbeat, or by the reply of a built-in handler.
+  static #isFromWorker({ code, data }) {
+    return code === 4421 || FleetClient.#heartbeatOf(data) || (typeof data === "string" && /^(ok=0&code=|action=0(&|$))/.test(data));
   }
 
-  // action=1000&ip=1.2.3.4&port=7070&lease=..., or {ip:'1.2.3.4',port:7070} from a CshBBrain manager.
+  // Parses action=1000&ip=1.2.3.4&port=7070&lease=..., or {ip:'1.2.3.4',port:7070} from a CshBBrain manager.
   static #read(reply) {
+    if (typeof reply !== "string") throw new Error("its reply is binary, so it is not a manager");
     const old = /^\{ip:'([^']+)',port:(\d+)\}$/.exec(reply);
-    const said = old ? { action: "1000", ip: old[1], port: old[2] } : Object.fromEntries(reply.split("&").map(part => {
+    const fields = old ? { action: "1000", ip: old[1], port: old[2] } : Object.fromEntries(reply.split("&").map(part => {
       const at = part.indexOf("=");
       return [part.slice(0, at), decodeURIComponent(part.slice(at + 1))];
     }));
-    if (said.action !== "1000" || !said.ip) throw new Error(said.msg ?? reply);
-    return { address: said.url ?? `${said.ip.includes(":") ? `[${said.ip}]` : said.ip}:${said.port}`, node: said.node, lease: said.lease };
+    if (fields.action !== "1000" || !fields.ip) throw new Error(fields.msg ?? reply);
+    const address = fields.url ?? `${fields.ip.includes(":") ? `[${fields.ip}]` : fields.ip}:${fields.port}`;
+    return { address, node: fields.node, lease: fields.lease };
   }
 
   static #url(address) {
     return new URL(address.includes("://") ? address : `${FleetClient.#secure ? "wss" : "ws"}://${address}/`);
   }
 
-  #open(address, parameters = {}, timeout = this.#timeout) {
+  // Opens a WebSocket and resolves with its link.
+  async #open(address, parameters, timeout = this.#timeout) {
     const url = FleetClient.#url(address);
     for (const [name, value] of Object.entries(parameters)) if (value) url.searchParams.set(name, value);
-    const socket = new this.#webSocket(url);
-    socket.binaryType = "arraybuffer";
-    return this.#within(address, timeout, (done, fail) => {
-      socket.onopen = () => done(socket);
-      socket.onclose = () => fail(new Error(`${address} takes no connection`));
-    }).catch(failure => { socket.close(); throw failure; });
+    let socket;
+    try {
+      return await this.#within(address, timeout, (done, fail) => {
+        socket = new this.#webSocket(url);
+        socket.binaryType = "arraybuffer";
+        socket.onopen = () => done(FleetClient.#linkOf(socket));
+
+        // The error listener stays for the life of the socket. Without one, the package ws throws and ends the process.
+        socket.onerror = socket.onclose = event => fail(FleetClient.#dialError(address, event?.error));
+      });
+    } catch (failure) {
+      socket?.close();
+      throw failure;
+    }
   }
 
+  // Browsers give no details. The package ws gives the network error or the HTTP status.
+  static #dialError(address, cause) {
+    const status = Number(/^Unexpected server response: (\d+)$/.exec(cause?.message)?.[1]);
+    if (status) return Object.assign(new Error(`${address} refused the connection (${status})`), { status });
+    const isNetworkError = typeof cause?.code === "string";
+    return Object.assign(new Error(`${address} takes no connection${isNetworkError ? ` (${cause.code})` : ""}`), { isNetworkError });
+  }
+
+  // A link holds the events of an open socket until listen() is called. The package ws delivers the frames that arrive
+  // with the handshake before any promise continues, so they would be lost otherwise.
+  static #linkOf(socket) {
+    let listener;
+    const link = {
+      socket, backlog: [],
+      listen(next) {
+        listener = next;
+        for (const event of link.backlog.splice(0)) listener(event);
+      },
+      close() {
+        listener = () => {};
+        socket.close(1000);
+      },
+    };
+    listener = event => { link.backlog.push(event); link.onbacklog?.(); };
+    socket.onmessage = ({ data }) => listener({ data });
+    socket.onclose = ({ code, reason }) => listener({ isClose: true, code, reason });
+    return link;
+  }
+
+  // Resolves after a time, when the work is done, or when the client is closed.
+  #wait(timeout, work = () => {}) {
+    return this.#within("", timeout, work).catch(() => {});
+  }
+
+  // Runs work(done, fail). Rejects after the timeout, or when the client is closed.
   #within(address, timeout, work) {
+    if (this.#closed) return Promise.reject(new Error("closed"));
+    let timer, cancel;
     return new Promise((done, fail) => {
-      const limit = setTimeout(() => fail(Object.assign(new Error(`${address} does not answer`), { late: true })), timeout);
-      work(value => { clearTimeout(limit); done(value); }, failure => { clearTimeout(limit); fail(failure); });
+      timer = setTimeout(() => fail(Object.assign(new Error(`${address} does not answer`), { late: true })), timeout);
+      this.#pending.add(cancel = () => fail(new Error("closed")));
+      work(done, fail);
+    }).finally(() => {
+      clearTimeout(timer);
+      this.#pending.delete(cancel);
     });
   }
 }

@@ -21,6 +21,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     private bool _counted;
     private ClientNetwork? _from;
     private bool _isHttp;
+    private ClientIntent _intent;
 
     protected ILoggingAdapter Log { get; } = Context.GetPartLogger();
 
@@ -85,7 +86,10 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     /// <param name="why">As what it counts.</param>
     protected void TurnAway(Peer peer, HttpRefusal refusal, ClientCount why)
     {
-        peer.WriteRefusal(Connection.Output, refusal);
+        if (_intent == ClientIntent.Connect)
+            peer.WriteRefusal(Connection.Output, refusal);
+        else
+            ExplainedRefusals.Write(Connection.Output, peer, refusal);
         Refuse(refusal.Text, why);
     }
 
@@ -111,10 +115,8 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
 
         // Health checks and the static page are already answered. They need no client address.
         var proxyError = takesHttp ? Settings.Proxies?.FindClient(Connection, _isHttp ? bytes : []) : null;
-        if (status == ReadStatus.Done && proxyError is not null)
-            TurnAway(peer!, HttpRefusal.BadRequest(proxyError), ClientCount.RefusedOpening);
-        else if (status == ReadStatus.Done)
-            TakePlace(peer!, bytes[..consumed]);
+        if (status == ReadStatus.Done)
+            HandleHandshake(peer!, bytes[..consumed], proxyError);
         else if (reason is null)
             Refused(Answered);
         else
@@ -164,6 +166,24 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         return bytes.Length;
     }
 
+    private void HandleHandshake(Peer peer, ReadOnlySpan<byte> opening, string? proxyError)
+    {
+        _intent = takesHttp ? ExplainedRefusals.IntentOf(peer, opening) : ClientIntent.Connect;
+        if (proxyError is not null)
+        {
+            TurnAway(peer, HttpRefusal.BadRequest(proxyError), ClientCount.RefusedOpening);
+        }
+        else if (_intent == ClientIntent.AskManager && Settings.IsWorker)
+        {
+            ExplainedRefusals.Write(Connection.Output, peer, ExplainedRefusals.NotAManagerPort);
+            Refused(Answered);
+        }
+        else
+        {
+            TakePlace(peer, opening);
+        }
+    }
+
     private void TakePlace(Peer peer, ReadOnlySpan<byte> opening)
     {
         var from = places.Newcomers is null ? null : ClientNetwork.Of(Connection.Remote.Address);
@@ -178,7 +198,11 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         {
             if (from is not null)
                 places.Newcomers!.Withdraw(from);
-            peer.WriteFull(Connection.Output, $"this server is full: {places.Limit} connections are open; ask a manager for another one or come back later");
+            var full = $"this server is full: {places.Limit} connections are open; ask a manager for another one or come back later";
+            if (_intent == ClientIntent.Connect)
+                peer.WriteFull(Connection.Output, full);
+            else
+                ExplainedRefusals.Write(Connection.Output, peer, HttpRefusal.TryLater(full, Peer.RetryAfterSeconds));
             Refuse($"all {places.Limit} places are taken", ClientCount.RefusedFull);
             places.RollCall?.Start(places, RollCall.Interval);
             return;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using ClusterActors.Client;
 using Microsoft.Extensions.Time.Testing;
 
@@ -38,6 +39,13 @@ public class FleetClientSpecs
 
         await worker.PlayedAsync();
     }
+
+    [Theory]
+    [InlineData("CshBBrain\r\nError:the token has expired\r\nStatus:401\r\n", 401)]
+    [InlineData("CshBBrain\r\nError:Status:401\r\n", null)] // a worker of version 0.6
+    [InlineData("CshBBrain\r\nError:no\r\nStatus:7\r\n", null)]
+    [InlineData("HTTP/1.1 403 Forbidden\r\n\r\n", 403)]
+    public void A_refusal_has_a_status(string reply, int? status) => Assert.Equal(status, RefusalStatus.Of(Encoding.ASCII.GetBytes(reply)));
 
     [Fact]
     public async Task A_worker_that_cannot_be_reached_is_named()

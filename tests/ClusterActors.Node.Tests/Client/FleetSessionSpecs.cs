@@ -85,7 +85,11 @@ public class FleetSessionSpecs
             });
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Allocation(worker.Address)));
         await using var managers = new ManagerClient([manager.Address], time: time);
-        await using var news = new FleetClient(managers, time: time).Open().ListenAsync().GetAsyncEnumerator();
+
+        // The second call throws, as it would while the identity provider is unreachable.
+        var tokens = new Queue<string>(["only-token"]);
+        var settings = new ClientSettings { Token = _ => ValueTask.FromResult(tokens.Dequeue()) };
+        await using var news = new FleetClient(managers, settings, time).Open().ListenAsync().GetAsyncEnumerator();
         Assert.True(await news.MoveNextAsync());
         var next = news.MoveNextAsync().AsTask();
 

@@ -20,7 +20,8 @@ class World {
       close() { this.readyState = 3; }
       open() { this.readyState = 1; this.onopen?.(); }
       say(data) { this.onmessage?.({ data }); }
-      drop(reason = "") { this.readyState = 3; this.onclose?.({ reason }); }
+      drop(reason = "", code) { this.readyState = 3; this.onclose?.({ reason, code }); }
+      fail(error) { assert.ok(this.onerror, "the package ws would end the process"); this.readyState = 3; this.onerror({ error }); }
     }
     const at = (work, after, every) => world.timers.push({ work, when: world.now + after, every }) && world.timers.at(-1);
     const end = timer => { world.timers = world.timers.filter(other => other !== timer); };
@@ -171,6 +172,114 @@ const specs = {
       assert.equal(url.searchParams.get("lease"), "t");
       url.searchParams.delete("lease"); url.searchParams.delete("heartbeat");
       assert.equal(url.href, address);
+    }
+  },
+
+  async "A network error is a reason to wait, also without a close event"() {
+    const world = new World();
+    world.onsocket = socket => setImmediate(() => socket.fail({ code: "ECONNREFUSED" }));
+    world.client({ worker: "w:1" });
+    await world.pass(0);
+    assert.deepEqual(world.states, [{ name: "waiting", why: "w:1 takes no connection (ECONNREFUSED)", at: 0 }]);
+    assert.equal(world.sockets.length, 1);
+  },
+
+  async "A rejected token is reported with its status, and the worker is not avoided"() {
+    const world = new World();
+    const asked = [];
+    let token = "expired";
+    world.onsocket = socket => setImmediate(() => {
+      const query = socket.url.searchParams;
+      if (socket.url.host === "m:1") {
+        socket.onsent = question => { asked.push(question); setImmediate(() => socket.say("action=1000&ip=w&port=1&node=a&lease=t")); };
+        return socket.open();
+      }
+      if (query.get("access_token") === "expired" && query.get("clusteractors") !== "explain") return socket.drop();
+      socket.open();
+      setImmediate(() => query.get("access_token") === "expired" ? socket.drop("the token has expired", 4401) : socket.say("clusteractors:heartbeat=0"));
+    });
+    world.client({ managers: ["m:1"], token: () => token });
+    await world.pass(7);
+    token = "fresh";
+    await world.pass(5);
+    assert.deepEqual(world.states[1], { name: "waiting", why: "w:1 refused the connection (401): the token has expired", status: 401, at: 0 });
+    assert.deepEqual(world.states.map(state => state.name).filter(name => name !== "asking"), ["waiting", "waiting", "waiting", "connected"]);
+    assert.deepEqual(new Set(asked), new Set(["action=0"]));
+    assert.equal(world.sockets.filter(socket => socket.url.host === "w:1").length, 5, "only the first failure costs a second attempt");
+  },
+
+  async "The package ws reveals the status of an older worker"() {
+    const world = new World();
+    world.onsocket = socket => setImmediate(() => socket.fail({ message: "Unexpected server response: 401" }));
+    world.client({ worker: "w:1" });
+    await world.pass(0);
+    assert.equal(world.states[0].status, 401);
+  },
+
+  async "A failing token function is named as the reason"() {
+    const world = new World();
+    world.client({ worker: "w:1", token: () => Promise.reject("offline") });
+    await world.pass(0);
+    assert.equal(world.states[0].why, "the token function failed: offline");
+  },
+
+  async "A node that is manager and worker is recognized, whatever its handler replies"() {
+    const current = socket => socket.drop("this port serves clients", 4421);
+    const older = socket => { socket.say("clusteractors:heartbeat=0"); socket.say("Hello action=0"); };
+    for (const reply of [current, older]) {
+      const world = new World();
+      world.onsocket = socket => setImmediate(() => {
+        socket.open();
+        if (socket.url.searchParams.get("clusteractors") === "ask") setImmediate(() => reply(socket));
+      });
+      world.client({ managers: ["m:1"] });
+      await world.pass(0);
+      assert.deepEqual([world.states.at(-1).name, world.states.at(-1).address, world.messages], ["connected", "m:1", []]);
+    }
+  },
+
+  async "When such a node is full, the next manager is asked"() {
+    const world = new World();
+    world.onsocket = socket => setImmediate(() => {
+      const isAsked = socket.url.searchParams.get("clusteractors") === "ask";
+      if (!isAsked && socket.url.host === "m:1") return socket.drop();
+      socket.open();
+      if (isAsked) socket.drop("this port serves clients", 4421);
+    });
+    world.client({ managers: ["m:1", "m:2"] });
+    await world.pass(10);
+    assert.deepEqual([world.states.at(-1).name, world.states.at(-1).address], ["connected", "m:2"]);
+  },
+
+  async "Frames that arrive together with the handshake are not lost"() {
+    const world = new World();
+    world.onsocket = socket => setImmediate(() => { socket.open(); socket.say("welcome"); socket.drop("bye", 1008); });
+    world.client({ worker: "w:1" });
+    await world.pass(0);
+    assert.deepEqual(world.messages, ["welcome"]);
+    assert.deepEqual(world.states.at(-1), { name: "waiting", why: "w:1 closed: bye", code: 1008, at: 0 });
+  },
+
+  async "An exception in a callback is reported and does not stop the client"() {
+    const world = new World();
+    const client = await world.connected();
+    client.onstate = state => { if (state.name === "waiting") throw new Error("from the application"); };
+    world.sockets[0].drop();
+    await assert.rejects(world.pass(0), /from the application/);
+    await world.pass(4);
+    assert.equal(world.sockets.length, 2);
+  },
+
+  async "close leaves no timer and no socket while the client dials or waits"() {
+    for (const isRefused of [false, true]) {
+      const world = new World();
+      if (isRefused) world.onsocket = socket => setImmediate(() => socket.drop());
+      const client = world.client({ managers: ["m:1", "m:2"] });
+      await world.pass(0);
+      client.close();
+      await world.pass(0);
+      assert.equal(world.states.at(-1).name, "closed");
+      assert.deepEqual([world.timers, world.sockets.filter(socket => socket.readyState !== 3)], [[], []]);
     }
   },
 
