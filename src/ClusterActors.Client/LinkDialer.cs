@@ -190,7 +190,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
             if (status == ReadStatus.Violation && request.HeartbeatSeconds is not null && connection.Received.Unread.StartsWith("HTTP/"u8))
                 return null;
             if (status == ReadStatus.Violation)
-                throw new LinkException($"did not accept the handshake: {reason}") { IsAnswer = true };
+                throw new LinkException($"did not accept the handshake: {reason}") { IsAnswer = true, Status = RefusalStatus.Of(connection.Received.Unread) };
             if (await FillAsync(connection, cancellation))
                 continue;
             return connection.Received.Unread.IsEmpty ? null : throw new LinkException("broke off in the middle of the handshake");
@@ -211,7 +211,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
             }
 
             if (status == ReadStatus.Violation)
-                throw new LinkException($"did not accept a WebSocket: {reason}") { IsAnswer = true };
+                throw new LinkException($"did not accept a WebSocket: {reason}") { IsAnswer = true, Status = RefusalStatus.Of(connection.Received.Unread) };
             if (!await FillAsync(connection, cancellation))
                 return false;
         }

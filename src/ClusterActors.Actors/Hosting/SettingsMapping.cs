@@ -138,7 +138,7 @@ internal static class SettingsMapping
         CommandAnswerLimit = (settings.Manager.CommandTimeout * 2) + CommandAnswerMargin,
         Page = settings.RunsWorker ? WorkerPage.Of(settings.Worker) : null,
         Origins = OriginsOf(settings),
-        Proxies = settings.Security.TrustedProxies is { IsEmpty: false } networks ? new TrustedProxies(networks) : null,
+        Proxies = TrustedProxies.Of(settings.Security),
         Access = new AccessPolicy(settings.Security, settings.Compat.Peers),
         ClusterTls = settings.Security.Secret is null ? null : new TlsRole.Listener(OwnCertificate.Create(), TakesPlain: true),
         BusinessTls = new BusinessTls(settings.Tls),

@@ -13,21 +13,22 @@ namespace ClusterActors.Web.Api;
 /// What the console can do, as JSON with the members of <c>--json</c>. What changes something also says the line of the console that does the same. <c>openapi.json</c> describes it.
 /// </summary>
 /// <param name="managers">Who is asked.</param>
-internal sealed class ApiEndpoints(ManagerPool managers)
+/// <param name="access">Decides who may see events.</param>
+internal sealed class ApiEndpoints(ManagerPool managers, AccessRules access)
 {
     private const string Document = "ClusterActors.openapi.json";
 
     /// <summary>Maps it below <c>/api/v1</c>.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/v1/fleet", context => AnswerAsync(context, ShowFleetAsync));
-        routes.MapGet("/api/v1/backups", context => AnswerAsync(context, ShowBackupsAsync));
+        routes.MapRead("/api/v1/fleet", context => AnswerAsync(context, ShowFleetAsync));
+        routes.MapRead("/api/v1/backups", context => AnswerAsync(context, ShowBackupsAsync));
         routes.MapPost("/api/v1/allocations", context => AnswerAsync(context, AllocateAsync));
         routes.MapPost("/api/v1/authority", context => AnswerAsync(context, HandOverAsync));
         routes.MapPost("/api/v1/servers/{node}/commands", context => AnswerAsync(context, CommandAsync));
         routes.MapPost("/api/v1/servers/{node}/disconnect", context => AnswerAsync(context, DisconnectAsync));
-        routes.MapGet("/api/v1/servers/{node}/clients", context => AnswerAsync(context, ShowClientsAsync));
-        routes.MapGet("/api/v1/openapi.json", ShowDocumentAsync);
+        routes.MapRead("/api/v1/servers/{node}/clients", context => AnswerAsync(context, ShowClientsAsync));
+        routes.MapRead("/api/v1/openapi.json", ShowDocumentAsync);
         routes.MapFallback("/api/{**path}", context => Problem.WriteAsync(
             context, StatusCodes.Status404NotFound, FailureCode.UnknownAction, $"There is no {context.Request.Method} {context.Request.Path} here; /api/v1/openapi.json says what there is."));
     }
@@ -65,6 +66,14 @@ internal sealed class ApiEndpoints(ManagerPool managers)
     private async Task<string?> ShowFleetAsync(HttpContext context)
     {
         var events = (int)(NumberOf(context, "events", 0, FleetEvent.MaxEvents) ?? 0);
+        if (events > 0 && !access.MaySeeEvents(Guard.UserOf(context)))
+        {
+            context.Response.Headers.WWWAuthenticate = "Bearer";
+            await Problem.WriteAsync(context, StatusCodes.Status401Unauthorized, FailureCode.NotAuthorized,
+                "Events name operators, so they require a secret. Send it as Authorization: Bearer, or omit the parameter events.");
+            return null;
+        }
+
         return ReplyJson.Of(await managers.ViewAsync(events, context.RequestAborted));
     }
 

@@ -3,7 +3,6 @@ using System.Threading.Channels;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Web.Http;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
@@ -13,8 +12,9 @@ namespace ClusterActors.Web.Api;
 /// The fleet as it changes: <c>/api/v1/stream</c>, server-sent events. One question a second to the managers does for all who listen, and none is asked while nobody does.
 /// </summary>
 /// <param name="managers">Who is asked.</param>
+/// <param name="access">Decides who may see events.</param>
 /// <param name="time">The clock.</param>
-internal sealed class FleetStream(ManagerPool managers, TimeProvider time)
+internal sealed class FleetStream(ManagerPool managers, AccessRules access, TimeProvider time)
 {
     private const int MostListeners = 64;
     private const int Events = 50;
@@ -24,13 +24,14 @@ internal sealed class FleetStream(ManagerPool managers, TimeProvider time)
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(15);
 
     private readonly Channel<bool> _somebodyCame = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
-    private ImmutableList<Channel<string>> _listeners = [];
-    private string? _last;
+    private ImmutableList<Channel<FleetSnapshot>> _listeners = [];
+    private FleetSnapshot? _last;
+    private bool _eventsRefused;
 
     /// <summary>Maps it.</summary>
     /// <param name="routes">The routes of the http port.</param>
     /// <param name="stop">Ends all streams.</param>
-    public void Map(IEndpointRouteBuilder routes, CancellationToken stop) => routes.MapGet("/api/v1/stream", context => ListenAsync(context, stop));
+    public void Map(IEndpointRouteBuilder routes, CancellationToken stop) => routes.MapRead("/api/v1/stream", context => ListenAsync(context, stop));
 
     /// <summary>Asks while somebody listens.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -47,7 +48,7 @@ internal sealed class FleetStream(ManagerPool managers, TimeProvider time)
                     await Task.Delay(rest, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            _last = null;
+            (_last, _eventsRefused) = (null, false);
         }
     }
 
@@ -63,24 +64,44 @@ internal sealed class FleetStream(ManagerPool managers, TimeProvider time)
         }
     }
 
-    private async Task<string> LookAsync(CancellationToken stop)
+    private async Task<FleetSnapshot> LookAsync(CancellationToken stop)
     {
         try
         {
-            var view = await managers.ViewAsync(Events, stop).ConfigureAwait(false);
+            var view = await managers.ViewAsync(_eventsRefused ? 0 : Events, stop).ConfigureAwait(false);
             managers.Learn(view);
-            return $"event: fleet\ndata: {ReplyJson.Of(view)}\n\n";
+            return _eventsRefused ? FleetSnapshot.WithoutEvents(view) : FleetSnapshot.Of(view);
+        }
+        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.NotAuthorized && !_eventsRefused)
+        {
+            // A dashboard that was started without the fleet's secret may still be allowed to see the servers.
+            _eventsRefused = true;
+            return await LookAsync(stop).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is FleetException or OperationCanceledException)
         {
-            return $"event: lost\ndata: {ReplyJson.Write(json => json.WriteString("detail", failure.Message))}\n\n";
+            return FleetSnapshot.Lost(failure.Message);
         }
+    }
+
+    // Proxies must neither buffer nor compress the stream, or events arrive minutes late.
+    private static void SetHeaders(HttpResponse response)
+    {
+        response.ContentType = "text/event-stream";
+        response.Headers.CacheControl = "no-store, no-transform";
+        response.Headers["X-Accel-Buffering"] = "no";
     }
 
     private async Task ListenAsync(HttpContext context, CancellationToken stop)
     {
+        if (HttpMethods.IsHead(context.Request.Method))
+        {
+            SetHeaders(context.Response);
+            return;
+        }
+
         // Who does not keep up misses what is no longer new.
-        var listener = Channel.CreateBounded<string>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+        var listener = Channel.CreateBounded<FleetSnapshot>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
         if (!ImmutableInterlocked.Update(ref _listeners, static (all, one) => all.Count < MostListeners ? all.Add(one) : all, listener))
         {
             context.Response.Headers.RetryAfter = "10";
@@ -95,12 +116,13 @@ internal sealed class FleetStream(ManagerPool managers, TimeProvider time)
             if (_last is { } last)
                 listener.Writer.TryWrite(last);
             _somebodyCame.Writer.TryWrite(true);
-            context.Response.ContentType = "text/event-stream";
+            SetHeaders(context.Response);
             await context.Response.WriteAsync("retry: 1000\n\n", end.Token);
             await context.Response.Body.FlushAsync(end.Token);
-            await foreach (var text in listener.Reader.ReadAllAsync(end.Token))
+            var maySeeEvents = access.MaySeeEvents(Guard.UserOf(context));
+            await foreach (var snapshot in listener.Reader.ReadAllAsync(end.Token))
             {
-                await context.Response.WriteAsync(text, end.Token);
+                await context.Response.WriteAsync(maySeeEvents ? snapshot.Full : snapshot.Redacted, end.Token);
                 await context.Response.Body.FlushAsync(end.Token);
             }
         }
