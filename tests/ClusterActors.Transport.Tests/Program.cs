@@ -1,3 +1,4 @@
+using ClusterActors.Transport.Tests.Connections;
 using ClusterActors.Transport.Tests.Listening;
 
 namespace ClusterActors.Transport.Tests;
@@ -8,5 +9,6 @@ namespace ClusterActors.Transport.Tests;
 /// </summary>
 internal static class Program
 {
-    private static Task<int> Main(string[] arguments) => ListenerProgram.RunAsync(arguments);
+    private static Task<int> Main(string[] arguments) =>
+        arguments is [TlsMemorySpecs.Command] ? Task.FromResult(TlsMemorySpecs.Measure()) : ListenerProgram.RunAsync(arguments);
 }

@@ -94,11 +94,11 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
             return ReceivePlain(buffer);
         if (!_isOpen)
             return Failure is null ? IoResult.WouldBlock : Broken;
-        var hasPulled = _session!.CanDecryptInPlace;
-        var total = hasPulled ? PullInto(buffer) : 0;
+        var hasPulled = false;
+        var total = 0;
         while (total < buffer.Length)
         {
-            var count = _session.Decrypt(buffer[total..]);
+            var count = _session!.Decrypt(buffer[total..]);
             total += count;
             if (count > 0)
                 continue;
@@ -204,12 +204,8 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         if (_session.IsOpen)
         {
             _isOpen = true;
-            if (role is TlsRole.Public open)
-            {
-                ClientCertificate = open.Clients is null ? null : _session.FarCertificate;
-                _session.HandOver();
-            }
-
+            if (role is TlsRole.Public { Clients: not null })
+                ClientCertificate = _session.FarCertificate;
             handler.OnWritable(0);
         }
         else if (Failure is null)
@@ -236,19 +232,6 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
             return false;
         _session!.Advance(_hasEnded);
         return true;
-    }
-
-    /// <summary>Does without the copies of <see cref="Pull"/>, where nothing has arrived before.</summary>
-    /// <returns>How many decrypted bytes are in the buffer.</returns>
-    private int PullInto(Span<byte> buffer)
-    {
-        if (_hasEnded || _isDrained)
-            return 0;
-        var room = buffer[..Math.Min(buffer.Length, ReceiveSize)];
-        var count = _session!.DecryptInPlace(room[..Take(room).Count]);
-        if (_hasEnded)
-            _session.Advance(ended: true);
-        return count;
     }
 
     private IoResult Take(Span<byte> room)

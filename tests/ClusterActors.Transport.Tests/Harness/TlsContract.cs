@@ -16,7 +16,7 @@ public abstract class TlsContract(PollEngine engine) : TransportContract(engine)
 
     protected static SslStreamCertificateContext Certificate { get; } = SslStreamCertificateContext.Create(Create(), null);
 
-    /// <summary>The side of the node. Where everybody may dial, OpenSSL itself goes on after the handshake.</summary>
+    /// <summary>The side of the node.</summary>
     protected virtual TlsRole Role { get; } = new TlsRole.Listener(Certificate, TakesPlain: true);
 
     protected static Task ShakeAsync(SslStream stream) => stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions

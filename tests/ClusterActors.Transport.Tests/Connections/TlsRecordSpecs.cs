@@ -7,8 +7,8 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Connections;
 
-/// <summary>A session that everybody may begin, where OpenSSL itself goes on after the handshake. The far end is .NET's own TLS.</summary>
-public sealed class OpenSslRecordsSpecs : IDisposable
+/// <summary>Records between two sessions that have completed their handshake.</summary>
+public sealed class TlsRecordSpecs : IDisposable
 {
     private static readonly SslStreamCertificateContext Certificate = Create();
 
@@ -16,23 +16,13 @@ public sealed class OpenSslRecordsSpecs : IDisposable
     private readonly TlsSession _server = new(new TlsRole.Public(Certificate));
     private readonly byte[] _buffer = new byte[64 * 1024];
 
-    public OpenSslRecordsSpecs()
+    public TlsRecordSpecs()
     {
         for (var i = 0; i < 4; i++)
         {
             Arrive(_server, Leave(_client));
             Arrive(_client, Leave(_server));
         }
-
-        _server.HandOver();
-    }
-
-    // It rests on a private field of .NET. Where that is gone an echo costs more and an idle client twice the memory, and nothing else fails.
-    [Fact]
-    public void OpenSSL_is_at_hand_on_Linux()
-    {
-        Assert.Equal(OperatingSystem.IsLinux(), OpenSslRecords.AreAtHand);
-        Assert.Equal(OperatingSystem.IsLinux(), _server.CanDecryptInPlace);
     }
 
     [Theory]
@@ -57,20 +47,20 @@ public sealed class OpenSslRecordsSpecs : IDisposable
     }
 
     [Fact]
-    public void Records_are_decrypted_where_they_are_and_the_rest_of_one_waits()
+    public void An_incomplete_record_is_held_and_counted_until_its_rest_arrives()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
-        byte[] bytes = [.. Encrypted(300, out var first), .. Encrypted(1, out var second), .. Encrypted(2_000, out var third)];
-        bytes.CopyTo(_buffer, 0);
+        byte[] complete = [.. Encrypted(300, out var first), .. Encrypted(1, out var second)];
+        var last = Encrypted(2_000, out var third);
 
-        var count = _server.DecryptInPlace(_buffer.AsSpan(0, bytes.Length - 7));
+        Arrive(_server, [.. complete, .. last[..^7]]);
 
-        Assert.Equal([.. first, .. second], _buffer[..count]);
-        Assert.False(_server.CanDecryptInPlace);
-        Arrive(_server, bytes[^7..]);
+        Assert.Equal(first, _buffer[.._server.Decrypt(_buffer)]);
+        Assert.Equal(second, _buffer[.._server.Decrypt(_buffer)]);
+        Assert.Equal(0, _server.Decrypt(_buffer));
+        Assert.Equal(last.Length - 7, _server.Held);
+        Arrive(_server, last[^7..]);
         Assert.Equal(third, _buffer[.._server.Decrypt(_buffer)]);
-        Assert.True(_server.CanDecryptInPlace);
+        Assert.Equal(0, _server.Held);
     }
 
     [Theory]
@@ -86,7 +76,6 @@ public sealed class OpenSslRecordsSpecs : IDisposable
         Assert.Equal(0, _server.Decrypt(_buffer));
 
         Assert.NotNull(_server.Failure);
-        Assert.NotEqual(0, _server.Leaving.Length); // says so to the far end
     }
 
     [Fact]
@@ -121,13 +110,12 @@ public sealed class OpenSslRecordsSpecs : IDisposable
     }
 
     [Fact]
-    public void Nothing_reaches_OpenSSL_after_the_end()
+    public void Nothing_is_decrypted_after_the_end()
     {
         Arrive(_server, Encrypted(100, out _));
 
         _server.Dispose();
 
-        Assert.False(_server.CanDecryptInPlace);
         Assert.Equal(0, _server.Decrypt(_buffer));
     }
 
