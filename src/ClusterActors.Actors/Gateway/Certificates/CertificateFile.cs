@@ -1,155 +1,192 @@
+using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ClusterActors.Protocol;
 
 namespace ClusterActors.Actors.Gateway.Certificates;
 
-/// <summary>
-/// Certificates and private keys of one file, in whatever form it is: PEM (RFC 7468) as any system saves a text, PFX (PKCS #12), or the bytes of a single certificate or key (DER).
-/// </summary>
-/// <param name="Certificates">The certificates in their order.</param>
-/// <param name="Keys">The private keys.</param>
-internal sealed record CertificateFile(X509Certificate2Collection Certificates, IReadOnlyList<AsymmetricAlgorithm> Keys)
+/// <summary>The certificates and private keys of one file: PEM (RFC 7468), PFX (PKCS #12), or a single certificate or key in DER.</summary>
+internal sealed class CertificateFile
 {
-    private const string PemBegin = "-----BEGIN ";
     private const byte DerSequence = 0x30;
 
-    // What OpenSSL writes of a key that was encrypted before PKCS #8 (RFC 1421).
-    private const string OldEncryption = "Proc-Type: 4,ENCRYPTED";
+    // ERROR_INVALID_PASSWORD, which .NET uses for PFX files on all systems.
+    private const int InvalidPassword = unchecked((int)0x80070056);
 
-    /// <summary>Reads a file.</summary>
-    /// <param name="bytes">All of it.</param>
-    /// <param name="password">What its keys are encrypted with; <see langword="null"/>: no password is known.</param>
-    /// <exception cref="CertificateException">It holds nothing that can be used; says why.</exception>
-    public static CertificateFile Read(ReadOnlySpan<byte> bytes, string? password)
+    private const string UnknownFormat = "it is neither a PEM file, which has a line -----BEGIN CERTIFICATE-----, nor a PFX file";
+    private const string Pkcs7 = "it is a PKCS #7 file, which has no private key; 'openssl pkcs7 -print_certs -in OLD -out NEW' makes a PEM file of it";
+
+    private readonly List<AsymmetricAlgorithm> _keys = [];
+    private readonly List<PemBlock> _blocks = [];
+    private readonly string? _password;
+    private readonly bool _readsKeys;
+
+    private CertificateFile(string? password, bool readsKeys) => (_password, _readsKeys) = (password, readsKeys);
+
+    /// <summary>The certificates, in the order of the file.</summary>
+    public X509Certificate2Collection Certificates { get; } = [];
+
+    /// <summary>The private keys.</summary>
+    public IReadOnlyList<AsymmetricAlgorithm> Keys => _keys;
+
+    /// <summary>The blocks that were skipped because their BEGIN line is missing or damaged, each with its line.</summary>
+    public IEnumerable<string> Skipped => _blocks.Select(block => block.Problem).OfType<string>();
+
+    /// <summary>Reads certificates and keys.</summary>
+    /// <param name="bytes">The content of the file.</param>
+    /// <param name="password">The password of its keys; <see langword="null"/> if none is configured.</param>
+    /// <exception cref="CertificateException">The file cannot be used. The message gives the cause and, for PEM, the line.</exception>
+    public static CertificateFile Read(byte[] bytes, string? password) => new CertificateFile(password, readsKeys: true).Load(bytes);
+
+    /// <summary>Reads only the certificates.</summary>
+    /// <inheritdoc cref="Read"/>
+    public static CertificateFile ReadCertificates(byte[] bytes) => new CertificateFile(null, readsKeys: false).Load(bytes);
+
+    /// <summary>Explains why the file has no certificate or no private key.</summary>
+    /// <param name="missing">"certificate" or "private key".</param>
+    public string ExplainMissing(string missing) =>
+        _blocks.FirstOrDefault(block => block.LacksBegin)?.Problem
+        ?? (_blocks is [var first, ..] ? $"it holds no {missing}; line {first.Line} begins a block of type {first.Label}" : $"it holds no {missing}");
+
+    private CertificateFile Load(byte[] bytes)
     {
-        if (bytes.IsEmpty)
-            throw new CertificateException("it is empty");
-        if (bytes[0] == DerSequence)
-            return ReadDer(bytes, password);
+        // The text decides first, because a comment may begin with "0", which is also the first byte of DER.
         var text = EncodedText.Read(bytes);
-        return text.Contains(PemBegin, StringComparison.Ordinal)
-            ? ReadPem(text, password)
-            : throw new CertificateException("it is neither a PEM file, which has a line -----BEGIN CERTIFICATE-----, nor a PFX file");
+        _blocks.AddRange(PemBlock.ReadAll(text));
+        if (_blocks.Count > 0)
+            _blocks.ForEach(Add);
+        else if (bytes is [DerSequence, ..])
+            AddDer(bytes);
+        else
+            throw new CertificateException(PemBlock.ExplainAbsence(text) ?? UnknownFormat);
+        return this;
     }
 
-    private static CertificateFile ReadPem(string text, string? password)
+    private void Add(PemBlock block)
     {
-        var file = new CertificateFile([], new List<AsymmetricAlgorithm>());
-        var rest = text.AsSpan();
-        while (rest.IndexOf(PemBegin) is var begin and >= 0)
-        {
-            rest = rest[begin..];
-            if (!PemEncoding.TryFind(rest, out var block) || block.Location.Start.Value != 0)
-                throw Damaged(text, text.Length - rest.Length);
-            file.Add(rest[block.Label].ToString(), Convert.FromBase64String(rest[block.Base64Data].ToString()), password);
-            rest = rest[block.Location.End..];
-        }
-
-        return file;
-    }
-
-    private static CertificateException Damaged(string text, int place) => text.AsSpan(place).StartsWith("-----BEGIN RSA PRIVATE KEY") || text.AsSpan(place).StartsWith("-----BEGIN EC PRIVATE KEY")
-        ? text.Contains(OldEncryption, StringComparison.Ordinal)
-            ? new CertificateException("its key is encrypted in a form that is no longer in use; 'openssl pkcs8 -topk8 -in OLD -out NEW' writes it anew")
-            : DamagedAt(text, place)
-        : DamagedAt(text, place);
-
-    private static CertificateException DamagedAt(string text, int place) =>
-        new($"what begins in line {text.AsSpan(0, place).Count('\n') + 1} is damaged or has no end");
-
-    private void Add(string label, byte[] der, string? password)
-    {
-        switch (label)
+        if (block.LacksBegin)
+            return;
+        if (block.Problem is { } problem)
+            throw new CertificateException(problem);
+        var where = $"line {block.Line}: ";
+        switch (block.Label)
         {
             case "CERTIFICATE" or "X509 CERTIFICATE":
-                Certificates.Add(ReadCertificate(der));
+                AddCertificate(block.Content, where);
                 break;
-            case "PRIVATE KEY" or "RSA PRIVATE KEY" or "EC PRIVATE KEY":
-                Add(ReadKey(der) ?? throw new CertificateException("its private key is of a kind that is not known here; RSA keys and those of elliptic curves (P-256, P-384, P-521) are"));
+            case "PRIVATE KEY" or "RSA PRIVATE KEY" or "EC PRIVATE KEY" when _readsKeys:
+                _keys.Add(ImportKey(block.Content) ?? throw new CertificateException($"{where}the private key {KeyStructure.Explain(block.Content)}"));
                 break;
-            case "ENCRYPTED PRIVATE KEY":
-                Add(Decrypt(der, password));
+            case "ENCRYPTED PRIVATE KEY" when _readsKeys:
+                _keys.Add(Decrypt(block.Content, where));
                 break;
             case "CERTIFICATE REQUEST" or "NEW CERTIFICATE REQUEST":
-                throw new CertificateException("it holds a request for a certificate; the certificate is what the authority makes of it");
+                throw new CertificateException($"{where}it holds a request for a certificate; use the certificate that the authority issued for it");
             case "OPENSSH PRIVATE KEY":
-                throw new CertificateException("it holds a key for SSH; TLS has keys of its own");
+                throw new CertificateException($"{where}it holds a key for SSH; TLS has keys of its own");
             case "PKCS7":
-                throw Pkcs7();
+                throw new CertificateException(where + Pkcs7);
         }
     }
 
-    private void Add(AsymmetricAlgorithm key) => ((List<AsymmetricAlgorithm>)Keys).Add(key);
-
-    private static CertificateFile ReadDer(ReadOnlySpan<byte> bytes, string? password)
+    private void AddDer(byte[] bytes)
     {
-        var type = X509ContentType.Unknown;
+        var type = ContentTypeOf(bytes);
+        if (type == X509ContentType.Pkcs12)
+            AddPfx(bytes);
+        else if (type == X509ContentType.Pkcs7)
+            throw new CertificateException(Pkcs7);
+        else if (type == X509ContentType.Cert)
+            AddCertificate(bytes, "");
+        else if (KeyStructure.IsEncrypted(bytes))
+            _keys.Add(Decrypt(bytes, ""));
+        else
+            _keys.Add(ImportKey(bytes) ?? throw new CertificateException(ExplainDer(bytes)));
+    }
+
+    private static string ExplainDer(byte[] bytes) =>
+        bytes is [_, > 0x80, ..] && !KeyStructure.IsComplete(bytes) ? "it begins like a PFX or DER file, but it is cut off or was changed by a text conversion"
+        : !KeyStructure.IsKey(bytes) ? $"{UnknownFormat}, nor a single certificate or private key"
+        : Import(RSA.Create(), key => key.ImportSubjectPublicKeyInfo(bytes, out _)) is not null
+            || Import(ECDsa.Create(), key => key.ImportSubjectPublicKeyInfo(bytes, out _)) is not null ? "it holds only a public key"
+        : $"the key {KeyStructure.Explain(bytes)}";
+
+    private static X509ContentType ContentTypeOf(byte[] bytes)
+    {
         try
         {
-            type = X509Certificate2.GetCertContentType(bytes);
+            return X509Certificate2.GetCertContentType(bytes);
         }
         catch (CryptographicException)
         {
-            // A key is none of these.
+            return X509ContentType.Unknown;
         }
-
-        if (type == X509ContentType.Pkcs12)
-            return ReadPfx(bytes, password);
-        if (type == X509ContentType.Pkcs7)
-            throw Pkcs7();
-        if (type == X509ContentType.Cert)
-            return new CertificateFile([ReadCertificate(bytes)], []);
-        var key = ReadKey(bytes) ?? (password is null ? null : Decrypt(bytes, password));
-        return key is not null
-            ? new CertificateFile([], [key])
-            : throw new CertificateException("it is neither a PEM file, which has a line -----BEGIN CERTIFICATE-----, nor a PFX file, nor a certificate or a private key alone");
     }
 
-    private static CertificateFile ReadPfx(ReadOnlySpan<byte> bytes, string? password)
+    private void AddPfx(byte[] bytes)
     {
         try
         {
-            return new CertificateFile(X509CertificateLoader.LoadPkcs12Collection(bytes, password), []);
+            Certificates.AddRange(X509CertificateLoader.LoadPkcs12Collection(bytes, _password));
+        }
+        catch (CryptographicException failure) when (failure.HResult == InvalidPassword)
+        {
+            // The checksum of a PFX file depends on the password, so damage looks the same as a wrong password.
+            throw _readsKeys
+                ? WrongPassword("", "the PFX file is damaged")
+                : new CertificateException("it is a PFX file with a password; export its certificates to a PEM file");
         }
         catch (CryptographicException failure)
         {
-            throw Locked(password, failure);
+            throw new CertificateException($"the PFX file cannot be read: {failure.Message.TrimEnd('.')}");
         }
+
+        _keys.AddRange(Certificates.Select(each => (AsymmetricAlgorithm?)each.GetRSAPrivateKey() ?? each.GetECDsaPrivateKey()).OfType<AsymmetricAlgorithm>());
     }
 
-    private static X509Certificate2 ReadCertificate(ReadOnlySpan<byte> der)
+    private void AddCertificate(byte[] der, string where) => Certificates.Add(
+        TryLoadCertificate(der, out var problem) ?? throw new CertificateException($"{where}the certificate {problem}"));
+
+    /// <summary>Loads one certificate.</summary>
+    /// <param name="der">The certificate.</param>
+    /// <param name="problem">If it cannot be loaded, the rest of a sentence that begins with "the certificate".</param>
+    public static X509Certificate2? TryLoadCertificate(byte[] der, out string? problem)
     {
         try
         {
+            problem = null;
             return X509CertificateLoader.LoadCertificate(der);
         }
-        catch (CryptographicException failure)
+        catch (Exception failure) when (failure is CryptographicException or AsnContentException)
         {
-            throw new CertificateException($"a certificate in it cannot be read: {failure.Message.TrimEnd('.')}");
+            problem = KeyStructure.IsComplete(der) ? "is damaged: its content is not a valid certificate" : "is damaged: a part of it is missing or repeated";
+            return null;
         }
     }
 
-    private static AsymmetricAlgorithm Decrypt(ReadOnlySpan<byte> der, string? password)
+    private AsymmetricAlgorithm Decrypt(byte[] der, string where)
     {
-        if (password is null)
-            throw Locked(null, null);
-        var encrypted = der.ToArray();
-        return Import(RSA.Create(), rsa => rsa.ImportEncryptedPkcs8PrivateKey(password, encrypted, out _))
-            ?? Import(ECDsa.Create(), ec => ec.ImportEncryptedPkcs8PrivateKey(password, encrypted, out _))
-            ?? throw Locked(password, null);
+        var key = _password is not { } password
+            ? null
+            : Import(RSA.Create(), rsa => rsa.ImportEncryptedPkcs8PrivateKey(password, der, out _))
+                ?? Import(ECDsa.Create(), ec => ec.ImportEncryptedPkcs8PrivateKey(password, der, out _));
+        return key ?? throw (KeyStructure.IsComplete(der) && KeyStructure.IsEncrypted(der)
+            ? WrongPassword(where, "the key is neither RSA nor EC with PBKDF2 encryption")
+            : new CertificateException($"{where}the encrypted private key is damaged: a part of it is missing, repeated or changed"));
     }
 
-    private static AsymmetricAlgorithm? ReadKey(ReadOnlySpan<byte> der)
-    {
-        var key = der.ToArray();
-        return Import(RSA.Create(), rsa => rsa.ImportPkcs8PrivateKey(key, out _))
-            ?? Import(ECDsa.Create(), ec => ec.ImportPkcs8PrivateKey(key, out _))
-            ?? Import(RSA.Create(), rsa => rsa.ImportRSAPrivateKey(key, out _))
-            ?? Import(ECDsa.Create(), ec => ec.ImportECPrivateKey(key, out _));
-    }
+    private CertificateException WrongPassword(string where, string otherCause) => new(
+        _password is null ? $"{where}its private key is encrypted; name the file that its password is in" : $"{where}the password does not open it, or {otherCause}",
+        TlsSetting.PasswordFile);
 
-    private static AsymmetricAlgorithm? Import<T>(T key, Action<T> import)
+    private static AsymmetricAlgorithm? ImportKey(byte[] der) =>
+        Import(RSA.Create(), rsa => rsa.ImportPkcs8PrivateKey(der, out _))
+        ?? Import(ECDsa.Create(), ec => ec.ImportPkcs8PrivateKey(der, out _))
+        ?? Import(RSA.Create(), rsa => rsa.ImportRSAPrivateKey(der, out _))
+        ?? Import(ECDsa.Create(), ec => ec.ImportECPrivateKey(der, out _));
+
+    /// <summary>Fills a new key. Returns <see langword="null"/> if the data is not a valid key of that type.</summary>
+    public static AsymmetricAlgorithm? Import<T>(T key, Action<T> import)
         where T : AsymmetricAlgorithm
     {
         try
@@ -157,17 +194,10 @@ internal sealed record CertificateFile(X509Certificate2Collection Certificates, 
             import(key);
             return key;
         }
-        catch (CryptographicException)
+        catch (Exception failure) when (failure is CryptographicException or PlatformNotSupportedException)
         {
             key.Dispose();
             return null;
         }
     }
-
-    private static CertificateException Locked(string? password, Exception? failure) => password is null
-        ? new CertificateException("its private key is encrypted; name the file that its password is in", TlsSetting.PasswordFile)
-        : new CertificateException($"the password does not open it{(failure is null ? ", or its private key is of a kind that is not known here" : "")}", TlsSetting.PasswordFile);
-
-    private static CertificateException Pkcs7() =>
-        new("it is a PKCS #7 file, which has no private key; 'openssl pkcs7 -print_certs -in OLD -out NEW' makes a PEM file of it");
 }

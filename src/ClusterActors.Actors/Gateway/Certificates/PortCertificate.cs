@@ -38,32 +38,50 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
     /// <exception cref="CertificateException">As above.</exception>
     public static PortCertificate Create(PortTlsSettings settings, CertificateBytes bytes)
     {
+        try
+        {
+            return Assemble(settings, bytes);
+        }
+        catch (CryptographicException failure)
+        {
+            // Names, extensions and public keys are decoded only when they are used.
+            throw new CertificateException($"a certificate is damaged: {failure.Message.TrimEnd('.')}");
+        }
+    }
+
+    private static PortCertificate Assemble(PortTlsSettings settings, CertificateBytes bytes)
+    {
         var password = bytes.Password is null ? null : EncodedText.Read(bytes.Password).TrimEnd('\n');
         var file = CertificateException.Of(TlsSetting.Certificate, () => CertificateFile.Read(bytes.Certificate, password));
         var keys = bytes.Key is null ? file : CertificateException.Of(TlsSetting.Key, () => CertificateFile.Read(bytes.Key, password));
         var own = Own(file, keys, hasKeyFile: bytes.Key is not null);
         X509Certificate2Collection others = [.. file.Certificates.Where(other => !other.RawDataMemory.Span.SequenceEqual(own.RawDataMemory.Span))];
-        var authorities = bytes.Authorities is null ? null : Authorities(bytes.Authorities);
+        var authorityFile = bytes.Authorities is null ? null : CertificateException.Of(TlsSetting.ClientAuthorities, () => CertificateFile.ReadCertificates(bytes.Authorities));
+        var authorities = authorityFile is null ? null : Authorities(authorityFile);
 
         // Clients with several certificates choose by the names of these. Windows sends none.
         var trust = authorities is null ? null : SslCertificateTrust.CreateForX509Collection(authorities, sendTrustInHandshake: OperatingSystem.IsLinux());
         var context = SslStreamCertificateContext.Create(own, others, offline: true, trust);
         var clients = authorities is null ? null : new ClientCertificateRule(authorities, settings.ClientCertificates == ClientCertificateDemand.Require);
-        return new PortCertificate(new TlsRole.Public(context, clients), bytes.Fingerprint, [.. Doubts(context, others), .. Readers(settings)]);
+        string[] skipped = [.. Skipped(settings.Certificate, file), .. Skipped(settings.Key, keys == file ? null : keys), .. Skipped(settings.ClientAuthorities, authorityFile)];
+        return new PortCertificate(new TlsRole.Public(context, clients), bytes.Fingerprint, [.. skipped, .. Doubts(context, others), .. Readers(settings)]);
     }
+
+    private static IEnumerable<string> Skipped(string path, CertificateFile? file) =>
+        file?.Skipped.Select(problem => $"A part of {path} is not used: {problem}.") ?? [];
 
     private static X509Certificate2 Own(CertificateFile file, CertificateFile keys, bool hasKeyFile)
     {
         if (file.Certificates.Count == 0)
-            throw new CertificateException("it holds a private key and no certificate", TlsSetting.Certificate);
+            throw new CertificateException(file.ExplainMissing("certificate"), TlsSetting.Certificate);
 
         // A PFX file says itself which key belongs to which certificate.
         if (!hasKeyFile && file.Certificates.Where(certificate => certificate.HasPrivateKey).OrderBy(IsAuthority).FirstOrDefault() is { } complete)
             return complete;
-        if (keys.Keys.Count == 0 && keys.Certificates.FirstOrDefault(certificate => certificate.HasPrivateKey) is null)
+        if (keys.Keys.Count == 0)
         {
-            throw hasKeyFile
-                ? new CertificateException("it holds no private key", TlsSetting.Key)
+            throw hasKeyFile ? new CertificateException(keys.ExplainMissing("private key"), TlsSetting.Key)
+                : file.Skipped.FirstOrDefault() is { } skipped ? new CertificateException(skipped, TlsSetting.Certificate)
                 : new CertificateException("the file of the certificate holds no private key; name the file that it is in", TlsSetting.Key);
         }
 
@@ -71,23 +89,25 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
             .SelectMany(certificate => keys.Keys.Where(key => IsOf(key, certificate)).Select(key => With(certificate, key)))
             .OrderByDescending(certificate => certificate.NotAfter)
             .FirstOrDefault()
-            ?? throw new CertificateException($"the private key belongs to another certificate than {string.Join(" and ", file.Certificates.Select(NameOf))}", TlsSetting.Key);
+            ?? throw (file.Skipped.FirstOrDefault() is { } cause
+                ? new CertificateException(cause, TlsSetting.Certificate)
+                : new CertificateException($"the private key belongs to another certificate than {string.Join(" and ", file.Certificates.Select(NameOf))}", TlsSetting.Key));
     }
 
     private static bool IsOf(AsymmetricAlgorithm key, X509Certificate2 certificate) =>
         key.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(certificate.PublicKey.ExportSubjectPublicKeyInfo());
 
     private static X509Certificate2 With(X509Certificate2 certificate, AsymmetricAlgorithm key) =>
-        OwnCertificate.ForTls(key is RSA rsa ? certificate.CopyWithPrivateKey(rsa) : certificate.CopyWithPrivateKey((ECDsa)key));
+        certificate.HasPrivateKey ? certificate : OwnCertificate.ForTls(key is RSA rsa ? certificate.CopyWithPrivateKey(rsa) : certificate.CopyWithPrivateKey((ECDsa)key));
 
     private static bool IsAuthority(X509Certificate2 certificate) =>
         certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(constraints => constraints.CertificateAuthority);
 
-    private static X509Certificate2Collection Authorities(byte[] bytes)
+    private static X509Certificate2Collection Authorities(CertificateFile file)
     {
-        var authorities = CertificateException.Of(TlsSetting.ClientAuthorities, () => CertificateFile.Read(bytes, password: null)).Certificates;
+        var authorities = file.Certificates;
         if (authorities.Count == 0)
-            throw new CertificateException("it holds no certificate", TlsSetting.ClientAuthorities);
+            throw new CertificateException(file.ExplainMissing("certificate"), TlsSetting.ClientAuthorities);
         return authorities.FirstOrDefault(authority => IssuerOf(authority, authorities) is null) is { } alone
             ? throw new CertificateException($"{NameOf(alone)} was issued by {alone.Issuer}, whose certificate must be in it too", TlsSetting.ClientAuthorities)
             : authorities;
@@ -140,9 +160,6 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
 /// <summary>The bytes of the files that a <see cref="PortCertificate"/> is made of.</summary>
 internal sealed record CertificateBytes(byte[] Certificate, byte[]? Key, byte[]? Password, byte[]? Authorities)
 {
-    // A chain has some KiB, and the authorities of a whole system 200 KiB.
-    private const int MaxBytes = 1024 * 1024;
-
     /// <summary>Two of the same have the same.</summary>
     public string Fingerprint { get; } = Convert.ToHexString(SHA256.HashData(
         [.. new[] { Certificate, Key, Password, Authorities }.SelectMany(bytes => SHA256.HashData(bytes ?? []))]));
@@ -155,22 +172,7 @@ internal sealed record CertificateBytes(byte[] Certificate, byte[]? Key, byte[]?
         ReadFile(TlsSetting.PasswordFile, settings.PasswordFile),
         settings.ClientCertificates == ClientCertificateDemand.Off ? null : ReadFile(TlsSetting.ClientAuthorities, settings.ClientAuthorities));
 
-    private static byte[]? ReadFile(string setting, string path)
-    {
-        if (path.Length == 0)
-            return null;
-        try
-        {
-            using var file = File.OpenRead(path);
-            var bytes = new byte[Math.Min(file.Length, MaxBytes) + 1];
-            var count = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            return count <= MaxBytes ? bytes[..count] : throw new CertificateException($"it has more than {MaxBytes} bytes, which no file of certificates has", setting);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
-        {
-            throw new CertificateException(failure.Message.TrimEnd('.'), setting);
-        }
-    }
+    private static byte[]? ReadFile(string setting, string path) => path.Length == 0 ? null : CertificateException.Of(setting, () => KeyFiles.Read(path));
 }
 
 /// <summary>Names of the settings that name files, in section <c>tls</c>.</summary>

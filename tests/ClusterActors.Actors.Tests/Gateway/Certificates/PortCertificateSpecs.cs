@@ -44,6 +44,8 @@ public sealed class PortCertificateSpecs : IDisposable
         { "blanks behind the lines", text => Encoding.UTF8.GetBytes(text.Replace("\n", "  \n", StringComparison.Ordinal)) },
         { "indented, as in a YAML file", text => Encoding.UTF8.GetBytes("  " + text.Replace("\n", "\n  ", StringComparison.Ordinal)) },
         { "no line end at the end", text => Encoding.UTF8.GetBytes(text.TrimEnd()) },
+        { "a comment that begins like DER", text => Encoding.UTF8.GetBytes("0 s:CN = x\n" + text) },
+        { "joined without line ends between the blocks", text => Encoding.UTF8.GetBytes(text.Replace("-----\n-----", "----------", StringComparison.Ordinal)) },
         { "remarks of OpenSSL in between", text => Encoding.UTF8.GetBytes("Bag Attributes\n    friendlyName: x\nsubject=CN = x\n" + text) },
     };
 
@@ -106,18 +108,93 @@ public sealed class PortCertificateSpecs : IDisposable
 
         Assert.Equal("key: the private key belongs to another certificate than chat.example.com", Mistake(Bytes(Own), Bytes(TestAuthority.KeyOf(other))));
         Assert.Equal("key: the file of the certificate holds no private key; name the file that it is in", Mistake(Bytes(Own)));
-        Assert.Equal("key: it holds no private key", Mistake(Bytes(Own), Bytes(Own)));
-        Assert.Equal("certificate: it holds a private key and no certificate", Mistake(Bytes(Key), Bytes(Own)));
+        Assert.Equal("key: it holds no private key; line 1 begins a block of type CERTIFICATE", Mistake(Bytes(Own), Bytes(Own)));
+        Assert.Equal("certificate: it holds no certificate; line 1 begins a block of type PRIVATE KEY", Mistake(Bytes(Key), Bytes(Own)));
         Assert.Equal("certificate: it is empty", Mistake([]));
-        Assert.Equal("certificate: what begins in line 2 is damaged or has no end", Mistake(Bytes("\n" + Own[..100])));
+        Assert.Equal("certificate: line 2: the CERTIFICATE has no line -----END CERTIFICATE-----; the file may be cut off", Mistake(Bytes("\n" + Own[..100])));
         Assert.StartsWith("certificate: it is neither a PEM file", Mistake(Bytes("hello")), StringComparison.Ordinal);
-        Assert.StartsWith("certificate: it holds a request", Mistake(Bytes(new CertificateRequest("CN=x", _own.GetECDsaPrivateKey()!, HashAlgorithmName.SHA256).CreateSigningRequestPem())), StringComparison.Ordinal);
+        Assert.StartsWith("certificate: line 1: it holds a request", Mistake(Bytes(new CertificateRequest("CN=x", _own.GetECDsaPrivateKey()!, HashAlgorithmName.SHA256).CreateSigningRequestPem())), StringComparison.Ordinal);
         Assert.StartsWith("certificate: it is a PKCS #7 file", Mistake(new X509Certificate2Collection(_own).Export(X509ContentType.Pkcs7)!), StringComparison.Ordinal);
-        Assert.Equal("passwordFile: its private key is encrypted; name the file that its password is in", Mistake(Bytes(Own), locked));
-        Assert.StartsWith("passwordFile: the password does not open it", Mistake(Bytes(Own), locked, "wrong"), StringComparison.Ordinal);
-        Assert.Equal("passwordFile: the password does not open it", Mistake(_own.Export(X509ContentType.Pkcs12, Password), password: "wrong"));
+        Assert.Equal("passwordFile: line 1: its private key is encrypted; name the file that its password is in", Mistake(Bytes(Own), locked));
+        Assert.StartsWith("passwordFile: line 1: the password does not open it", Mistake(Bytes(Own), locked, "wrong"), StringComparison.Ordinal);
+        Assert.Equal("passwordFile: the password does not open it, or the PFX file is damaged", Mistake(_own.Export(X509ContentType.Pkcs12, Password), password: "wrong"));
         Assert.Equal("passwordFile: its private key is encrypted; name the file that its password is in", Mistake(_own.Export(X509ContentType.Pkcs12, Password)));
-        Assert.StartsWith("key: its key is encrypted in a form that is no longer in use; 'openssl pkcs8 -topk8", Mistake(Bytes(Own), old), StringComparison.Ordinal);
+        Assert.StartsWith("key: line 1: the key is encrypted in a form that is no longer in use; 'openssl pkcs8 -topk8", Mistake(Bytes(Own), old), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("-----BEGIN PRIVATE", "----BEGIN PRIVATE", "line 6: END PRIVATE KEY has no line -----BEGIN PRIVATE KEY----- before it")]
+    [InlineData("KEY-----\nM", "KEY----\nM", "line 2: the BEGIN line does not end with five hyphens")]
+    [InlineData("END PRIVATE", "END EC PRIVATE", "line 6: END EC PRIVATE KEY does not match BEGIN PRIVATE KEY in line 2")]
+    [InlineData("\nMIG", "\nM*G", "line 3: the PRIVATE KEY contains '*', which is not a base64 character")]
+    [InlineData("\nMIG", "\n\u00a0MIG", "line 3: the PRIVATE KEY contains U+00A0, which is not a base64 character")]
+    [InlineData("\nMIG", "\nMG", "line 2: the PRIVATE KEY is damaged: characters are missing or were added before line 6")]
+    [InlineData("\nMIG", "\\nMIG", "line 2: line breaks are written as \\n, as in JSON; replace them with real line breaks")]
+    public void Damage_to_a_PEM_block_is_named_with_its_line(string text, string replacement, string cause) =>
+        Assert.Equal($"key: {cause}", Mistake(Bytes(Own), Bytes("# key\n" + Key.Replace(text, replacement, StringComparison.Ordinal))));
+
+    [Fact]
+    public void Damage_is_not_mistaken_for_an_unknown_kind_or_a_wrong_password()
+    {
+        var locked = _own.GetECDsaPrivateKey()!.ExportEncryptedPkcs8PrivateKeyPem(Password, Encryption);
+        var pfx = _own.Export(X509ContentType.Pkcs12, Password);
+
+        Assert.Equal("key: line 1: the private key is damaged: a part of it is missing or repeated", Mistake(Bytes(Own), WithoutThirdLine(Key)));
+        Assert.Equal("certificate: line 1: the certificate is damaged: a part of it is missing or repeated", Mistake(WithoutThirdLine(Own), Bytes(Key)));
+        Assert.StartsWith("key: line 1: the encrypted private key is damaged", Mistake(Bytes(Own), WithoutThirdLine(locked), Password), StringComparison.Ordinal);
+        Assert.StartsWith("certificate: it begins like a PFX or DER file, but it is cut off", Mistake(pfx[..^20], password: Password), StringComparison.Ordinal);
+
+        static byte[] WithoutThirdLine(string pem) => Bytes(string.Join('\n', pem.Split('\n').Where((_, index) => index != 2)));
+    }
+
+    [Fact]
+    public void Content_of_another_kind_is_named()
+    {
+        var key = _own.GetECDsaPrivateKey()!;
+        var edwards = PemEncoding.WriteString("PRIVATE KEY", [.. Convert.FromHexString("302e020100300506032b657004220420"), .. new byte[32]]);
+
+        Assert.StartsWith("key: line 1: the private key is of type Ed25519, which is not supported", Mistake(Bytes(Own), Bytes(edwards)), StringComparison.Ordinal);
+        Assert.Equal("certificate: it holds no certificate; line 1 begins a block of type PUBLIC KEY", Mistake(Bytes(key.ExportSubjectPublicKeyInfoPem()), Bytes(Key)));
+        Assert.Equal("key: it holds only a public key", Mistake(Bytes(Own), key.ExportSubjectPublicKeyInfo()));
+        Assert.StartsWith("passwordFile: its private key is encrypted", Mistake(Bytes(Own), key.ExportEncryptedPkcs8PrivateKey(Password, Encryption)), StringComparison.Ordinal);
+        Assert.StartsWith("certificate: line 1: it is a PEM file in base64", Mistake(Bytes(Convert.ToBase64String(Bytes(Own)))), StringComparison.Ordinal);
+        Assert.StartsWith("certificate: line 1: it holds base64 without", Mistake(Bytes(Convert.ToBase64String(_own.RawData))), StringComparison.Ordinal);
+        Assert.StartsWith("certificate: line 1: it is UTF-16 without", Mistake(Encoding.Unicode.GetBytes(Own)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void No_changed_byte_causes_an_error_without_a_setting()
+    {
+        var (certificate, key) = (_own.RawData, _own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKey());
+
+        var failures = Enumerable.Range(0, certificate.Length / 3).Select(index => Record.Exception(() => Load(Changed(certificate, index * 3), key)))
+            .Concat(Enumerable.Range(0, key.Length / 3).Select(index => Record.Exception(() => Load(certificate, Changed(key, index * 3)))))
+            .OfType<Exception>()
+            .ToList();
+
+        Assert.NotEmpty(failures);
+        Assert.All(failures, failure => Assert.IsType<CertificateException>(failure));
+
+        static byte[] Changed(byte[] bytes, int index) => [.. bytes[..index], (byte)~bytes[index], .. bytes[(index + 1)..]];
+    }
+
+    [Fact]
+    public void A_PFX_file_may_supply_only_the_key() =>
+        Assert.True(Load(Bytes(Own), _own.Export(X509ContentType.Pkcs12, Password), Password).Certificate.HasPrivateKey);
+
+    [Fact]
+    public void A_block_without_its_BEGIN_line_is_skipped_with_a_warning() => Assert.Contains(
+        Load(Bytes(_root.Chain[1..] + Own), Bytes(Key)).Warnings,
+        warning => warning.StartsWith("A part of c is not used: line ", StringComparison.Ordinal));
+
+    [Fact]
+    public void A_directory_and_a_dangling_link_are_named_as_such()
+    {
+        using var files = new TemporaryFiles();
+        var link = File.CreateSymbolicLink(Path.Combine(files.Root, "link"), "gone.pem").FullName;
+
+        Assert.Equal("it is a directory, not a file", Assert.Throws<CertificateException>(() => KeyFiles.Read(files.Root)).Message);
+        Assert.Equal("it is a link to gone.pem, which does not exist", Assert.Throws<CertificateException>(() => KeyFiles.Read(link)).Message);
     }
 
     [Fact]
