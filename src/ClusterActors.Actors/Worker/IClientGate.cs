@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Net;
+using System.Security.Claims;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Serialization;
 
 namespace ClusterActors.Actors.Worker;
 
@@ -13,7 +15,10 @@ public interface IClientGate
     /// <summary>Lets a client in, or turns it away. Called on the thread pool, for many clients at once; it may wait, and no other client waits with it.</summary>
     /// <param name="request">Who wants to connect, and how.</param>
     /// <param name="cancellation">The client has waited for too long (<c>connection.handshakeTimeout</c>), and is gone.</param>
-    /// <remarks>A client for which this fails is turned away, and the log says why.</remarks>
+    /// <remarks>
+    /// If the call throws, the client is refused and the exception is logged. Each call starts with an empty execution
+    /// context. An <see cref="AsyncLocal{T}"/> or culture that it sets reaches no other call.
+    /// </remarks>
     ValueTask<ClientAdmission> AdmitAsync(ClientRequest request, CancellationToken cancellation);
 }
 
@@ -73,8 +78,22 @@ public sealed record ClientAdmission
     /// <summary>Who it is; <see langword="null"/>: not known.</summary>
     public string? User { get; init; }
 
-    /// <summary>What else is known of it.</summary>
+    /// <summary>Further facts about the client. For a token these are its claims, with arrays and objects as JSON.</summary>
     public IReadOnlyDictionary<string, string> Properties { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>
+    /// The client's identity for <see cref="ClaimsPrincipal.IsInRole"/> and authorization policies. It holds the claims of
+    /// the token, unless an <see cref="IClientGate"/> sets another principal. Without either, each read returns a new
+    /// principal with the name <see cref="User"/>, or an unauthenticated one if the user is not known.
+    /// </summary>
+    [JsonIgnore]
+    public ClaimsPrincipal Principal
+    {
+        get => LazyPrincipal?.Value ?? new ClaimsPrincipal(User is null
+            ? new ClaimsIdentity()
+            : new ClaimsIdentity([new Claim(ClaimTypes.Name, User), new Claim(ClaimTypes.NameIdentifier, User)], nameof(IClientGate)));
+        init => LazyPrincipal = new Lazy<ClaimsPrincipal>(value ?? throw new ArgumentNullException(nameof(value)));
+    }
 
     /// <summary>The subprotocol that is spoken, one of those it offers; <see langword="null"/>: the first of them.</summary>
     public string? Subprotocol { get; init; }
@@ -87,6 +106,9 @@ public sealed record ClientAdmission
 
     /// <summary>Why it is turned away, in a sentence for the client.</summary>
     public string Reason { get; private init; } = "";
+
+    /// <summary>Builds the principal on first use, because it takes more memory than an idle connection.</summary>
+    internal Lazy<ClaimsPrincipal>? LazyPrincipal { get; init; }
 
     /// <summary>Lets a client in.</summary>
     /// <param name="user">Who it is.</param>

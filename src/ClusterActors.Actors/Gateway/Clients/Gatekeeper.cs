@@ -25,13 +25,18 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? business, Tok
 
     private const string Bearer = "Bearer ";
 
-    // The longest that a timer takes.
+    // Just under int.MaxValue milliseconds, which every timer accepts.
     private static readonly TimeSpan LongestStay = TimeSpan.FromDays(24);
 
     /// <summary>Has it decided whether a client may stay.</summary>
     /// <param name="request">The client.</param>
     /// <param name="client">Hears <see cref="Decided"/>.</param>
-    public void Ask(ClientRequest request, IActorRef client) => _ = AskAsync(request, client);
+    /// <remarks>
+    /// The gates run on the thread pool, because they may block before their first await. They start with an empty
+    /// execution context: the event loop's context is shared by all its clients.
+    /// </remarks>
+    public void Ask(ClientRequest request, IActorRef client) => ThreadPool.UnsafeQueueUserWorkItem(
+        static call => _ = call.Gatekeeper.AskAsync(call.Request, call.Client), (Gatekeeper: this, Request: request, Client: client), preferLocal: false);
 
     /// <summary>What a client says of itself.</summary>
     /// <param name="connection">Its connection.</param>
@@ -67,8 +72,6 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? business, Tok
 
     private async Task AskAsync(ClientRequest request, IActorRef client)
     {
-        // Off the loop at once: business code may be busy for long before it waits for anything.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var admission = await DecideAsync(request).ConfigureAwait(false);
         client.Tell(new Decided(admission, admission.Until is { } end ? StayUntil(end) : null), ActorRefs.NoSender);
     }
@@ -106,6 +109,7 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? business, Tok
     {
         User = admission.User ?? proven.User,
         Properties = admission.Properties.Count > 0 ? admission.Properties : proven.Properties,
+        LazyPrincipal = admission.LazyPrincipal ?? proven.LazyPrincipal,
         Until = proven.Until is { } end && !(admission.Until < end) ? end : admission.Until,
     };
 }

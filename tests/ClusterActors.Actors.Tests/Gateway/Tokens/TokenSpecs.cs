@@ -6,7 +6,7 @@ using ClusterActors.Actors.Tests.Harness;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
-namespace ClusterActors.Actors.Tests.Gateway.Clients;
+namespace ClusterActors.Actors.Tests.Gateway.Tokens;
 
 /// <summary>Clients that prove who they are by JSON Web Tokens (section <c>tokens</c>).</summary>
 public sealed class TokenSpecs : IDisposable
