@@ -145,8 +145,8 @@ public static class ConfigurationSummary
     {
         if (settings is { RunsWorker: true, PublicAddress.Length: > 0 })
             yield return $"Clients from outside are told {string.Join(", ", PublicAddress.UrlsOf(settings).Distinct())}.";
-        if (settings is { RunsWorker: true, Tokens.Keys.Length: > 0 })
-            yield return $"Clients must show a token that is signed by a key in {settings.Tokens.Keys}.";
+        foreach (var line in settings.RunsWorker ? settings.Tokens.Describe() : [])
+            yield return line;
     }
 
     /// <summary>Clients compare the name in a certificate with the address that they are told.</summary>

@@ -71,6 +71,10 @@ internal sealed class SettingsReader(
             equal: static (one, other) => one.SequenceEqual(other),
             meaning: static (node, value) => node is HoconSection ? $"[{string.Join(", ", value)}]" : null);
 
+    /// <summary>A list whose parser decides how a single text is split.</summary>
+    public ImmutableArray<T> WholeList<T>(string name, string allowed, SettingParser<ImmutableArray<T>> parse) =>
+        Read(name, allowed, parse, equal: static (one, other) => one.SequenceEqual(other));
+
     /// <summary>
     /// Reads a section in which single ports say otherwise than this one, each under its number: with a section like this one, or off. What it does not say is as here.
     /// To be called when everything else of this section is read.

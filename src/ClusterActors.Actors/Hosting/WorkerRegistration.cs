@@ -7,6 +7,7 @@ using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Gateway.Clients.Dispatch;
+using ClusterActors.Actors.Gateway.Tokens;
 using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
@@ -69,7 +70,7 @@ internal static class WorkerRegistration
         host.Exchange = new ExchangeDoor(exchange);
         host.Door = StartGroups(system, settings, handler, exchange, new GroupLanes(loops, hubs), order, time);
         handler.Start(host);
-        var gatekeeper = GatekeeperOf(settings, handler, log, time);
+        var gatekeeper = GatekeeperOf(system, settings, handler, log, time);
         var plan = new WorkerPlan(
             SettingsMapping.Threads(settings),
             [.. settings.Ports],
@@ -143,10 +144,10 @@ internal static class WorkerRegistration
     }
 
     /// <summary>Business code may take its time, but a client waits for its answer no longer than it may take for the handshake.</summary>
-    private static Gatekeeper? GatekeeperOf(NodeSettings settings, IBusinessHandler handler, ILoggingAdapter log, TimeProvider time)
+    private static Gatekeeper? GatekeeperOf(ActorSystem system, NodeSettings settings, IBusinessHandler handler, ILoggingAdapter log, TimeProvider time)
     {
         const double PartOfHandshake = 0.8;
-        var tokens = settings.Tokens.Keys.Length == 0 ? null : new TokenGate(settings.Tokens, time, log);
+        var tokens = TokenGate.Start(system, settings.Tokens, time);
         var business = handler as IClientGate;
         var cookie = settings.Tokens.Cookie.Length == 0 ? null : new TokenCookie(settings.Tokens.Cookie, settings.Security.AllowedOrigins);
         return tokens is null && business is null

@@ -38,6 +38,7 @@ internal sealed class NodeMetrics : IExtension, IDisposable
         HandlerDuration = Durations("clusteractors.handler.duration", "Time that business code took for the messages of one read of a client.", ShortTimes);
         TimeInQueue = Durations("clusteractors.handler.time_in_queue", "Time that the messages of one read of a client waited for a worker thread.", ShortTimes);
         SyncDuration = Durations("clusteractors.data.sync.duration", "Time that the disk took to make a group of writes durable.", ShortTimes);
+        TokenKeyLoads = Meter.CreateCounter<long>("clusteractors.token_keys.loads", "{load}", "Attempts to load the keys that verify tokens, by their result.");
     }
 
     /// <summary>The meter.</summary>
@@ -54,6 +55,9 @@ internal sealed class NodeMetrics : IExtension, IDisposable
 
     /// <summary>Time that the disk took to make a group of writes durable.</summary>
     public Histogram<double> SyncDuration { get; }
+
+    /// <summary>Attempts to load the keys that verify tokens.</summary>
+    public Counter<long> TokenKeyLoads { get; }
 
     /// <summary>What the manager of the node shows.</summary>
     public ManagerFigures Manager { get; } = new();

@@ -7,6 +7,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
+using ClusterActors.Transport.Tls;
 
 namespace ClusterActors.Actors.Gateway.Remote;
 
@@ -88,7 +89,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
             await socket.ConnectAsync(remoteAddress.Host.Trim('[', ']'), remoteAddress.Port!.Value, limit.Token).ConfigureAwait(false);
             isConnected = true;
             var stream = StreamOn(socket);
-            await stream.AuthenticateAsClientAsync(_tls.Client, limit.Token).ConfigureAwait(false);
+            await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsClientAsync(_tls.Client, limit.Token)).ConfigureAwait(false);
             return Open(socket, stream, remoteAddress);
         }
         catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or OperationCanceledException)
@@ -162,7 +163,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
             if (from.Address.IsIPv4MappedToIPv6)
                 from.Address = from.Address.MapToIPv4();
             var stream = StreamOn(socket);
-            await stream.AuthenticateAsServerAsync(_tls.Server, limit.Token).ConfigureAwait(false);
+            await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsServerAsync(_tls.Server, limit.Token)).ConfigureAwait(false);
             if (!Leaves(place, socket))
                 return; // another one has taken its place and closed it
             owner.Notify(new InboundAssociation(Open(socket, stream, ToAddress(from.Address.ToString(), from.Port))));
