@@ -7,20 +7,21 @@ using System.Text;
 namespace ClusterActors.Protocol;
 
 /// <summary>
-/// Reads text as people, editors and Windows save it: UTF-8, or UTF-16 and UTF-32 with a byte-order mark, with the line ends of any system. What is none of
-/// these is never guessed at: it stays in the text as something that <see cref="ProblemAt"/> finds, since a comment in another code page does no harm.
+/// Reads text files in UTF-8, or in UTF-16 or UTF-32 with a byte-order mark, with any line endings. Other encodings are not
+/// guessed. Invalid bytes stay in the text, where <see cref="ProblemAt"/> finds them, because a comment in another code page
+/// is harmless.
 /// </summary>
 public static class EncodedText
 {
     private const char EndOfDosFile = '\x1A';
 
-    // A byte that is no text becomes half of a surrogate pair, which no text has alone.
+    // An invalid byte becomes an unpaired surrogate, which valid text never contains.
     private const int ForeignByte = 0xDC00;
 
-    // Line ends of mainframes and of some word processors; elsewhere they are blanks.
+    // Line endings of mainframes and some word processors; otherwise treated as white space.
     private static readonly char[] RareLineEnds = ['\u0085', '\u2028', '\u2029'];
 
-    /// <summary>The text of a whole file, in which every line ends with LF.</summary>
+    /// <summary>Decodes a whole file and converts its line endings to LF.</summary>
     /// <param name="bytes">The bytes of the file.</param>
     public static string Read(ReadOnlySpan<byte> bytes)
     {
@@ -36,19 +37,19 @@ public static class EncodedText
         return WithLineFeeds(text.TrimEnd(EndOfDosFile));
     }
 
-    /// <summary>What is wrong with a character of a text that was read here, and what would be right; <see langword="null"/> when it is one.</summary>
+    /// <summary>Returns an error message if a character from <see cref="Read"/> is invalid, otherwise <see langword="null"/>.</summary>
     /// <param name="text">The text.</param>
-    /// <param name="index">Place of the character.</param>
+    /// <param name="index">The position of the character.</param>
     public static string? ProblemAt(string text, int index)
     {
         ArgumentNullException.ThrowIfNull(text);
         var character = text[index];
         if (character == '\0')
-            return "there is a zero byte, so the file is damaged or no text in UTF-8; save it as UTF-8";
+            return "there is a zero byte, so the file is damaged or not UTF-8 text; save it as UTF-8";
         var isPaired = char.IsLowSurrogate(character)
             ? index > 0 && char.IsHighSurrogate(text[index - 1])
             : !char.IsHighSurrogate(character) || (index + 1 < text.Length && char.IsLowSurrogate(text[index + 1]));
-        return isPaired ? null : string.Create(CultureInfo.InvariantCulture, $"byte 0x{character & 0xFF:X2} is no text in UTF-8; save the file as UTF-8");
+        return isPaired ? null : string.Create(CultureInfo.InvariantCulture, $"byte 0x{character & 0xFF:X2} is not valid UTF-8; save the file as UTF-8");
     }
 
     private static string FromUtf8(ReadOnlySpan<byte> bytes)
@@ -86,7 +87,7 @@ public static class EncodedText
     }
 }
 
-/// <summary>What every writer of this assembly needs from an <see cref="IBufferWriter{T}"/>.</summary>
+/// <summary>Helpers for writing text and numbers to an <see cref="IBufferWriter{T}"/>.</summary>
 internal static class BufferWriting
 {
     public static void WriteUtf8(this IBufferWriter<byte> writer, ReadOnlySpan<char> text) =>

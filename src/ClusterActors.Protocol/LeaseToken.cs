@@ -19,7 +19,7 @@ public static class LeaseToken
     private static readonly SearchValues<char> Characters =
         SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-");
 
-    /// <summary>Whether the text can stand as a lease token.</summary>
+    /// <summary>Returns whether the text is a valid lease token.</summary>
     public static bool IsValid(ReadOnlySpan<char> token) =>
         token.Length is > 0 and <= MaxLength && !token.ContainsAnyExcept(Characters);
 

@@ -1,14 +1,14 @@
 namespace ClusterActors.Protocol;
 
-/// <summary>What a reader says about the bytes it was given. Readers answer; they never throw at hostile bytes.</summary>
+/// <summary>The result of a read. Readers report malformed input here and never throw because of it.</summary>
 public enum ReadStatus
 {
-    /// <summary>One whole item was read; the reader says how many bytes it took.</summary>
+    /// <summary>One complete item was read. The reader reports how many bytes it consumed.</summary>
     Done,
 
-    /// <summary>So far everything is right but the item is not complete: call again with the same bytes and more.</summary>
+    /// <summary>The item is valid so far but incomplete. Call again with the same bytes plus new ones.</summary>
     NeedMore,
 
-    /// <summary>The bytes break the protocol; the reader says how, in words meant for the far end. More bytes cannot mend it.</summary>
+    /// <summary>The input violates the protocol, and more bytes cannot fix it. The reader supplies a message for the peer.</summary>
     Violation,
 }

@@ -3,20 +3,20 @@ using System.Text;
 namespace ClusterActors.Protocol;
 
 /// <summary>
-/// Makes text of others fit for logs, tables and sentences: it stays on one line, shows all that it holds, steers no terminal, and cannot be taken
-/// for words of this program.
+/// Sanitizes untrusted text for logs, tables and messages. The result is one line without hidden characters or terminal
+/// escapes, and cannot be mistaken for this program's own output.
 /// </summary>
 public static class Wording
 {
-    /// <summary>Characters of a sentence of another server that are shown.</summary>
+    /// <summary>The number of characters to show of a message from another server.</summary>
     public const int SentenceCharacters = 300;
 
     private const int QuotedCharacters = 40;
 
-    /// <summary>At most 40 characters in quotes; a peer cannot place line ends or control characters in our logs.</summary>
+    /// <summary>Quotes at most 40 characters, so that a peer cannot inject line breaks or control characters into logs.</summary>
     public static string Quote(ReadOnlySpan<byte> bytes)
     {
-        // A character takes at most four bytes: what lies beyond cannot be among those shown.
+        // A character has at most four bytes, so later bytes are never shown.
         var shown = bytes[..Math.Min(bytes.Length, (QuotedCharacters + 1) * 4)];
         return Quote(Encoding.UTF8.GetString(shown));
     }
@@ -24,20 +24,16 @@ public static class Wording
     /// <inheritdoc cref="Quote(ReadOnlySpan{byte})"/>
     public static string Quote(string text) => Quote(text, QuotedCharacters);
 
-    /// <summary>
-    /// The text in single quotes, or in double ones where it has single ones itself; so the quotes end where the text does, whatever it says.
-    /// </summary>
-    /// <param name="text">What somebody else wrote.</param>
-    /// <param name="most">Characters that are shown; of a longer text the first ones, and <c>...</c></param>
+    /// <summary>Wraps text in single quotes, or in double quotes if it contains single ones, so it cannot close them.</summary>
+    /// <param name="text">The untrusted text.</param>
+    /// <param name="most">The number of characters to show. Longer text is truncated and ends in <c>...</c></param>
     public static string Quote(string text, int most)
     {
         var plain = WithoutControls(Shortened(text, most));
         return plain.Contains('\'', StringComparison.Ordinal) ? $"\"{plain.Replace('"', '\'')}\"" : $"'{plain}'";
     }
 
-    /// <summary>
-    /// A name as it is if it is one word, such as <c>worker-1</c>, or one with a place behind it, <c>ann@ops-1 (10.0.0.7)</c>; otherwise in quotes, once.
-    /// </summary>
+    /// <summary>Quotes a name once, unless it is as simple as <c>worker-1</c> or <c>ann@ops-1 (10.0.0.7)</c>.</summary>
     public static string Name(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -47,10 +43,7 @@ public static class Wording
         return IsWord(name) || IsQuoted(text) ? text : Quote(text, SentenceCharacters);
     }
 
-    /// <summary>
-    /// The same text with <c>?</c> for every character that is not to be seen or moves others: controls, line ends of all kinds, marks of the
-    /// direction of writing, characters without width, and halves of characters.
-    /// </summary>
+    /// <summary>Replaces controls, line breaks, bidi marks, zero-width characters and lone surrogates with <c>?</c>.</summary>
     public static string WithoutControls(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -69,14 +62,14 @@ public static class Wording
         return plain.ToString();
     }
 
-    /// <summary>The text, or its first characters and <c>...</c> where it has more than <paramref name="most"/>.</summary>
+    /// <summary>Truncates text that is longer than <paramref name="most"/> characters and appends <c>...</c></summary>
     public static string Shortened(string text, int most)
     {
         ArgumentNullException.ThrowIfNull(text);
         if (text.Length <= most)
             return text;
 
-        // Half of a character that takes two is none.
+        // Do not split a surrogate pair.
         return $"{text.AsSpan(0, char.IsHighSurrogate(text[most - 1]) ? most - 1 : most)}...";
     }
 
@@ -94,7 +87,7 @@ public static class Wording
         return !text.IsEmpty;
     }
 
-    // What Unicode calls controls, line and paragraph separators, and "default ignorable", without the selectors that choose the form of an emoji.
+    // Unicode controls, line and paragraph separators, and "default ignorable" characters except emoji variation selectors.
     private static bool IsHidden(int character) => character switch
     {
         < 0x20 => true,

@@ -36,11 +36,11 @@ public class EncodedTextSpecs
         Assert.Equal("a\u2028b\nc", EncodedText.Read("a\u2028b\nc"u8));
 
     [Theory]
-    [InlineData(new byte[] { (byte)'a', (byte)'\n', 0xCA, 0xFD, (byte)'b' }, 2, "byte 0xCA is no text in UTF-8; save the file as UTF-8")] // GBK
-    [InlineData(new byte[] { 0xEF, 0xBB, 0xBF, (byte)'\r', 0xFC }, 1, "byte 0xFC is no text in UTF-8; save the file as UTF-8")] // Windows-1252 pasted into UTF-8
-    [InlineData(new byte[] { 0xFF, 0xFE, (byte)'a', 0, 0x42, 0xDC }, 1, "byte 0x42 is no text in UTF-8; save the file as UTF-8")] // half of a pair
-    [InlineData(new byte[] { 0xFF, 0xFE, (byte)'a', 0, (byte)'b' }, 1, "byte 0x62 is no text in UTF-8; save the file as UTF-8")] // half of a sign
-    [InlineData(new byte[] { (byte)'a', 0, (byte)'b', 0 }, 1, "there is a zero byte, so the file is damaged or no text in UTF-8; save it as UTF-8")]
+    [InlineData(new byte[] { (byte)'a', (byte)'\n', 0xCA, 0xFD, (byte)'b' }, 2, "byte 0xCA is not valid UTF-8; save the file as UTF-8")] // GBK
+    [InlineData(new byte[] { 0xEF, 0xBB, 0xBF, (byte)'\r', 0xFC }, 1, "byte 0xFC is not valid UTF-8; save the file as UTF-8")] // Windows-1252 pasted into UTF-8
+    [InlineData(new byte[] { 0xFF, 0xFE, (byte)'a', 0, 0x42, 0xDC }, 1, "byte 0x42 is not valid UTF-8; save the file as UTF-8")] // half of a pair
+    [InlineData(new byte[] { 0xFF, 0xFE, (byte)'a', 0, (byte)'b' }, 1, "byte 0x62 is not valid UTF-8; save the file as UTF-8")] // half of a sign
+    [InlineData(new byte[] { (byte)'a', 0, (byte)'b', 0 }, 1, "there is a zero byte, so the file is damaged or not UTF-8 text; save it as UTF-8")]
     public void What_is_no_text_is_found_where_it_stands(byte[] bytes, int index, string problem)
     {
         var text = EncodedText.Read(bytes);

@@ -7,16 +7,16 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Protocol.Access;
 
 /// <summary>
-/// Proofs that one side of a handshake knows a secret, which say nothing of the secret itself (PROTOCOL.md section 6). Each covers the random
-/// texts of both sides, so neither one overheard nor one sent back to its sender is worth anything; and the certificate of the listener where the link is encrypted,
-/// so that nobody can stand in between.
+/// Proofs that one side of a handshake knows a secret, without revealing it (PROTOCOL.md section 6). A proof covers the
+/// nonces of both sides, so it cannot be replayed or reflected. On an encrypted link it also covers the listener's
+/// certificate, which defeats a man in the middle.
 /// </summary>
 public static class AccessProof
 {
-    /// <summary>The listener's: <c>HMAC-SHA256(secret of the scope, "listener" + Key + Nonce + Binding)</c>.</summary>
-    /// <param name="secret">Of those who have the scope that the dialer will prove.</param>
-    /// <param name="key">Of the handshake's request.</param>
-    /// <param name="nonce">Of its response.</param>
+    /// <summary>Computes the listener's proof: <c>HMAC-SHA256(secret, "listener" + Key + Nonce + Binding)</c>.</summary>
+    /// <param name="secret">The secret of the scope that the dialer claims.</param>
+    /// <param name="key">The key of the handshake request.</param>
+    /// <param name="nonce">The nonce of the handshake response.</param>
     /// <param name="binding">SHA-256 of the listener's certificate in base64; empty where the link is not encrypted.</param>
     public static string OfListener(SharedSecret secret, string key, string nonce, string binding = "")
     {
@@ -24,12 +24,12 @@ public static class AccessProof
         return secret.Sign($"listener{key}{nonce}{binding}");
     }
 
-    /// <summary>The dialer's: <c>HMAC-SHA256(secret of the scope, "dialer" + Key + Nonce + node + scope + Binding)</c>.</summary>
-    /// <param name="secret">Of those who have the scope.</param>
-    /// <param name="scope">What the dialer proves to be.</param>
-    /// <param name="key">Of the handshake's request.</param>
-    /// <param name="nonce">Of its response.</param>
-    /// <param name="node">Who the dialer says it is.</param>
+    /// <summary>Computes the dialer's proof: <c>HMAC-SHA256(secret, "dialer" + Key + Nonce + node + scope + Binding)</c>.</summary>
+    /// <param name="secret">The secret of the scope.</param>
+    /// <param name="scope">The scope that the dialer claims.</param>
+    /// <param name="key">The key of the handshake request.</param>
+    /// <param name="nonce">The nonce of the handshake response.</param>
+    /// <param name="node">The name that the dialer claims.</param>
     /// <param name="binding">As for <see cref="OfListener"/>.</param>
     public static string OfDialer(SharedSecret secret, AccessScope scope, string key, string nonce, string node, string binding = "")
     {
@@ -37,7 +37,7 @@ public static class AccessProof
         return secret.Sign($"dialer{key}{nonce}{node}{scope.ToWord()}{binding}");
     }
 
-    /// <summary>A new text for the listener's side: 24 characters.</summary>
+    /// <summary>Creates a listener nonce of 24 characters.</summary>
     public static string CreateNonce() => HandshakeKey.Create();
 
     /// <summary>Compares in constant time.</summary>
@@ -45,32 +45,32 @@ public static class AccessProof
         CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(given), Encoding.UTF8.GetBytes(expected));
 }
 
-/// <summary>What a listener adds to the response of a handshake when the dialer is to prove who he is (PROTOCOL.md section 6).</summary>
-/// <param name="Nonce">Its random text.</param>
-/// <param name="Proof">That it knows the secret itself: <see cref="AccessProof.OfListener"/>.</param>
+/// <summary>The challenge that a listener adds to its handshake response (PROTOCOL.md section 6).</summary>
+/// <param name="Nonce">The listener's nonce.</param>
+/// <param name="Proof">The listener's own proof; see <see cref="AccessProof.OfListener"/>.</param>
 public sealed record AccessChallenge(string Nonce, string Proof);
 
-/// <summary>By what a dialer proves who it is, and sees whether the far end belongs to the same fleet (PROTOCOL.md section 6).</summary>
-/// <param name="Secret">What both know.</param>
-/// <param name="Scope">What the dialer proves to be.</param>
-/// <param name="Node">Who it says it is: a node id, or an operator's name.</param>
+/// <summary>The credentials with which a dialer authenticates itself and the listener (PROTOCOL.md section 6).</summary>
+/// <param name="Secret">The shared secret.</param>
+/// <param name="Scope">The scope that the dialer claims.</param>
+/// <param name="Node">The dialer's node id, or an operator's name.</param>
 public sealed record AccessKey(SharedSecret Secret, AccessScope Scope, string Node)
 {
-    /// <summary>Marks the dialer's proof, so that its reply is told apart from others.</summary>
+    /// <summary>The <c>seq</c> of the dialer's proof, which identifies the reply to it.</summary>
     public const string Seq = "proof";
 
-    /// <summary>The request of a handshake with the question for a proof. Existing CshBBrain servers are not asked: they know no such line.</summary>
+    /// <summary>Adds <c>Auth</c> to a handshake request, except for CshBBrain servers, which do not support it.</summary>
     public HandshakeRequest Ask(HandshakeRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
         return request.IsCshBBrain ? request : request with { Auth = Scope };
     }
 
-    /// <summary>Looks at the listener's proof, and answers it with the dialer's.</summary>
-    /// <param name="sent">The request of the handshake.</param>
-    /// <param name="challenge">From its response.</param>
+    /// <summary>Verifies the listener's proof and creates the dialer's.</summary>
+    /// <param name="sent">The handshake request.</param>
+    /// <param name="challenge">The challenge from the response.</param>
     /// <param name="binding">SHA-256 of the listener's certificate in base64; empty where the link is not encrypted.</param>
-    /// <param name="proof">What is to be sent as the first message.</param>
+    /// <param name="proof">The request to send as the first message.</param>
     /// <returns>Whether the listener knows the secret.</returns>
     public bool TryAnswer(HandshakeRequest sent, AccessChallenge challenge, string binding, [NotNullWhen(true)] out AuthenticateRequest? proof)
     {

@@ -1,35 +1,35 @@
 namespace ClusterActors.Protocol.Access;
 
-/// <summary>What a dialer may do on a link, as whom it proves to be (PROTOCOL.md section 6). Each may do what those before it may.</summary>
+/// <summary>The permissions of a dialer on a link (PROTOCOL.md section 6). Each scope includes the previous ones.</summary>
 public enum AccessScope
 {
-    /// <summary>Proves nothing: a client, who may ask for a worker.</summary>
+    /// <summary>Not authenticated: a client, which may request a worker.</summary>
     Anonymous,
 
-    /// <summary><c>viewer</c>: may see the fleet.</summary>
+    /// <summary><c>viewer</c>: may view the fleet.</summary>
     Viewer,
 
-    /// <summary><c>operator</c>: may command it.</summary>
+    /// <summary><c>operator</c>: may send commands.</summary>
     Operator,
 
-    /// <summary><c>node</c>: is a server of it.</summary>
+    /// <summary><c>node</c>: a member of the fleet.</summary>
     Node,
 }
 
 /// <summary>The names of scopes on the wire (PROTOCOL.md section 6).</summary>
 public static class AccessScopeWords
 {
-    /// <summary>What a refusal calls all of them.</summary>
+    /// <summary>All scopes, for error messages.</summary>
     internal const string All = "node, operator or viewer";
 
-    /// <summary>The name of a scope that can be proven.</summary>
-    /// <exception cref="ArgumentException">It is <see cref="AccessScope.Anonymous"/>.</exception>
+    /// <summary>Returns the wire name of a scope.</summary>
+    /// <exception cref="ArgumentException">The scope is <see cref="AccessScope.Anonymous"/>.</exception>
     public static string ToWord(this AccessScope scope) => scope switch
     {
         AccessScope.Viewer => "viewer",
         AccessScope.Operator => "operator",
         AccessScope.Node => "node",
-        _ => throw new ArgumentException("Who proves nothing has no scope.", nameof(scope)),
+        _ => throw new ArgumentException("The anonymous scope has no wire name.", nameof(scope)),
     };
 
     /// <summary>The scope of a name; <see cref="AccessScope.Anonymous"/> for any other text.</summary>

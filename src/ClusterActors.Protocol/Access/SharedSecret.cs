@@ -5,38 +5,38 @@ using System.Text;
 
 namespace ClusterActors.Protocol.Access;
 
-/// <summary>
-/// What those who belong together know and others do not. It never leaves the process and is never printed: links prove that they know it (PROTOCOL.md section 6).
-/// </summary>
+/// <summary>A shared secret. It is never sent or printed; links only prove that they know it (PROTOCOL.md section 6).</summary>
 public sealed class SharedSecret : IEquatable<SharedSecret>
 {
-    /// <summary>Fewest bytes. Whoever asks a listener for a proof can try words against it at leisure, so a secret must be random, not a password.</summary>
+    /// <summary>
+    /// The minimum length in bytes. A caller can request a listener's proof and attack it offline, so a secret must be
+    /// random, not a password.
+    /// </summary>
     public const int MinBytes = 16;
 
-    /// <summary>Most bytes.</summary>
+    /// <summary>The maximum length in bytes.</summary>
     public const int MaxBytes = 1024;
 
     private readonly byte[] _bytes;
 
-    /// <summary>The file that <see cref="TryRead"/> read it from; <see langword="null"/> for one that came from elsewhere.</summary>
+    /// <summary>The file that <see cref="TryRead"/> read the secret from, or <see langword="null"/>.</summary>
     public string? FilePath { get; private set; }
 
     private SharedSecret(byte[] bytes) => _bytes = bytes;
 
-    /// <summary>Takes a secret.</summary>
-    /// <param name="bytes">
-    /// Its bytes. Where they are a text, how it was saved does not count: line ends and spaces around it, the kind of line ends in it, a byte-order mark, UTF-16.
-    /// </param>
+    /// <summary>Creates a secret from bytes.</summary>
+    /// <param name="bytes">The content. For text, surrounding white space, the line ending style, a byte-order mark and
+    /// UTF-16 encoding make no difference.</param>
     /// <param name="secret">The secret.</param>
-    /// <param name="reason">What is wrong with it otherwise.</param>
+    /// <param name="reason">The error, on failure.</param>
     public static bool TryCreate(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out SharedSecret? secret, [NotNullWhen(false)] out string? reason)
     {
         var text = EncodedText.Read(bytes);
         var trimmed = IsPrinted(text) ? Encoding.UTF8.GetBytes(text.Trim(' ', '\t', '\n')) : bytes.Trim(" \t\r\n"u8);
         reason = trimmed.Length switch
         {
-            < MinBytes => $"a secret has at least {MinBytes} bytes, this one {trimmed.Length}",
-            > MaxBytes => $"a secret has at most {MaxBytes} bytes",
+            < MinBytes => $"a secret must have at least {MinBytes} bytes, but this one has {trimmed.Length}",
+            > MaxBytes => $"a secret must have at most {MaxBytes} bytes",
             _ => null,
         };
         secret = reason is null ? new SharedSecret(trimmed.ToArray()) : null;
@@ -46,7 +46,7 @@ public sealed class SharedSecret : IEquatable<SharedSecret>
     /// <summary>Reads a secret from its file.</summary>
     /// <param name="path">The file.</param>
     /// <param name="secret">The secret.</param>
-    /// <param name="reason">Why there is none otherwise.</param>
+    /// <param name="reason">The error, on failure.</param>
     public static bool TryRead(string path, [NotNullWhen(true)] out SharedSecret? secret, [NotNullWhen(false)] out string? reason)
     {
         secret = null;
@@ -54,7 +54,7 @@ public sealed class SharedSecret : IEquatable<SharedSecret>
         {
             using var file = File.OpenRead(path);
 
-            // A text in UTF-16 has twice as many bytes, and some spaces around it.
+            // Leave room for UTF-16, which doubles the size, and for surrounding white space.
             Span<byte> bytes = stackalloc byte[(2 * MaxBytes) + 64];
             if (!TryCreate(bytes[..file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)], out secret, out reason))
                 return false;
@@ -71,9 +71,9 @@ public sealed class SharedSecret : IEquatable<SharedSecret>
     /// <summary>HMAC-SHA256 of a text under this secret, in base64: 44 characters.</summary>
     internal string Sign(string text) => Convert.ToBase64String(HMACSHA256.HashData(_bytes, Encoding.UTF8.GetBytes(text)));
 
-    /// <summary>A key for another use, from which neither this secret nor the key for a third use can be told (HKDF, RFC 5869).</summary>
-    /// <param name="use">What for.</param>
-    /// <param name="length">Its length in bytes.</param>
+    /// <summary>Derives a key that reveals neither this secret nor keys for other purposes (HKDF, RFC 5869).</summary>
+    /// <param name="use">The purpose of the key.</param>
+    /// <param name="length">The key length in bytes.</param>
     public byte[] DeriveKey(string use, int length) =>
         HKDF.DeriveKey(HashAlgorithmName.SHA256, _bytes, length, info: Encoding.UTF8.GetBytes(use));
 
@@ -89,7 +89,7 @@ public sealed class SharedSecret : IEquatable<SharedSecret>
     /// <inheritdoc/>
     public override string ToString() => "(a secret)";
 
-    // Random bytes are next to never such a text from their first to their last.
+    // Random bytes are almost never printable text throughout.
     private static bool IsPrinted(string text) => Enumerable.Range(0, text.Length).All(index =>
         text[index] is '\t' or '\n'
         || (EncodedText.ProblemAt(text, index) is null

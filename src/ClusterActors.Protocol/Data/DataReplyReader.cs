@@ -4,15 +4,15 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Protocol.Data;
 
-/// <summary>Reads, as a client, what handler <c>data</c> sends (PROTOCOL.md section 8): replies (<c>ok=</c>) and pushes (<c>event=</c>).</summary>
+/// <summary>Reads replies (<c>ok=</c>) and pushes (<c>event=</c>) from the <c>data</c> handler (PROTOCOL.md section 8).</summary>
 public static class DataReplyReader
 {
     /// <summary>Reads a message; never throws.</summary>
-    /// <param name="isBinary">Whether it came as a binary message: then a value stands behind a line feed.</param>
+    /// <param name="isBinary">Whether the message is binary, in which case the value follows a line feed.</param>
     /// <param name="payload">The message.</param>
-    /// <param name="reply">A reply, when it is one.</param>
-    /// <param name="push">A push, when it is one.</param>
-    /// <param name="reason">Otherwise what is wrong with it.</param>
+    /// <param name="reply">The reply, if the message is one.</param>
+    /// <param name="push">The push, if the message is one.</param>
+    /// <param name="reason">The error, on failure.</param>
     public static bool TryRead(
         bool isBinary, ReadOnlySpan<byte> payload, out DataReply? reply, out DataPush? push, out string? reason)
     {
@@ -84,7 +84,7 @@ public static class DataReplyReader
         if (DataWords.ToChangeKind(Encoding.UTF8.GetBytes(word)) is not { } kind)
             reason = $"event {Wording.Quote(word)} is not known";
         else if (!given.TryGetValue("key", out var key) || !TryReadVersion(given.GetValueOrDefault("version", ""), out var version))
-            reason = "an event carries key and version";
+            reason = "an event must have key and version";
         else
             return new DataPush(kind, key, version, body ?? Encoding.UTF8.GetBytes(given.GetValueOrDefault("value", ""))) { Origin = given.GetValueOrDefault("origin") };
         return null;

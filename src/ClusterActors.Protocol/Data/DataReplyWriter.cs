@@ -5,21 +5,20 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Protocol.Data;
 
 /// <summary>
-/// Writes what handler <c>data</c> sends (PROTOCOL.md section 8): <c>ok=1&amp;seq=...</c> or <c>ok=0&amp;seq=...&amp;code=...&amp;msg=...</c>, and
-/// <c>event=...</c>. Whether it goes out as text or as binary is the caller's to say; see <see cref="IsText"/>.
+/// Writes messages of the <c>data</c> handler (PROTOCOL.md section 8): <c>ok=1&amp;seq=...</c>,
+/// <c>ok=0&amp;seq=...&amp;code=...&amp;msg=...</c> and <c>event=...</c>. The caller chooses text or binary; see
+/// <see cref="IsText"/>.
 /// </summary>
 public static class DataReplyWriter
 {
-    /// <summary>
-    /// Whether a value may stand in a text message: it is UTF-8, and does not become longer than any value by its escapes.
-    /// </summary>
+    /// <summary>Returns whether a value fits a text message: it is UTF-8 and stays within the size limit when escaped.</summary>
     public static bool IsText(ReadOnlySpan<byte> value) =>
         Utf8.IsValid(value) && (value.Length <= DataLimits.MaxValueBytes / 3 || PercentCoding.EncodedLength(value) <= DataLimits.MaxValueBytes);
 
-    /// <summary>Done, with nothing to tell.</summary>
+    /// <summary>Writes a success reply without values.</summary>
     public static void WriteDone(IBufferWriter<byte> writer, DataMark mark) => Begin(writer, true, mark);
 
-    /// <summary>A write is done.</summary>
+    /// <summary>Writes the reply to a successful write.</summary>
     public static void WriteWritten(IBufferWriter<byte> writer, DataMark mark, EntryVersion version, AckLevel acks)
     {
         var parameters = Begin(writer, true, mark);
@@ -27,7 +26,7 @@ public static class DataReplyWriter
         parameters.AddUtf8("acks"u8, DataWords.Of(acks));
     }
 
-    /// <summary>An entry was read.</summary>
+    /// <summary>Writes the reply to a successful read.</summary>
     public static void WriteEntry(IBufferWriter<byte> writer, DataMark mark, EntryVersion version, ReadOnlySpan<byte> value, bool isText)
     {
         var parameters = Begin(writer, true, mark);
@@ -36,8 +35,8 @@ public static class DataReplyWriter
     }
 
     /// <summary>
-    /// Keys were listed: <c>keys</c>, <c>count</c> and <c>more</c>. Keys that escapes have made very long end the list early, as if there were
-    /// <paramref name="more"/> behind them.
+    /// Writes a key list: <c>keys</c>, <c>count</c> and <c>more</c>. If the escaped keys are too long, the list ends early
+    /// as if <paramref name="more"/> were set.
     /// </summary>
     public static void WriteKeys(IBufferWriter<byte> writer, DataMark mark, IReadOnlyList<ReadOnlyMemory<byte>> keys, bool more)
     {
@@ -56,7 +55,7 @@ public static class DataReplyWriter
         parameters.Add("more"u8, more || count < keys.Count ? 1 : 0);
     }
 
-    /// <summary>The request is not done.</summary>
+    /// <summary>Writes an error reply.</summary>
     public static void WriteFailed(IBufferWriter<byte> writer, DataMark mark, string code, string msg)
     {
         var parameters = Begin(writer, false, mark);
@@ -64,10 +63,10 @@ public static class DataReplyWriter
         parameters.Add("msg"u8, msg);
     }
 
-    /// <summary>What <c>if</c> asks for is not there.</summary>
-    /// <param name="writer">Where to.</param>
-    /// <param name="mark">Mark of the request.</param>
-    /// <param name="present">Version that is there; <see langword="null"/> when there is no entry, written <c>none</c>.</param>
+    /// <summary>Writes the reply to a failed <c>if</c> condition.</summary>
+    /// <param name="writer">The destination.</param>
+    /// <param name="mark">The <c>seq</c> of the request.</param>
+    /// <param name="present">The current version; <see langword="null"/> (written as <c>none</c>) if there is no entry.</param>
     public static void WriteConflict(IBufferWriter<byte> writer, DataMark mark, EntryVersion? present)
     {
         var parameters = Begin(writer, false, mark);
@@ -75,23 +74,23 @@ public static class DataReplyWriter
         if (present is { } version)
         {
             WriteVersion(writer, ref parameters, version);
-            parameters.Add("msg"u8, "what if asks for is not there; this version is");
+            parameters.Add("msg"u8, "the if condition failed; see version for the current version");
         }
         else
         {
             parameters.AddUtf8("version"u8, "none"u8);
-            parameters.Add("msg"u8, "what if asks for is not there; there is no such entry");
+            parameters.Add("msg"u8, "the if condition failed; the entry does not exist");
         }
     }
 
-    /// <summary>An entry that is watched has changed.</summary>
-    /// <param name="writer">Where to.</param>
+    /// <summary>Writes a change notification for a watched entry.</summary>
+    /// <param name="writer">The destination.</param>
     /// <param name="kind">What happened to it.</param>
     /// <param name="key">Its key.</param>
     /// <param name="version">Version of the change.</param>
     /// <param name="value">Its new value, if it has one.</param>
-    /// <param name="isText">Whether the value is to stand in a text message.</param>
-    /// <param name="origin">Whose data it is, where that is not the worker's own.</param>
+    /// <param name="isText">Whether to write the value for a text message.</param>
+    /// <param name="origin">The local store, if it is not the worker's own.</param>
     public static void WriteChange(
         IBufferWriter<byte> writer,
         DataChangeKind kind,

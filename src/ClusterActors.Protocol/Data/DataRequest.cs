@@ -7,21 +7,22 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Protocol.Data;
 
 /// <summary>
-/// A request to handler <c>data</c> (PROTOCOL.md section 8): <c>op=put&amp;key=K&amp;value=V</c> in a text message; in a binary one the same without
-/// <c>value</c>, LF, and the bytes of the value. Its spans lie in the message, or in memory that <see cref="Dispose"/> gives back.
+/// A request to the <c>data</c> handler (PROTOCOL.md section 8). The text form is <c>op=put&amp;key=K&amp;value=V</c>. The
+/// binary form omits <c>value</c> and appends LF and the value's bytes. The spans point into the message or into pooled
+/// memory that <see cref="Dispose"/> returns.
 /// </summary>
 public ref struct DataRequest
 {
     private byte[]? _scratch;
     private int _used;
 
-    /// <summary>What is asked for.</summary>
+    /// <summary>The requested operation.</summary>
     public DataOperation Operation { get; private set; }
 
-    /// <summary>Its mark; there may be one even in a bad request.</summary>
+    /// <summary>The <c>seq</c>, which may be set even if the request is invalid.</summary>
     public DataMark Mark { get; private set; }
 
-    /// <summary>Whose data is meant: node id of the worker at which it began; <see langword="null"/> for the data of the worker that is asked.</summary>
+    /// <summary>The local store, named by its worker's node id; <see langword="null"/> for the receiver's own store.</summary>
     public string? Origin { get; private set; }
 
     /// <summary>Put, get, remove: the key. Watch, unwatch: the key, when <see cref="HasKey"/>.</summary>
@@ -33,29 +34,29 @@ public ref struct DataRequest
     /// <summary>Put: the value.</summary>
     public ReadOnlySpan<byte> Value { get; private set; }
 
-    /// <summary>Put, remove: what must be there.</summary>
+    /// <summary>Put, remove: the precondition.</summary>
     public EntryCondition Condition { get; private set; }
 
-    /// <summary>Put: seconds the entry is to live; 0 for ever.</summary>
+    /// <summary>Put: the time to live in seconds; 0 for no expiry.</summary>
     public int Expires { get; private set; }
 
-    /// <summary>List, watch, unwatch: what the keys begin with; empty for all.</summary>
+    /// <summary>List, watch, unwatch: the key prefix; empty for all keys.</summary>
     public ReadOnlySpan<byte> Prefix { get; private set; }
 
     /// <summary>Whether a prefix is given.</summary>
     public bool HasPrefix { get; private set; }
 
-    /// <summary>List: only keys behind this one.</summary>
+    /// <summary>List: return only keys after this one.</summary>
     public ReadOnlySpan<byte> After { get; private set; }
 
-    /// <summary>List: most keys.</summary>
+    /// <summary>List: the maximum number of keys.</summary>
     public int Limit { get; private set; }
 
-    /// <summary>What is wrong with it; nothing but the mark counts then.</summary>
+    /// <summary>The validation error. If set, only <see cref="Mark"/> is valid.</summary>
     public DataFailure? Failure { get; private set; }
 
     /// <summary>Reads a request; never throws.</summary>
-    /// <param name="isBinary">Whether it came as a binary message.</param>
+    /// <param name="isBinary">Whether the message is binary.</param>
     /// <param name="payload">The message.</param>
     public static DataRequest Read(bool isBinary, ReadOnlySpan<byte> payload)
     {
@@ -72,7 +73,7 @@ public ref struct DataRequest
         return request;
     }
 
-    /// <summary>Gives back what the decoding took.</summary>
+    /// <summary>Returns the decoding buffer to the pool.</summary>
     public void Dispose()
     {
         if (_scratch is not null)
@@ -88,7 +89,7 @@ public ref struct DataRequest
         if (reader.Error is null)
             return null;
 
-        // Even a malformed request gets its reply with its mark, when that can be told.
+        // The reply to a malformed request still carries its seq, if that is readable.
         var position = 0;
         for (var i = 0; i < ParameterReader.MaxParameters && !given.Seq.IsGiven; i++)
         {
@@ -127,7 +128,7 @@ public ref struct DataRequest
         if (Operation == DataOperation.None)
             Failure = new DataFailure(DataCode.UnknownAction, $"op {Wording.Quote(given.Op.Bytes)} is not known here; it must be one of {DataWords.Operations}");
         else if (Operation != DataOperation.Put && !body.Bytes.IsEmpty)
-            Fail($"{DataWords.Of(Operation)} carries no value, but {body.Bytes.Length} bytes stand behind the line feed");
+            Fail($"{DataWords.Of(Operation)} takes no value, but {body.Bytes.Length} bytes follow the line feed");
         else
             TakeParameters(given, isBinary, body, room);
         if (given.Origin.IsGiven)
@@ -174,7 +175,7 @@ public ref struct DataRequest
         if (given.Key.IsGiven && given.Prefix.IsGiven)
             Fail($"{DataWords.Of(Operation)} takes key or prefix, not both");
         else if (Operation == DataOperation.Watch && !given.Key.IsGiven && !given.Prefix.IsGiven)
-            Fail("watch needs key or prefix; an empty prefix is every key");
+            Fail("watch needs key or prefix; an empty prefix matches every key");
         else if (given.Key.IsGiven)
             TakeKey(given.Key, room);
         else
@@ -197,7 +198,7 @@ public ref struct DataRequest
         Prefix = TakeText("prefix", prefix, room);
     }
 
-    /// <summary>A key, or a part or a bound of keys.</summary>
+    /// <summary>Reads a key, a prefix or a lower bound.</summary>
     private ReadOnlySpan<byte> TakeText(string name, OptionalBytes given, int room)
     {
         var text = Decode(given.Bytes, room);
@@ -211,14 +212,14 @@ public ref struct DataRequest
     private void TakeValue(OptionalBytes value, bool isBinary, OptionalBytes body, int room)
     {
         if (isBinary && value.IsGiven)
-            Fail("a binary message must not carry parameter value; its value stands behind a line feed");
+            Fail("a binary message must not carry parameter value; put the value after a line feed");
         else if (isBinary && !body.IsGiven)
-            Fail("put needs a value: in a binary message it stands behind a line feed");
+            Fail("put needs a value: in a binary message it follows a line feed");
         else if (!isBinary && !value.IsGiven)
             Fail("put needs value; it may be empty");
         Value = isBinary ? body.Bytes : Decode(value.Bytes, room);
         if (!isBinary && !Utf8.IsValid(Value))
-            Fail($"value {Wording.Quote(value.Bytes)} must be UTF-8; other bytes go in a binary message, behind a line feed");
+            Fail($"value {Wording.Quote(value.Bytes)} must be UTF-8; send other bytes in a binary message, after a line feed");
         else if (Value.Length > DataLimits.MaxValueBytes)
             Fail(DataCode.TooLarge, $"the value has {Value.Length} bytes; it must have at most {DataLimits.MaxValueBytes}");
     }
@@ -243,7 +244,7 @@ public ref struct DataRequest
         return (int)number;
     }
 
-    /// <summary>Decodes a well-formed value; nothing is copied when it holds no escape. All of them together are no longer than the message.</summary>
+    /// <summary>Decodes a well-formed value, copying only if it has escapes. All values together are no longer than the message.</summary>
     private ReadOnlySpan<byte> Decode(ReadOnlySpan<byte> value, int room)
     {
         if (!value.Contains((byte)'%'))
@@ -256,17 +257,17 @@ public ref struct DataRequest
 
     private void Fail(string msg) => Fail(DataCode.BadRequest, msg);
 
-    // The first fault is the one that is told.
+    // Only the first error is reported.
     private void Fail(string code, string msg) => Failure ??= new DataFailure(code, msg);
 }
 
-/// <summary>What a client asks for (PROTOCOL.md section 8, parameter <c>op</c>).</summary>
+/// <summary>The operation of a data request (PROTOCOL.md section 8, parameter <c>op</c>).</summary>
 public enum DataOperation
 {
-    /// <summary>None, or one that is not known.</summary>
+    /// <summary>Missing or unknown.</summary>
     None,
 
-    /// <summary>Make or replace an entry.</summary>
+    /// <summary>Create or replace an entry.</summary>
     Put,
 
     /// <summary>Read an entry.</summary>
@@ -278,19 +279,19 @@ public enum DataOperation
     /// <summary>List keys.</summary>
     List,
 
-    /// <summary>Be told of changes of a key, or of all keys that begin with a prefix.</summary>
+    /// <summary>Subscribe to changes of a key or a key prefix.</summary>
     Watch,
 
-    /// <summary>Be told no more.</summary>
+    /// <summary>Unsubscribe from changes.</summary>
     Unwatch,
 }
 
-/// <summary>What a write asks of the entry that is there (PROTOCOL.md section 8, parameter <c>if</c>). The default asks nothing.</summary>
+/// <summary>The precondition of a write (PROTOCOL.md section 8, parameter <c>if</c>). The default is unconditional.</summary>
 public readonly record struct EntryCondition
 {
     private EntryCondition(bool isAbsent, EntryVersion? version) => (IsAbsent, Version) = (isAbsent, version);
 
-    /// <summary>Write whatever is there.</summary>
+    /// <summary>Write unconditionally.</summary>
     public static EntryCondition Any => default;
 
     /// <summary>Write only when there is no entry: <c>if=none</c>.</summary>
@@ -299,21 +300,21 @@ public readonly record struct EntryCondition
     /// <summary>Whether there must be no entry.</summary>
     public bool IsAbsent { get; }
 
-    /// <summary>The version that must be there; <see langword="null"/> when none is asked for.</summary>
+    /// <summary>The expected version, or <see langword="null"/>.</summary>
     public EntryVersion? Version { get; }
 
-    /// <summary>Whether anything will do.</summary>
+    /// <summary>Whether the write is unconditional.</summary>
     public bool IsAny => !IsAbsent && Version is null;
 
-    /// <summary>Write only over this version: <c>if=VERSION</c>.</summary>
+    /// <summary>Write only if the entry has this version: <c>if=VERSION</c>.</summary>
     public static EntryCondition Of(EntryVersion version) => new(false, version);
 
-    /// <summary>Whether the write may be done.</summary>
-    /// <param name="present">Version of the entry that is there; <see langword="null"/> when there is none, or it has expired.</param>
+    /// <summary>Returns whether the condition is met.</summary>
+    /// <param name="present">The current version; <see langword="null"/> if the entry is missing or expired.</param>
     public bool Holds(EntryVersion? present) => IsAny || (IsAbsent ? present is null : present == Version);
 }
 
-/// <summary>Bytes that may be there, even empty ones, or not.</summary>
+/// <summary>Distinguishes a missing value from an empty one.</summary>
 internal readonly ref struct OptionalBytes(ReadOnlySpan<byte> bytes)
 {
     public bool IsGiven { get; } = true;
@@ -321,25 +322,25 @@ internal readonly ref struct OptionalBytes(ReadOnlySpan<byte> bytes)
     public ReadOnlySpan<byte> Bytes { get; } = bytes;
 }
 
-/// <summary>Parameter <c>seq</c> of a request, which its reply carries too (PROTOCOL.md section 3). The default is a request without one.</summary>
+/// <summary>The <c>seq</c> of a request, which its reply repeats (PROTOCOL.md section 3). The default means no <c>seq</c>.</summary>
 public readonly ref struct DataMark
 {
-    /// <summary>A mark, decoded; it may be empty.</summary>
+    /// <summary>Wraps a decoded <c>seq</c>, which may be empty.</summary>
     public DataMark(ReadOnlySpan<byte> seq)
     {
         Seq = seq;
         IsGiven = true;
     }
 
-    /// <summary>Whether the request carries one.</summary>
+    /// <summary>Whether the request has a <c>seq</c>.</summary>
     public bool IsGiven { get; }
 
     /// <summary>UTF-8 of at most 32 characters.</summary>
     public ReadOnlySpan<byte> Seq { get; }
 
-    /// <summary>A copy that was kept.</summary>
+    /// <summary>Wraps the result of <see cref="Keep"/>.</summary>
     public static DataMark Of(byte[]? kept) => kept is null ? default : new DataMark(kept);
 
-    /// <summary>A copy to keep; <see langword="null"/> when there is none.</summary>
+    /// <summary>Copies the <c>seq</c> for later use; <see langword="null"/> if there is none.</summary>
     public byte[]? Keep() => IsGiven ? Seq.ToArray() : null;
 }

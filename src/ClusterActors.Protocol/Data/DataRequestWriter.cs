@@ -4,19 +4,19 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Protocol.Data;
 
 /// <summary>
-/// Writes requests to handler <c>data</c> (PROTOCOL.md section 8) as payloads of binary messages, which take every value and are
-/// answered by binary messages. Bounds are the server's to check.
+/// Writes requests to the <c>data</c> handler (PROTOCOL.md section 8) as binary payloads, which can carry any value and get
+/// binary replies. The server checks the limits.
 /// </summary>
 public static class DataRequestWriter
 {
     /// <summary>Writes an entry.</summary>
-    /// <param name="writer">Where to.</param>
-    /// <param name="seq">Mark of the request, at most 32 characters; <see langword="null"/> for none.</param>
+    /// <param name="writer">The destination.</param>
+    /// <param name="seq">The request id, at most 32 characters, or <see langword="null"/>.</param>
     /// <param name="key">1-1,024 bytes of UTF-8.</param>
     /// <param name="value">Up to 1 MiB.</param>
-    /// <param name="condition">What must be there.</param>
-    /// <param name="expires">Seconds the entry is to live; 0 for ever.</param>
-    /// <param name="origin">Whose data is meant, as in every request; <see langword="null"/> for the data of the worker that is asked.</param>
+    /// <param name="condition">The precondition.</param>
+    /// <param name="expires">The time to live in seconds; 0 for no expiry.</param>
+    /// <param name="origin">The local store, as in every request; <see langword="null"/> for the receiver's own.</param>
     public static void WritePut(
         IBufferWriter<byte> writer,
         string? seq,
@@ -48,12 +48,12 @@ public static class DataRequestWriter
     }
 
     /// <summary>Lists keys.</summary>
-    /// <param name="writer">Where to.</param>
-    /// <param name="seq">Mark of the request.</param>
-    /// <param name="prefix">What they begin with.</param>
-    /// <param name="after">Only keys behind this one; empty for the first.</param>
-    /// <param name="limit">Most keys, 1-1,000.</param>
-    /// <param name="origin">Whose data is meant.</param>
+    /// <param name="writer">The destination.</param>
+    /// <param name="seq">The request id.</param>
+    /// <param name="prefix">The key prefix.</param>
+    /// <param name="after">List only keys after this one; empty for the first page.</param>
+    /// <param name="limit">The maximum number of keys, 1-1,000.</param>
+    /// <param name="origin">The local store.</param>
     public static void WriteList(IBufferWriter<byte> writer, string? seq, string prefix, string after, int limit, string? origin = null)
     {
         var parameters = Begin(writer, DataOperation.List, seq, origin);
@@ -67,7 +67,7 @@ public static class DataRequestWriter
     public static void WriteWatch(IBufferWriter<byte> writer, string? seq, string name, bool isPrefix, string? origin = null) =>
         Begin(writer, DataOperation.Watch, seq, origin).Add(isPrefix ? "prefix"u8 : "key"u8, name);
 
-    /// <summary>Ends one watch, or all when there is no name.</summary>
+    /// <summary>Cancels one watch, or all watches if the name is <see langword="null"/>.</summary>
     public static void WriteUnwatch(IBufferWriter<byte> writer, string? seq, string? name, bool isPrefix, string? origin = null)
     {
         var parameters = Begin(writer, DataOperation.Unwatch, seq, origin);

@@ -1,9 +1,9 @@
 namespace ClusterActors.Protocol.Data;
 
-/// <summary>The words of the wire for what handler <c>data</c> knows (PROTOCOL.md section 8).</summary>
+/// <summary>Wire names used by the <c>data</c> handler (PROTOCOL.md section 8).</summary>
 internal static class DataWords
 {
-    /// <summary>Every operation, for sentences.</summary>
+    /// <summary>All operations, for error messages.</summary>
     public const string Operations = "put, get, remove, list, watch, unwatch";
 
     public static DataOperation ToOperation(ReadOnlySpan<byte> word) => word switch
@@ -58,7 +58,7 @@ internal static class DataWords
     };
 }
 
-/// <summary>The parameters of a request of which something is known, as they came.</summary>
+/// <summary>The known parameters of a request, not yet decoded.</summary>
 internal ref struct DataParameters
 {
     public OptionalBytes Op;
@@ -72,7 +72,7 @@ internal ref struct DataParameters
     public OptionalBytes Limit;
     public OptionalBytes Origin;
 
-    /// <summary>Takes one parameter; an unknown one is ignored.</summary>
+    /// <summary>Stores one parameter; an unknown one is ignored.</summary>
     public void Take(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
         switch (name.Length)
@@ -111,24 +111,24 @@ internal ref struct DataParameters
     }
 }
 
-/// <summary>Bounds of business data (PROTOCOL.md section 8).</summary>
+/// <summary>Limits of stored data (PROTOCOL.md section 8).</summary>
 public static class DataLimits
 {
-    /// <summary>Most bytes of a key, in UTF-8; the fewest are 1.</summary>
+    /// <summary>The maximum key length in UTF-8 bytes. The minimum is 1.</summary>
     public const int MaxKeyBytes = 1024;
 
-    /// <summary>Most bytes of a value; it may be empty.</summary>
+    /// <summary>The maximum value length in bytes. A value may be empty.</summary>
     public const int MaxValueBytes = 1024 * 1024;
 
-    /// <summary>Longest life of an entry that expires, in seconds: ten years of 365 days. The shortest is 1 s.</summary>
+    /// <summary>The maximum time to live in seconds: ten years of 365 days. The minimum is 1 s.</summary>
     public const int MaxExpirySeconds = 10 * 365 * 24 * 60 * 60;
 
-    /// <summary>Keys that a list returns when it is not said how many.</summary>
+    /// <summary>The default number of keys in a list.</summary>
     public const int DefaultListed = 100;
 
-    /// <summary>Most keys of one list.</summary>
+    /// <summary>The maximum number of keys in a list.</summary>
     public const int MaxListed = 1000;
 
-    /// <summary>Bytes of keys after which a list ends, even with fewer keys than it may return.</summary>
+    /// <summary>A list ends early when its keys reach this many bytes.</summary>
     public const int MaxListedBytes = 512 * 1024;
 }

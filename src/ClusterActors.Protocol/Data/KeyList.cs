@@ -7,27 +7,29 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Protocol.Data;
 
-/// <summary>Keys that are named one by one (PROTOCOL.md section 8.1, <c>keys</c>). Two lists are equal when they name the same in the same order.</summary>
+/// <summary>
+/// An explicit list of keys (PROTOCOL.md section 8.1, <c>keys</c>). Lists with the same keys in the same order are equal.
+/// </summary>
 public sealed record KeyList
 {
     private KeyList(ImmutableArray<string> keys, string text) => (Keys, Text) = (keys, text);
 
-    /// <summary>The keys, 1-1,000 (<see cref="DataLimits.MaxListed"/>), each once and in the order in which they were named.</summary>
+    /// <summary>The 1-1,000 distinct keys (<see cref="DataLimits.MaxListed"/>), in their original order.</summary>
     public ImmutableArray<string> Keys { get; }
 
-    /// <summary>The same as one text: commas between them, and in a key <c>%25</c> for <c>%</c> and <c>%2C</c> for a comma.</summary>
+    /// <summary>The comma-separated form, with <c>%</c> escaped as <c>%25</c> and a comma as <c>%2C</c>.</summary>
     public string Text { get; }
 
-    /// <summary>Makes a list of keys as they are.</summary>
+    /// <summary>Creates a list from unescaped keys.</summary>
     /// <param name="keys">1-1,000 keys of 1-1,024 bytes of UTF-8.</param>
-    /// <exception cref="ArgumentException">One of them is no key, or there are too many for a message.</exception>
+    /// <exception cref="ArgumentException">A key is invalid, or the list is too large for a message.</exception>
     public static KeyList Create(IEnumerable<string> keys) =>
         Build(keys, out var reason) ?? throw new ArgumentException($"The list {reason}.", nameof(keys));
 
-    /// <summary>Reads <see cref="Text"/>.</summary>
-    /// <param name="text">What was given.</param>
-    /// <param name="keys">The list, when it is one.</param>
-    /// <param name="reason">Otherwise what is wrong and what would be right, in words that go on behind the name of the list: <c>holds ''; a key must ...</c>.</param>
+    /// <summary>Parses the form of <see cref="Text"/>.</summary>
+    /// <param name="text">The text to parse.</param>
+    /// <param name="keys">The list, on success.</param>
+    /// <param name="reason">The error, as a fragment that follows the list's name: <c>contains ''; a key must ...</c>.</param>
     public static bool TryParse(string text, [NotNullWhen(true)] out KeyList? keys, out string? reason)
     {
         var parts = Split(text, out reason);
@@ -35,7 +37,7 @@ public sealed record KeyList
         return keys is not null;
     }
 
-    /// <summary>The keys behind one of them, or all when it is none of them.</summary>
+    /// <summary>Returns the keys after the given one, or all keys if it is not in the list.</summary>
     public ImmutableArray<string> Behind(string position) => Keys[(Keys.IndexOf(position) + 1)..];
 
     /// <inheritdoc/>
@@ -53,11 +55,11 @@ public sealed record KeyList
         {
             var bytes = Encoding.UTF8.GetBytes(part);
             if (keys.Count == DataLimits.MaxListed)
-                reason = $"holds more than {DataLimits.MaxListed} keys";
+                reason = $"contains more than {DataLimits.MaxListed} keys";
             else if (PercentCoding.IsWellFormed(bytes) && PercentCoding.DecodeText(bytes) is { } key)
                 keys.Add(key);
             else
-                reason = $"holds {Wording.Quote(part)}; in a key % must be written %25, and a comma %2C";
+                reason = $"contains {Wording.Quote(part)}; in a key % must be written %25, and a comma %2C";
             if (reason is not null)
                 break;
         }
@@ -76,28 +78,28 @@ public sealed record KeyList
     private static string? Mistake(ImmutableArray<string> keys, int bytes)
     {
         if (keys.FirstOrDefault(key => Encoding.UTF8.GetByteCount(key) is 0 or > DataLimits.MaxKeyBytes) is { } wrong)
-            return $"holds {Wording.Quote(wrong)}; a key must have 1-{DataLimits.MaxKeyBytes} bytes of UTF-8";
+            return $"contains {Wording.Quote(wrong)}; a key must have 1-{DataLimits.MaxKeyBytes} bytes of UTF-8";
         if (keys.Length is 0 or > DataLimits.MaxListed)
-            return $"holds {keys.Length} keys; it must be 1-{DataLimits.MaxListed}";
-        return bytes > DataLimits.MaxListedBytes ? $"has {bytes} bytes with its escapes; it must have at most {DataLimits.MaxListedBytes}" : null;
+            return $"contains {keys.Length} keys; it must contain 1-{DataLimits.MaxListed}";
+        return bytes > DataLimits.MaxListedBytes ? $"has {bytes} bytes when escaped; it must have at most {DataLimits.MaxListedBytes}" : null;
     }
 
     private static string Encode(string key) => key.Replace("%", "%25", StringComparison.Ordinal).Replace(",", "%2C", StringComparison.Ordinal);
 }
 
 /// <summary>
-/// Which write made an entry, <c>ownership.start.sequence</c> on the wire (PROTOCOL.md section 8). Clients compare versions for equality;
-/// a later write has the greater numbers, the first that differs deciding.
+/// Identifies the write that produced an entry: <c>ownership.start.sequence</c> on the wire (PROTOCOL.md section 8). Clients
+/// compare versions for equality. A later write has a greater version, compared from left to right.
 /// </summary>
-/// <param name="Ownership">Which owner of the data, counted by the authority.</param>
-/// <param name="Start">Which start of that owner.</param>
-/// <param name="Sequence">Number of the write in the log.</param>
+/// <param name="Ownership">The term of the primary, assigned by the leader.</param>
+/// <param name="Start">The start count of that primary.</param>
+/// <param name="Sequence">The sequence number of the write in the log.</param>
 public readonly record struct EntryVersion(long Ownership, long Start, long Sequence)
 {
-    /// <summary>Most bytes of a version on the wire.</summary>
+    /// <summary>The maximum length of a version on the wire, in bytes.</summary>
     public const int MaxBytes = (19 * 3) + 2;
 
-    /// <summary>Reads a version: three whole numbers from 0 to 2^63-1, digits alone, with dots between them.</summary>
+    /// <summary>Parses a version: three dot-separated integers from 0 to 2^63-1, digits only.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out EntryVersion version)
     {
         version = default;
@@ -113,7 +115,7 @@ public readonly record struct EntryVersion(long Ownership, long Start, long Sequ
         return true;
     }
 
-    /// <summary>Writes it as on the wire.</summary>
+    /// <summary>Writes the wire form.</summary>
     public void Write(IBufferWriter<byte> writer)
     {
         ArgumentNullException.ThrowIfNull(writer);
@@ -124,6 +126,6 @@ public readonly record struct EntryVersion(long Ownership, long Start, long Sequ
         writer.WriteNumber(Sequence);
     }
 
-    /// <summary>As on the wire.</summary>
+    /// <summary>Returns the wire form.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Ownership}.{Start}.{Sequence}");
 }

@@ -12,9 +12,9 @@ namespace ClusterActors.Protocol.Frames;
 /// only fragmented messages are copied, into a pooled buffer.
 /// </summary>
 /// <remarks>
-/// Call <see cref="Read"/> until it answers <see cref="FrameEventKind.NeedMore"/>, each time with what the call before did
-/// not consume; then keep the rest and append to it. A frame is unmasked in the call that consumes it, so a partial one may
-/// be shown as often as needed. Not thread-safe. Between messages an instance holds no buffer.
+/// Call <see cref="Read"/> with the unconsumed input until it returns <see cref="FrameEventKind.NeedMore"/>, then keep the
+/// rest and append new bytes to it. A frame is unmasked only when it is consumed, so you can pass a partial frame
+/// repeatedly. Not thread-safe. The reader holds no buffer between messages.
 /// </remarks>
 public sealed class FrameReader : IDisposable
 {
@@ -25,7 +25,7 @@ public sealed class FrameReader : IDisposable
     private State _state;
     private bool _isCompressed;
 
-    /// <summary>A reader for a connection whose handshake is done.</summary>
+    /// <summary>Creates a reader for a connection that has completed its handshake.</summary>
     public FrameReader(FrameRules rules)
     {
         ArgumentNullException.ThrowIfNull(rules);
@@ -35,50 +35,47 @@ public sealed class FrameReader : IDisposable
 
     private enum State
     {
-        /// <summary>Line ends are skipped; left with the first byte that is none.</summary>
+        /// <summary>Skips line endings until the first other byte.</summary>
         AwaitingFirstFrame,
 
-        /// <summary>Left with the first fragment of a message.</summary>
+        /// <summary>No fragmented message is in progress.</summary>
         BetweenMessages,
 
-        /// <summary>Fragments of a text message came; left with its last one.</summary>
+        /// <summary>Waits for the last fragment of a text message.</summary>
         InText,
 
-        /// <summary>Fragments of a binary message came; left with its last one.</summary>
+        /// <summary>Waits for the last fragment of a binary message.</summary>
         InBinary,
 
-        /// <summary>A fragmented message was handed out from the buffer; left with the next call, which gives the buffer back.</summary>
+        /// <summary>The caller is using a message in the buffer. The next call releases the buffer.</summary>
         HandedOut,
 
-        /// <summary>After a close or a violation; never left.</summary>
+        /// <summary>The final state, after a close or a violation.</summary>
         Finished,
     }
 
     /// <summary>
-    /// Whether fragments of an unfinished message came. A connection that ends now, or while bytes are not consumed, is broken
-    /// and not cleanly closed.
+    /// Whether a fragmented message is incomplete. A connection that ends now, or with unconsumed bytes, was not closed cleanly.
     /// </summary>
     public bool IsInsideMessage => _state is State.InText or State.InBinary;
 
-    /// <summary>Bytes of an unfinished message that it keeps: its fragments so far.</summary>
+    /// <summary>The number of bytes buffered for an incomplete message.</summary>
     public int KeptBytes => IsInsideMessage ? _fragments.Length : 0;
 
-    /// <summary>Messages from the next one on may have as many bytes, as on a link that has proved to be one for large ones.</summary>
+    /// <summary>Sets the size limit for subsequent messages, for example after a link has authenticated.</summary>
     public void Allow(int maxMessageBytes) => _rules = _rules with { MaxMessageBytes = maxMessageBytes };
 
     /// <summary>Finds the next message or control frame in the input.</summary>
     /// <param name="input">Bytes received and not yet consumed; the payload of a masked frame is unmasked in it.</param>
-    /// <param name="consumed">
-    /// Bytes the caller is done with, also when more are needed (line ends, fragments that were kept). After a close or a
-    /// violation everything is consumed.
-    /// </param>
+    /// <param name="consumed">The number of bytes consumed, even if more are needed (line endings, buffered fragments).
+    /// After a close or a violation, all input is consumed.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public FrameEvent Read(Span<byte> input, out int consumed)
     {
         const int HeaderLength = 6;
         const byte WholeText = 0x81, WholeBinary = 0x82;
 
-        // Nearly every frame of a client is a whole message of up to 125 bytes, masked. All else takes the long way.
+        // Fast path: almost every client frame is a complete masked message of up to 125 bytes.
         consumed = 0;
         if (_state == State.BetweenMessages && input.IsEmpty)
             return FrameEvent.NeedMore(0);
@@ -100,7 +97,7 @@ public sealed class FrameReader : IDisposable
         return FrameEvent.Message(input[0] == WholeText ? FrameEventKind.Text : FrameEventKind.Binary, payload);
     }
 
-    /// <summary>Gives back what an unfinished message holds. The reader takes nothing more.</summary>
+    /// <summary>Releases the fragment buffer. The reader accepts no more input.</summary>
     public void Dispose()
     {
         _fragments.GiveBack();
@@ -181,7 +178,7 @@ public sealed class FrameReader : IDisposable
             return "a new message inside a fragmented one";
         code = CloseCode.TooBig;
         return header.PayloadLength > _rules.MaxMessageBytes - _fragments.Length
-            ? $"a message may have {_rules.MaxMessageBytes} bytes, this one has {header.PayloadLength} after {_fragments.Length}"
+            ? $"the message exceeds {_rules.MaxMessageBytes} bytes: a frame of {header.PayloadLength} bytes after {_fragments.Length} buffered"
             : null;
     }
 
@@ -190,13 +187,13 @@ public sealed class FrameReader : IDisposable
         if (opcode != Opcode.Close)
             return FrameEvent.Message(opcode == Opcode.Ping ? FrameEventKind.Ping : FrameEventKind.Pong, payload);
         if (payload.Length == 1)
-            return Fail(CloseCode.ProtocolError, "a close code has two bytes, not one");
+            return Fail(CloseCode.ProtocolError, "a close code must have two bytes, not one");
         var code = payload.IsEmpty ? CloseCode.None : BinaryPrimitives.ReadUInt16BigEndian(payload);
         if (!payload.IsEmpty && !CloseCode.MayBeSent(code))
-            return Fail(CloseCode.ProtocolError, $"{code} is no close code that may be sent");
+            return Fail(CloseCode.ProtocolError, $"{code} is not a valid close code");
         var words = payload.Length > 2 ? payload[2..] : default;
         if (!Utf8.IsValid(words))
-            return Fail(CloseCode.InvalidPayload, "the reason of a close is not UTF-8");
+            return Fail(CloseCode.InvalidPayload, "the close reason is not UTF-8");
         Dispose();
         return FrameEvent.Close(code, words.IsEmpty ? null : Encoding.UTF8.GetString(words));
     }
@@ -242,8 +239,8 @@ public sealed class FrameReader : IDisposable
 }
 
 /// <summary>
-/// One answer of <see cref="FrameReader.Read"/>. The payload lies in the caller's input or in the reader's buffer and is
-/// good until the next call of the reader.
+/// A result of <see cref="FrameReader.Read"/>. The payload points into the caller's input or the reader's buffer and is
+/// valid until the next call.
 /// </summary>
 public readonly ref struct FrameEvent
 {
@@ -262,17 +259,15 @@ public readonly ref struct FrameEvent
     /// <summary>Unmasked payload of a message, ping or pong; empty otherwise.</summary>
     public ReadOnlySpan<byte> Payload { get; }
 
-    /// <summary>
-    /// Close: the far end's code, <see cref="CloseCode.None"/> when it gave none. Violation: the code to answer with.
-    /// </summary>
+    /// <summary>Close: the peer's code, or <see cref="CloseCode.None"/>. Violation: the code to reply with.</summary>
     public int CloseCode { get; }
 
-    /// <summary>Close: the far end's words, when there are any. Violation: what was wrong.</summary>
+    /// <summary>Close: the peer's reason, if any. Violation: the error.</summary>
     public string? Reason { get; }
 
     /// <summary>
-    /// NeedMore: bytes to hold from the first one not consumed before reading again is of any use: the whole frame once its
-    /// header is known, never more than the limit plus <see cref="FrameHeader.MaxLength"/>; 0 when no frame has begun.
+    /// NeedMore: the number of unconsumed bytes required for the next read to make progress. This is the whole frame once
+    /// its header is known, at most the limit plus <see cref="FrameHeader.MaxLength"/>, and 0 between frames.
     /// </summary>
     public int NeededBytes { get; }
 
@@ -303,15 +298,15 @@ public enum FrameEventKind
     /// <summary>A pong.</summary>
     Pong,
 
-    /// <summary>The far end closes; to be answered with a close unless one was sent. What follows is discarded.</summary>
+    /// <summary>The peer is closing. Reply with a close frame unless you sent one. Later input is discarded.</summary>
     Close,
 
-    /// <summary>The far end broke the rules; to be answered with a close of the given code. What follows is discarded.</summary>
+    /// <summary>The peer violated the protocol. Reply with a close frame with the given code. Later input is discarded.</summary>
     Violation,
 }
 
 /// <summary>The header of one frame (RFC 6455 section 5.2), 2-14 bytes.</summary>
-/// <param name="Opcode">What the frame is.</param>
+/// <param name="Opcode">The frame type.</param>
 /// <param name="Fin">Whether it is the last fragment of its message.</param>
 /// <param name="PayloadLength">Payload in bytes.</param>
 /// <param name="MaskingKey">
@@ -341,17 +336,16 @@ public readonly record struct FrameHeader(Opcode Opcode, bool Fin, long PayloadL
 
 /// <summary>
 /// Reads the header of a frame (RFC 6455 section 5.2): FIN RSV1-3 opcode(4), MASK length(7), extended length 0, 16 or 64 bits,
-/// masking key 0 or 4 bytes. Each rule is checked with the first byte that can break it.
+/// masking key 0 or 4 bytes. Each rule is checked as soon as the relevant byte arrives.
 /// </summary>
 public static class FrameHeaderReader
 {
     /// <summary>Reads one header from the start of <paramref name="input"/>.</summary>
-    /// <param name="input">Bytes received, from the first of the frame.</param>
-    /// <param name="header">The header, when done; its length is <see cref="FrameHeader.Length"/>.</param>
-    /// <param name="needed">Bytes the header needs in total as far as is known; more than there are when answering
-    /// <see cref="ReadStatus.NeedMore"/>.</param>
-    /// <param name="reason">On a violation what is wrong; the answer is close <see cref="CloseCode.ProtocolError"/>.</param>
-    /// <param name="takesCompressed">Whether compressed messages were agreed on.</param>
+    /// <param name="input">The received bytes, from the start of the frame.</param>
+    /// <param name="header">The header, on success; its length is <see cref="FrameHeader.Length"/>.</param>
+    /// <param name="needed">The total header length as far as known. Exceeds the input on <see cref="ReadStatus.NeedMore"/>.</param>
+    /// <param name="reason">The error, on a violation. Close with <see cref="CloseCode.ProtocolError"/>.</param>
+    /// <param name="takesCompressed">Whether compression was negotiated.</param>
     public static ReadStatus TryRead(
         ReadOnlySpan<byte> input, out FrameHeader header, out int needed, out string? reason, bool takesCompressed = false)
     {
@@ -411,10 +405,7 @@ public static class FrameHeaderReader
     }
 }
 
-/// <summary>
-/// Assembles the fragments of one message in a pooled buffer that grows with the bytes that arrived, and holds no buffer in
-/// between messages.
-/// </summary>
+/// <summary>Assembles a fragmented message in a pooled buffer that grows as bytes arrive and is released between messages.</summary>
 internal struct FragmentBuffer
 {
     private byte[]? _buffer;
@@ -453,10 +444,10 @@ internal struct FragmentBuffer
     }
 }
 
-/// <summary>What a <see cref="FrameReader"/> takes (PROTOCOL.md section 2).</summary>
+/// <summary>The frames that a <see cref="FrameReader"/> accepts (PROTOCOL.md section 2).</summary>
 public sealed record FrameRules
 {
-    /// <summary>1 MiB, the limit of a message where none is configured.</summary>
+    /// <summary>The default message size limit, 1 MiB.</summary>
     public const int DefaultMaxMessageBytes = 1024 * 1024;
 
     /// <summary>A link after the handshake of PROTOCOL.md section 1, whichever side opened it.</summary>
@@ -468,28 +459,28 @@ public sealed record FrameRules
     /// <summary>Whether frames must be masked.</summary>
     public MaskPolicy Mask { get; init; } = MaskPolicy.Either;
 
-    /// <summary>Most payload bytes of a frame, and of the fragments of a message together; above it the answer is close 1009.</summary>
+    /// <summary>The maximum payload of a frame or a reassembled message, in bytes. Exceeding it causes close code 1009.</summary>
     public int MaxMessageBytes { get; init; } = DefaultMaxMessageBytes;
 
     /// <summary>
-    /// Whether CR and LF ahead of the first frame are skipped: the line end of a handshake that was already complete without
-    /// it (PROTOCOL.md section 1). Neither byte can begin a frame.
+    /// Whether to skip CR and LF before the first frame: the late line ending of a handshake that was already complete
+    /// (PROTOCOL.md section 1). Neither byte can start a frame.
     /// </summary>
     public bool SkipLeadingLineEnds { get; init; }
 
-    /// <summary>Whether compressed messages were agreed on (<see cref="MessageDeflate"/>).</summary>
+    /// <summary>Whether compression was negotiated (<see cref="MessageDeflate"/>).</summary>
     public bool TakesCompressed { get; init; }
 }
 
 /// <summary>Whether received frames must be masked (PROTOCOL.md sections 2 and 7).</summary>
 public enum MaskPolicy
 {
-    /// <summary>Masked and unmasked frames are taken: CshBBrain links.</summary>
+    /// <summary>Accepts masked and unmasked frames, as on CshBBrain links.</summary>
     Either,
 
-    /// <summary>Only masked frames are taken: a WebSocket server reading its client (RFC 6455 section 5.1).</summary>
+    /// <summary>Accepts only masked frames, as a WebSocket server does (RFC 6455 section 5.1).</summary>
     Required,
 
-    /// <summary>Only unmasked frames are taken: a WebSocket client reading its server.</summary>
+    /// <summary>Accepts only unmasked frames, as a WebSocket client does.</summary>
     Forbidden,
 }

@@ -14,9 +14,9 @@ public static class FrameWriter
 {
     private const int MaxCloseReasonBytes = 123;
 
-    /// <summary>Writes one unmasked frame, the form of links and of WebSocket servers.</summary>
-    /// <param name="writer">Where to.</param>
-    /// <param name="opcode">What the frame is.</param>
+    /// <summary>Writes one unmasked frame, as links and WebSocket servers do.</summary>
+    /// <param name="writer">The destination.</param>
+    /// <param name="opcode">The frame type.</param>
     /// <param name="payload">Its payload; at most 125 bytes in a control frame.</param>
     /// <param name="fin">False for a fragment that others follow.</param>
     public static void Write(IBufferWriter<byte> writer, Opcode opcode, ReadOnlySpan<byte> payload, bool fin = true)
@@ -28,7 +28,7 @@ public static class FrameWriter
             return;
         }
 
-        // Most answers are as short as this.
+        // Fast path: most replies are this short.
         var frame = writer.GetSpan(2 + payload.Length);
         frame[1] = (byte)payload.Length;
         frame[0] = (byte)(0x80 | (int)opcode);
@@ -46,7 +46,7 @@ public static class FrameWriter
         writer.Advance(length + payload.Length);
     }
 
-    /// <summary>Writes one masked frame with a fresh random key, the form of WebSocket clients (RFC 6455 section 5.3).</summary>
+    /// <summary>Writes one masked frame with a fresh random key, as WebSocket clients do (RFC 6455 section 5.3).</summary>
     public static void WriteMasked(IBufferWriter<byte> writer, Opcode opcode, ReadOnlySpan<byte> payload, bool fin = true)
     {
         var key = 0u;
@@ -55,9 +55,9 @@ public static class FrameWriter
     }
 
     /// <summary>Writes one masked frame with a given key.</summary>
-    /// <param name="writer">Where to.</param>
-    /// <param name="opcode">What the frame is.</param>
-    /// <param name="payload">Its payload, not masked yet; it is left as it is.</param>
+    /// <param name="writer">The destination.</param>
+    /// <param name="opcode">The frame type.</param>
+    /// <param name="payload">The unmasked payload. It is not modified.</param>
     /// <param name="maskingKey">The four bytes of the key in memory order.</param>
     /// <param name="fin">False for a fragment that others follow.</param>
     public static void WriteMasked(
@@ -74,9 +74,9 @@ public static class FrameWriter
     }
 
     /// <summary>Writes an unmasked close frame: <c>88 00</c> when no code is given.</summary>
-    /// <param name="writer">Where to.</param>
+    /// <param name="writer">The destination.</param>
     /// <param name="code">A code that <see cref="CloseCode.MayBeSent"/>.</param>
-    /// <param name="reason">Words for the far end, cut to 123 bytes of UTF-8; only with a code.</param>
+    /// <param name="reason">The close reason, truncated to 123 bytes of UTF-8. Sent only with a code.</param>
     public static void WriteClose(IBufferWriter<byte> writer, int? code = null, string? reason = null)
     {
         Span<byte> payload = stackalloc byte[2 + MaxCloseReasonBytes];
@@ -86,10 +86,10 @@ public static class FrameWriter
     /// <summary>Writes an unmasked ping.</summary>
     public static void WritePing(IBufferWriter<byte> writer, ReadOnlySpan<byte> payload = default) => Write(writer, Opcode.Ping, payload);
 
-    /// <summary>Writes an unmasked pong; a pong that answers carries the payload of its ping.</summary>
+    /// <summary>Writes an unmasked pong. To reply to a ping, pass the ping's payload.</summary>
     public static void WritePong(IBufferWriter<byte> writer, ReadOnlySpan<byte> payload = default) => Write(writer, Opcode.Pong, payload);
 
-    /// <summary>Writes a header alone, for a payload that the caller puts behind it himself.</summary>
+    /// <summary>Writes only a header. The caller appends the payload.</summary>
     /// <param name="destination">At least <see cref="FrameHeader.Length"/> bytes.</param>
     /// <param name="header">What to write.</param>
     /// <returns>Bytes written.</returns>
@@ -97,7 +97,7 @@ public static class FrameWriter
     public static int WriteHeader(Span<byte> destination, in FrameHeader header)
     {
         if (header.IsControl && (!header.Fin || header.PayloadLength > 125))
-            throw new ArgumentException($"A {header.Opcode} frame is whole and carries at most 125 bytes, not {header.PayloadLength}.", nameof(header));
+            throw new ArgumentException($"A {header.Opcode} frame must be unfragmented and have at most 125 bytes; this one has {header.PayloadLength}.", nameof(header));
 
         destination[0] = (byte)((header.Fin ? 0x80 : 0) | (int)header.Opcode);
         var mask = header.MaskingKey.HasValue ? 0x80 : 0;
@@ -138,7 +138,7 @@ public static class FrameWriter
 /// <summary>Masks and unmasks: byte i of the payload XOR byte i mod 4 of the key (RFC 6455 section 5.3).</summary>
 public static class FrameMask
 {
-    /// <summary>Applies the key in place; a second time undoes the first.</summary>
+    /// <summary>Applies the key in place. Applying it twice restores the payload.</summary>
     /// <param name="payload">The whole payload, from its first byte.</param>
     /// <param name="key">The four bytes of the key in memory order.</param>
     public static void Apply(Span<byte> payload, uint key)
@@ -166,16 +166,16 @@ public static class FrameMask
 /// <summary>Status codes of close frames (RFC 6455 section 7.4.1 and the IANA registry).</summary>
 public static class CloseCode
 {
-    /// <summary>The purpose of the connection is fulfilled.</summary>
+    /// <summary>Normal closure.</summary>
     public const int Normal = 1000;
 
-    /// <summary>The server stops, or the page is left.</summary>
+    /// <summary>The server is stopping, or the browser left the page.</summary>
     public const int GoingAway = 1001;
 
-    /// <summary>A frame broke the protocol.</summary>
+    /// <summary>A frame violated the protocol.</summary>
     public const int ProtocolError = 1002;
 
-    /// <summary>A kind of data that is not taken here.</summary>
+    /// <summary>The data type is not accepted.</summary>
     public const int UnsupportedData = 1003;
 
     /// <summary>Never sent: stands for a close frame without a code.</summary>
@@ -193,17 +193,17 @@ public static class CloseCode
     /// <summary>The server failed.</summary>
     public const int InternalError = 1011;
 
-    /// <summary>The server restarts; come back.</summary>
+    /// <summary>The server is restarting. Reconnect.</summary>
     public const int ServiceRestart = 1012;
 
-    /// <summary>The server is overloaded; come back later.</summary>
+    /// <summary>The server is overloaded. Reconnect later.</summary>
     public const int TryAgainLater = 1013;
 
-    /// <summary>Whether the code may stand in a close frame (RFC 6455 section 7.4).</summary>
+    /// <summary>Returns whether the code is allowed in a close frame (RFC 6455 section 7.4).</summary>
     public static bool MayBeSent(int code) => code is (>= 1000 and <= 1003) or (>= 1007 and <= 1014) or (>= 3000 and <= 4999);
 }
 
-/// <summary>What a frame is (PROTOCOL.md section 2, RFC 6455 section 5.2). All other values are reserved.</summary>
+/// <summary>The frame type (PROTOCOL.md section 2, RFC 6455 section 5.2). All other values are reserved.</summary>
 [SuppressMessage("Design", "CA1028:Enum Storage should be Int32", Justification = "It is four bits of the first byte of a frame.")]
 public enum Opcode : byte
 {
@@ -216,12 +216,12 @@ public enum Opcode : byte
     /// <summary>A binary message or its first fragment.</summary>
     Binary = 0x2,
 
-    /// <summary>Asks the far end to close the connection.</summary>
+    /// <summary>Requests that the peer close the connection.</summary>
     Close = 0x8,
 
-    /// <summary>Asks for a <see cref="Pong"/> with the same payload.</summary>
+    /// <summary>Requests a <see cref="Pong"/> with the same payload.</summary>
     Ping = 0x9,
 
-    /// <summary>The answer to a <see cref="Ping"/>, or a sign of life.</summary>
+    /// <summary>The reply to a <see cref="Ping"/>, or an unsolicited heartbeat.</summary>
     Pong = 0xA,
 }

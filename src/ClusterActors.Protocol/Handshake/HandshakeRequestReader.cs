@@ -5,8 +5,8 @@ using ClusterActors.Protocol.Access;
 namespace ClusterActors.Protocol.Handshake;
 
 /// <summary>
-/// Reads what a dialer says first (PROTOCOL.md section 1): <c>CshBBrain</c>, <c>Host:</c>, <c>Key:</c>, <c>Protocol:</c>,
-/// each line ended by CR LF or LF, no blank line, split anywhere.
+/// Reads a dialer's handshake request (PROTOCOL.md section 1): <c>CshBBrain</c>, <c>Host:</c>, <c>Key:</c>, <c>Protocol:</c>.
+/// Lines end in CR LF or LF, there is no blank line, and the input may be split anywhere.
 /// </summary>
 public static class HandshakeRequestReader
 {
@@ -16,13 +16,11 @@ public static class HandshakeRequestReader
 
     /// <summary>Reads one request from the start of <paramref name="input"/>; frames may follow it there.</summary>
     /// <param name="input">Everything received so far.</param>
-    /// <param name="maxBytes">Most bytes a request may take (<see cref="HandshakeRequest.DefaultMaxBytes"/>).</param>
-    /// <param name="request">The request, when done.</param>
-    /// <param name="consumed">
-    /// Bytes it took, when done. A line end that arrives after a request that was complete without it is left to
-    /// <see cref="Frames.FrameRules.SkipLeadingLineEnds"/>.
-    /// </param>
-    /// <param name="reason">On a violation what was wrong and what would be right, for <see cref="HandshakeWriter.WriteRefusal"/>.</param>
+    /// <param name="maxBytes">The maximum request size (<see cref="HandshakeRequest.DefaultMaxBytes"/>).</param>
+    /// <param name="request">The request, on success.</param>
+    /// <param name="consumed">The number of bytes read, on success. A late final line ending is left to
+    /// <see cref="Frames.FrameRules.SkipLeadingLineEnds"/>.</param>
+    /// <param name="reason">The error, on a violation, for <see cref="HandshakeWriter.WriteRefusal"/>.</param>
     public static ReadStatus TryRead(
         ReadOnlySpan<byte> input, int maxBytes, out HandshakeRequest? request, out int consumed, out string? reason)
     {
@@ -31,7 +29,7 @@ public static class HandshakeRequestReader
         var lines = new HandshakeLineReader(input[..Math.Min(input.Length, maxBytes)]);
         var status = Read(ref lines, out request);
         if (status == ReadStatus.NeedMore && input.Length >= maxBytes)
-            status = lines.Refuse($"the handshake takes more than {maxBytes} bytes");
+            status = lines.Refuse($"the handshake exceeds {maxBytes} bytes");
         if (status == ReadStatus.Done)
             consumed = lines.Position;
         reason = lines.Reason;
@@ -65,19 +63,19 @@ public static class HandshakeRequestReader
         if (Ascii.EqualsIgnoreCase(name, "Host"u8))
         {
             if (value.IsEmpty || value.Length > MaxHostLength || value.Contains((byte)' '))
-                return lines.Refuse($"Host {Wording.Quote(value)} is no address; it must be host or host:port of the dialer");
+                return lines.Refuse($"Host {Wording.Quote(value)} is not an address; it must be host or host:port of the dialer");
             said = said with { Host = Encoding.ASCII.GetString(value) };
         }
         else if (Ascii.EqualsIgnoreCase(name, "Key"u8))
         {
             if (value.Length != HandshakeRequest.KeyLength || value.Contains((byte)' '))
-                return lines.Refuse($"Key has {value.Length} characters; it must be {HandshakeRequest.KeyLength} random ones without spaces");
+                return lines.Refuse($"Key has {value.Length} characters; it must be {HandshakeRequest.KeyLength} random characters without spaces");
             said = said with { Key = Encoding.ASCII.GetString(value) };
         }
         else if (Ascii.EqualsIgnoreCase(name, "Lease"u8))
         {
             if (!LeaseToken.IsValid(value))
-                return lines.Refuse($"Lease {Wording.Quote(value)} is no token; it must be {LeaseToken.Form}");
+                return lines.Refuse($"Lease {Wording.Quote(value)} is invalid; it must be {LeaseToken.Form}");
             said = said with { Lease = Encoding.ASCII.GetString(value) };
         }
         else if (Ascii.EqualsIgnoreCase(name, "Token"u8))
@@ -90,10 +88,10 @@ public static class HandshakeRequestReader
         }
         else if (Ascii.EqualsIgnoreCase(name, "Auth"u8))
         {
-            // 1 is the older form: from servers, before others had secrets of their own.
+            // Older servers send 1, from before other scopes had their own secrets.
             said = said with { Auth = value.SequenceEqual("1"u8) ? AccessScope.Node : AccessScopeWords.Of(value) };
             if (said.Auth == AccessScope.Anonymous)
-                return lines.Refuse($"Auth {Wording.Quote(value)} is no scope; it must be {AccessScopeWords.All}");
+                return lines.Refuse($"Auth {Wording.Quote(value)} is not a scope; it must be {AccessScopeWords.All}");
         }
 
         return ReadStatus.Done;
@@ -103,31 +101,31 @@ public static class HandshakeRequestReader
     {
         request = null;
         if (said.Host.Length == 0)
-            return lines.Refuse("there is no Host line; it must stand before Protocol and name the dialer's own address");
+            return lines.Refuse("there is no Host line; it must precede Protocol and contain the dialer's own address");
         if (said.Key.Length == 0)
-            return lines.Refuse($"there is no Key line; it must stand before Protocol and hold {HandshakeRequest.KeyLength} random characters");
+            return lines.Refuse($"there is no Key line; it must precede Protocol and contain {HandshakeRequest.KeyLength} random characters");
         request = said;
         return ReadStatus.Done;
     }
 }
 
-/// <summary>What a dialer says first on a connection (PROTOCOL.md section 1). Values are kept exactly as received.</summary>
+/// <summary>A dialer's handshake request (PROTOCOL.md section 1). Values are kept exactly as received.</summary>
 /// <param name="Host">The dialer's own address; its port may be missing.</param>
 /// <param name="Key">24 random characters, answered by <see cref="HandshakeKey.AcceptFor"/>.</param>
 /// <param name="Protocol"><see cref="Clusters"/> or <see cref="CshBBrain"/>, in any case.</param>
-/// <param name="Lease">The allocation a client claims with this connection; <see langword="null"/> when it claims none.</param>
+/// <param name="Lease">The lease that a client claims with this connection, or <see langword="null"/>.</param>
 public sealed record HandshakeRequest(string Host, string Key, string Protocol, string? Lease = null)
 {
-    /// <summary>What the dialer is going to prove to be, and wants a proof for (section 6).</summary>
+    /// <summary>The scope for which the dialer requests mutual authentication (section 6).</summary>
     public AccessScope Auth { get; init; }
 
-    /// <summary>How often a client wants a <see cref="Heartbeat"/> of a worker, in seconds; <see langword="null"/>: not at all.</summary>
+    /// <summary>The requested <see cref="Heartbeat"/> interval in seconds; <see langword="null"/> for no heartbeats.</summary>
     public int? HeartbeatSeconds { get; init; }
 
-    /// <summary>By what a client proves to a business port who it is, as far as that asks; <see langword="null"/>: it does not.</summary>
+    /// <summary>The access token for a client port that requires one, or <see langword="null"/>.</summary>
     public string? Token { get; init; }
 
-    /// <summary>Protocol name of the requirements.</summary>
+    /// <summary>The standard protocol name.</summary>
     public const string Clusters = "Clusters";
 
     /// <summary>Protocol name that existing CshBBrain servers send (PROTOCOL.md section 5).</summary>
@@ -136,23 +134,25 @@ public sealed record HandshakeRequest(string Host, string Key, string Protocol, 
     /// <summary>Length of <see cref="Key"/> in characters.</summary>
     public const int KeyLength = 24;
 
-    /// <summary>Most bytes a handshake may take, either way, unless configured otherwise (PROTOCOL.md section 1).</summary>
+    /// <summary>The default size limit of a handshake request or response, in bytes (PROTOCOL.md section 1).</summary>
     public const int DefaultMaxBytes = 1024;
 
-    /// <summary>Whether the dialer is an existing CshBBrain server, to be treated as PROTOCOL.md section 5 says.</summary>
+    /// <summary>Whether the dialer uses the CshBBrain protocol name, so that PROTOCOL.md section 5 applies.</summary>
     public bool IsCshBBrain => Protocol.Equals(CshBBrain, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Whether the dialer is one of those servers itself, by the form of its key, and not another program that says the same.</summary>
+    /// <summary>
+    /// Whether the key format identifies a CshBBrain Java server, as opposed to another program that uses its protocol name.
+    /// </summary>
     public bool IsJavaServer => IsCshBBrain && Key.All(char.IsAsciiHexDigitLower);
 }
 
 /// <summary>
-/// Walks over the lines that requests and responses have in common: <c>CshBBrain</c>, then <c>Name:value</c> lines, of
+/// Reads the lines that requests and responses have in common: <c>CshBBrain</c>, then <c>Name:value</c> lines, of
 /// which <c>Protocol</c> is the last (PROTOCOL.md section 1).
 /// </summary>
 internal ref struct HandshakeLineReader(ReadOnlySpan<byte> input)
 {
-    // With it a peer that sends thousands of tiny lines cannot make the search for duplicates expensive.
+    // Stops a peer from making the duplicate check expensive with thousands of tiny lines.
     private const int MaxHeaders = 32;
 
     private static readonly SearchValues<byte> NotInLines = SearchValues.Create(
@@ -168,10 +168,10 @@ internal ref struct HandshakeLineReader(ReadOnlySpan<byte> input)
     /// <summary>Bytes read so far.</summary>
     public int Position { get; private set; }
 
-    /// <summary>What is wrong, once a method answered <see cref="ReadStatus.Violation"/>.</summary>
+    /// <summary>The error, after a method has returned <see cref="ReadStatus.Violation"/>.</summary>
     public string? Reason { get; private set; }
 
-    /// <summary>Reads <c>CshBBrain</c>; the first wrong byte is a violation, so that a stranger is not waited for.</summary>
+    /// <summary>Reads <c>CshBBrain</c>. Fails at the first wrong byte, so that other protocols are rejected without waiting.</summary>
     public ReadStatus ReadFirstLine()
     {
         var expected = "CshBBrain"u8;
@@ -187,7 +187,7 @@ internal ref struct HandshakeLineReader(ReadOnlySpan<byte> input)
         return status;
     }
 
-    /// <summary>Reads one line; name and value are what stands around the first colon, one space after it trimmed.</summary>
+    /// <summary>Reads one line, splits it at the first colon and trims one space after the colon.</summary>
     public ReadStatus ReadHeader(out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> value)
     {
         name = value = default;
@@ -198,7 +198,7 @@ internal ref struct HandshakeLineReader(ReadOnlySpan<byte> input)
         var line = rest[..end];
         var status = ReadLineEnd(rest[end..], out var lineEnd);
         if (status == ReadStatus.Violation)
-            return Refuse($"line {_headers + 2} holds a control character (0x{rest[end]:x2}); lines are plain text and end in CR LF");
+            return Refuse($"line {_headers + 2} contains a control character (0x{rest[end]:x2}); lines are plain text and end in CR LF");
         if (status == ReadStatus.NeedMore)
             return status;
 
@@ -211,7 +211,7 @@ internal ref struct HandshakeLineReader(ReadOnlySpan<byte> input)
         if (name.IsEmpty || name.ContainsAnyExcept(NameBytes))
             return Refuse($"line {_headers + 2} has a bad name {Wording.Quote(name)}; a name is letters, digits, - and _");
         if (IsDuplicate(name))
-            return Refuse($"{Encoding.ASCII.GetString(name)} comes twice; it must come once");
+            return Refuse($"{Encoding.ASCII.GetString(name)} appears twice; send it once");
         if (++_headers > MaxHeaders)
             return Refuse($"there are more than {MaxHeaders} header lines");
         value = TrimOneSpace(line[(colon + 1)..]);
@@ -220,9 +220,9 @@ internal ref struct HandshakeLineReader(ReadOnlySpan<byte> input)
     }
 
     /// <summary>
-    /// Reads the last line if it is next: <see cref="ReadStatus.Done"/> as soon as a known name is complete, even without its
-    /// line end, because some dialers never send one; a name that is no known one is a violation. Answers
-    /// <see cref="ReadStatus.NeedMore"/> with <paramref name="isProtocol"/> false when another header is next.
+    /// Reads the Protocol line if it is next. Returns <see cref="ReadStatus.Done"/> as soon as a known name is complete,
+    /// because some dialers never send the line ending. An unknown name is a violation. If another header is next, returns
+    /// <see cref="ReadStatus.NeedMore"/> with <paramref name="isProtocol"/> false.
     /// </summary>
     public ReadStatus ReadProtocol(scoped ReadOnlySpan<string> known, out bool isProtocol, out string? protocol)
     {
@@ -246,7 +246,7 @@ internal ref struct HandshakeLineReader(ReadOnlySpan<byte> input)
                 continue;
             }
 
-            // What is no text any more is the line end or already the first frame.
+            // A non-text byte is the line ending or the start of the first frame.
             if (value.Length > seen && value[seen] is >= 0x20 and < 0x7f)
                 continue;
             protocol = Encoding.ASCII.GetString(value[..seen]);
@@ -262,7 +262,6 @@ internal ref struct HandshakeLineReader(ReadOnlySpan<byte> input)
         return Refuse($"Protocol {Wording.Quote(end < 0 ? value : value[..end])} is not known; it must be {known[0]}");
     }
 
-    /// <summary>Remembers what is wrong.</summary>
     public ReadStatus Refuse(string reason)
     {
         Reason = reason;
@@ -273,10 +272,10 @@ internal ref struct HandshakeLineReader(ReadOnlySpan<byte> input)
     {
         var end = _input.IndexOfAny((byte)'\r', (byte)'\n');
 
-        // A record of TLS that holds a handshake (RFC 8446 section 5.1), or a browser at a cluster port.
+        // Detect a TLS handshake record (RFC 8446 section 5.1), or a browser on a cluster port.
         var hint = _input is [0x16, 0x03, ..]
-            ? ". What came is TLS: clients use ws:// here and not wss://, and the servers of a fleet all have security.secretFile or none has"
-            : OpeningDetector.Detect(_input) == Opening.Http ? ". What came is HTTP: this port is for servers and operators, and browsers use a business port" : "";
+            ? ". Received TLS: use ws:// instead of wss:// on this port, and set security.secretFile on all nodes or on none"
+            : OpeningDetector.Detect(_input) == Opening.Http ? ". Received HTTP: this port is for nodes and operators; browsers must use a client port" : "";
         return Refuse($"the first line is {Wording.Quote(end < 0 ? _input : _input[..end])}; it must be CshBBrain{hint}");
     }
 

@@ -4,18 +4,19 @@ using ClusterActors.Protocol.Access;
 namespace ClusterActors.Protocol.Handshake;
 
 /// <summary>
-/// Reads the listener's answer on the dialer's side (PROTOCOL.md section 1): <c>CshBBrain</c>, <c>Host:</c> (may be missing),
-/// <c>Accept:</c>, <c>Nonce:</c> and <c>Proof:</c> where a proof was asked for, <c>Protocol:</c>; or <c>CshBBrain</c>, <c>Error:</c>.
+/// Reads the listener's handshake response (PROTOCOL.md section 1): <c>CshBBrain</c>, an optional <c>Host:</c>,
+/// <c>Accept:</c>, <c>Nonce:</c> and <c>Proof:</c> if requested, and <c>Protocol:</c>. A refusal is <c>CshBBrain</c>,
+/// <c>Error:</c>.
 /// </summary>
 public static class HandshakeResponseReader
 {
     /// <summary>Reads one response from the start of <paramref name="input"/>; frames may follow it there.</summary>
     /// <param name="input">Everything received so far.</param>
-    /// <param name="sent">The request this answers; <c>Accept</c> is verified against its key in constant time.</param>
-    /// <param name="maxBytes">Most bytes a response may take (<see cref="HandshakeRequest.DefaultMaxBytes"/>).</param>
-    /// <param name="response">The response, when done.</param>
-    /// <param name="consumed">Bytes it took, when done; a line end that arrives later is left to the frame reader.</param>
-    /// <param name="reason">On a violation what was wrong; when the far end refused, its own words.</param>
+    /// <param name="sent">The request. <c>Accept</c> is verified against its key in constant time.</param>
+    /// <param name="maxBytes">The maximum response size (<see cref="HandshakeRequest.DefaultMaxBytes"/>).</param>
+    /// <param name="response">The response, on success.</param>
+    /// <param name="consumed">The number of bytes read, on success. A late line ending is left to the frame reader.</param>
+    /// <param name="reason">The error on a violation, or the peer's reason for refusing.</param>
     public static ReadStatus TryRead(
         ReadOnlySpan<byte> input,
         HandshakeRequest sent,
@@ -29,7 +30,7 @@ public static class HandshakeResponseReader
         var lines = new HandshakeLineReader(input[..Math.Min(input.Length, maxBytes)]);
         var status = Read(ref lines, sent, out response);
         if (status == ReadStatus.NeedMore && input.Length >= maxBytes)
-            status = lines.Refuse($"the handshake response takes more than {maxBytes} bytes");
+            status = lines.Refuse($"the handshake response exceeds {maxBytes} bytes");
         if (status == ReadStatus.Done)
             consumed = lines.Position;
         reason = lines.Reason;
@@ -46,7 +47,7 @@ public static class HandshakeResponseReader
         {
             status = lines.ReadProtocol([sent.Protocol], out var isProtocol, out var protocol);
             if (isProtocol && status == ReadStatus.Done)
-                return accepted ? Complete(said with { Protocol = protocol! }, sent, out response) : lines.Refuse("there is no Accept line; it must stand before Protocol");
+                return accepted ? Complete(said with { Protocol = protocol! }, sent, out response) : lines.Refuse("there is no Accept line; it must precede Protocol");
             if (isProtocol)
                 return status;
 
@@ -54,7 +55,7 @@ public static class HandshakeResponseReader
             if (status != ReadStatus.Done)
                 return status;
             if (Ascii.EqualsIgnoreCase(name, "Error"u8))
-                return lines.Refuse($"refused by the far end: {Wording.WithoutControls(Encoding.UTF8.GetString(value))}");
+                return lines.Refuse($"refused by the peer: {Wording.WithoutControls(Encoding.UTF8.GetString(value))}");
             if (Ascii.EqualsIgnoreCase(name, "Host"u8))
                 said = said with { Host = Encoding.UTF8.GetString(value) };
             if (Ascii.EqualsIgnoreCase(name, "Nonce"u8))
@@ -65,7 +66,7 @@ public static class HandshakeResponseReader
                 continue;
             accepted = HandshakeKey.IsAcceptFor(sent.Key, value);
             if (!accepted)
-                return lines.Refuse($"Accept {Wording.Quote(value)} does not answer the key that was sent");
+                return lines.Refuse($"Accept {Wording.Quote(value)} does not match the key that was sent");
         }
 
         return status;
@@ -78,15 +79,13 @@ public static class HandshakeResponseReader
     }
 }
 
-/// <summary>A verified answer to our <see cref="HandshakeRequest"/> (PROTOCOL.md section 1).</summary>
+/// <summary>A verified response to a <see cref="HandshakeRequest"/> (PROTOCOL.md section 1).</summary>
 /// <param name="Host">Our own address as the listener echoed it; <see langword="null"/> when it left the line out.</param>
 /// <param name="Protocol">Our protocol name as the listener echoed it.</param>
-/// <param name="IsCshBBrain">
-/// The echo came back in lower case although it was not sent so: the listener is an existing CshBBrain manager
-/// (PROTOCOL.md section 5).
-/// </param>
+/// <param name="IsCshBBrain">Whether the listener lower-cased the protocol name, which identifies a CshBBrain manager
+/// (PROTOCOL.md section 5).</param>
 public sealed record HandshakeResponse(string? Host, string Protocol, bool IsCshBBrain)
 {
-    /// <summary>What the listener proves and asks to be proven (section 6); <see langword="null"/> when it does neither.</summary>
+    /// <summary>The listener's authentication challenge (section 6), or <see langword="null"/>.</summary>
     public AccessChallenge? Challenge { get; init; }
 }

@@ -9,14 +9,17 @@ using ClusterActors.Protocol.Frames;
 
 namespace ClusterActors.Protocol.Handshake;
 
-/// <summary>Writes the handshake of PROTOCOL.md section 1. Each method writes what must leave in one segment (section 5).</summary>
+/// <summary>Writes the handshake of PROTOCOL.md section 1. Send the output of each method in one TCP segment (section 5).</summary>
 public static class HandshakeWriter
 {
-    // With "CshBBrain", "Error:" and two line ends it stays well under what a dialer reads.
+    // Keeps the whole refusal well below the dialer's size limit.
     private const int MaxReasonLength = 400;
 
-    /// <summary>Writes a request: <c>CshBBrain</c>, <c>Host</c>, <c>Key</c>, <c>Lease</c>, <c>Token</c>, <c>Heartbeat</c> and <c>Auth</c> when there are such, <c>Protocol</c>.</summary>
-    /// <exception cref="ArgumentException">A value cannot stand in a header, or the lease is no token.</exception>
+    /// <summary>
+    /// Writes a request: <c>CshBBrain</c>, <c>Host</c>, <c>Key</c>, the optional <c>Lease</c>, <c>Token</c>,
+    /// <c>Heartbeat</c> and <c>Auth</c>, and <c>Protocol</c>.
+    /// </summary>
+    /// <exception cref="ArgumentException">A header value or the lease is invalid.</exception>
     public static void WriteRequest(IBufferWriter<byte> writer, HandshakeRequest request)
     {
         ArgumentNullException.ThrowIfNull(writer);
@@ -25,9 +28,9 @@ public static class HandshakeWriter
         ThrowUnlessHeaderValue(request.Key);
         ThrowUnlessHeaderValue(request.Protocol);
         if (request.Key.Length != HandshakeRequest.KeyLength)
-            throw new ArgumentException($"A key has {HandshakeRequest.KeyLength} characters, not {request.Key.Length}.", nameof(request));
+            throw new ArgumentException($"The key must have {HandshakeRequest.KeyLength} characters, not {request.Key.Length}.", nameof(request));
         if (request.Lease is not null && !LeaseToken.IsValid(request.Lease))
-            throw new ArgumentException($"A lease is {LeaseToken.Form}.", nameof(request));
+            throw new ArgumentException($"The lease must be {LeaseToken.Form}.", nameof(request));
 
         writer.Write("CshBBrain\r\n"u8);
         WriteHeader(writer, "Host:"u8, request.Host);
@@ -48,12 +51,12 @@ public static class HandshakeWriter
     }
 
     /// <summary>
-    /// Writes the answer to a good request: <c>CshBBrain</c>, <c>Host</c> and <c>Protocol</c> as received around
-    /// <c>Accept</c>, and what proves that this side knows the secret. It must be sent alone: an existing CshBBrain server loses a frame that comes in the same segment.
+    /// Writes the response to a valid request: <c>CshBBrain</c>, the echoed <c>Host</c>, <c>Accept</c>, any challenge, and
+    /// the echoed <c>Protocol</c>. Send it on its own: a CshBBrain server loses a frame that arrives in the same segment.
     /// </summary>
-    /// <param name="writer">Where to.</param>
-    /// <param name="request">What is answered.</param>
-    /// <param name="challenge">Where the dialer asked for it and there is a secret (section 6).</param>
+    /// <param name="writer">The destination.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="challenge">The challenge, if the dialer requested one and a secret is configured (section 6).</param>
     public static void WriteResponse(IBufferWriter<byte> writer, HandshakeRequest request, AccessChallenge? challenge = null)
     {
         ArgumentNullException.ThrowIfNull(writer);
@@ -73,7 +76,7 @@ public static class HandshakeWriter
         WriteHeader(writer, "Protocol:"u8, request.Protocol);
     }
 
-    /// <summary>Writes <c>CshBBrain</c>, <c>Error:</c> and the reason in words; the connection is closed after it.</summary>
+    /// <summary>Writes <c>CshBBrain</c>, <c>Error:</c> and the reason. Close the connection afterwards.</summary>
     public static void WriteRefusal(IBufferWriter<byte> writer, string reason)
     {
         ArgumentNullException.ThrowIfNull(writer);
@@ -92,11 +95,11 @@ public static class HandshakeWriter
     private static void ThrowUnlessHeaderValue(string value)
     {
         if (value.Length == 0 || !Ascii.IsValid(value) || value.Any(c => c is <= ' ' or (char)0x7f))
-            throw new ArgumentException($"{Wording.Quote(value)} cannot stand in a handshake line: it must be ASCII without spaces or control characters.");
+            throw new ArgumentException($"{Wording.Quote(value)} is not allowed in a handshake line: it must be ASCII without spaces or control characters.");
     }
 }
 
-/// <summary>The random key of a handshake and the answer that proves it was read (PROTOCOL.md section 1, RFC 6455 section 4.2.2).</summary>
+/// <summary>Creates handshake keys and their <c>Accept</c> values (PROTOCOL.md section 1, RFC 6455 section 4.2.2).</summary>
 public static class HandshakeKey
 {
     private const string Magic = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
@@ -117,15 +120,15 @@ public static class HandshakeKey
 }
 
 /// <summary>
-/// What a worker says to a client that asked for it, whenever it has said nothing else for a while (PROTOCOL.md section 7.1). It also tells over how long
-/// the clients of this worker are to spread their return, should they lose it.
+/// The message that a worker sends, on request, when it has sent nothing else for a while (PROTOCOL.md section 7.1). It also
+/// carries the period over which clients should spread their reconnects if they lose the worker.
 /// </summary>
 public static class Heartbeat
 {
-    /// <summary>How often the clients of this repository ask for it: seldom enough to cost a worker little, often enough to know within a minute that it is dead.</summary>
+    /// <summary>The interval that the bundled clients request. It is cheap for a worker and detects a dead one within a minute.</summary>
     public const int DefaultSeconds = 15;
 
-    /// <summary>Longest time over which a return is spread. A longer one is cut: where clients can write to each other, one of them may have made it up.</summary>
+    /// <summary>The maximum reconnect spread. Longer values are capped, because another client may have forged the message.</summary>
     public static readonly TimeSpan MaxSpread = TimeSpan.FromMinutes(1);
 
     private const int MinSeconds = 5;
@@ -133,15 +136,16 @@ public static class Heartbeat
 
     private static ReadOnlySpan<byte> Words => "clusteractors:heartbeat="u8;
 
-    /// <summary>Reads how often a client wants it: a number of seconds from 5 to 300.</summary>
-    /// <returns><see langword="null"/> for everything else: it is ignored, for others may use the same name.</returns>
+    /// <summary>Parses a requested interval of 5 to 300 seconds.</summary>
+    /// <returns><see langword="null"/> for any other value, which is ignored because applications may use the same
+    /// name.</returns>
     public static int? ReadSeconds(ReadOnlySpan<byte> value) =>
         Utf8Parser.TryParse(value, out int seconds, out var length) && length == value.Length && seconds is >= MinSeconds and <= MaxSeconds ? seconds : null;
 
-    /// <summary>Writes one: a ping, or a text message for who sees no pings, such as JavaScript in a browser.</summary>
-    /// <param name="writer">Where to.</param>
+    /// <summary>Writes a heartbeat as a ping, or as a text message for clients that cannot see pings, such as browsers.</summary>
+    /// <param name="writer">The destination.</param>
     /// <param name="opcode"><see cref="Opcode.Ping"/> or <see cref="Opcode.Text"/>.</param>
-    /// <param name="spread">Over how long clients are to spread their return.</param>
+    /// <param name="spread">The period over which clients should spread their reconnects.</param>
     public static void Write(IBufferWriter<byte> writer, Opcode opcode, TimeSpan spread)
     {
         Span<byte> payload = stackalloc byte[Words.Length + 20];
@@ -150,8 +154,7 @@ public static class Heartbeat
         FrameWriter.Write(writer, opcode, payload[..(Words.Length + digits)]);
     }
 
-    /// <summary>Reads a payload.</summary>
-    /// <returns>Whether it is one.</returns>
+    /// <summary>Reads a payload and returns whether it is a heartbeat.</summary>
     public static bool TryRead(ReadOnlySpan<byte> payload, out TimeSpan spread)
     {
         spread = default;

@@ -7,8 +7,8 @@ using ClusterActors.Protocol.Frames;
 namespace ClusterActors.Protocol.Handshake;
 
 /// <summary>
-/// Walks over the lines of an HTTP/1.1 request head (RFC 9112 sections 2, 3 and 5). A line may end in a bare LF; a bare CR and a
-/// folded line are refused, because peers read them differently.
+/// Reads the lines of an HTTP/1.1 request head (RFC 9112 sections 2, 3 and 5). A line may end in a bare LF. A bare CR and a
+/// folded line are rejected, because peers interpret them differently.
 /// </summary>
 internal ref struct HttpHeadReader(ReadOnlySpan<byte> head)
 {
@@ -17,11 +17,9 @@ internal ref struct HttpHeadReader(ReadOnlySpan<byte> head)
 
     private ReadOnlySpan<byte> _rest = head;
 
-    /// <summary>
-    /// Length of the head up to and with its blank line. 0 while it is incomplete, -1 when a line ends otherwise than in CR LF.
-    /// </summary>
-    /// <param name="input">What has arrived.</param>
-    /// <param name="takesBareLf">Whether a line may end in LF alone, as a server may take it (RFC 9112 section 2.2).</param>
+    /// <summary>Returns the length of the head including its blank line, 0 if it is incomplete, or -1 for a bad line ending.</summary>
+    /// <param name="input">The received bytes.</param>
+    /// <param name="takesBareLf">Whether to accept LF without CR (RFC 9112 section 2.2).</param>
     public static int LengthOf(ReadOnlySpan<byte> input, bool takesBareLf = false)
     {
         for (var at = 0; ;)
@@ -43,7 +41,7 @@ internal ref struct HttpHeadReader(ReadOnlySpan<byte> head)
         }
     }
 
-    /// <summary>Whether something is a token of HTTP (RFC 9110 section 5.6.2), as names of headers and of subprotocols are.</summary>
+    /// <summary>Whether the bytes are an HTTP token (RFC 9110 section 5.6.2), such as a header or subprotocol name.</summary>
     public static bool IsToken(ReadOnlySpan<byte> bytes) => !bytes.IsEmpty && !bytes.ContainsAnyExcept(TokenBytes);
 
     /// <summary>Splits <c>method SP target SP version</c>; false when the line has another form.</summary>
@@ -66,9 +64,7 @@ internal ref struct HttpHeadReader(ReadOnlySpan<byte> head)
             && version is [(byte)'H', (byte)'T', (byte)'T', (byte)'P', (byte)'/', >= (byte)'0' and <= (byte)'9', (byte)'.', >= (byte)'0' and <= (byte)'9'];
     }
 
-    /// <summary>
-    /// Reads the next header, its value trimmed. False at the blank line that ends the head, and, with a reason, at a bad line.
-    /// </summary>
+    /// <summary>Reads the next header and trims its value. Returns false at the end of the head, or with a reason at a bad line.</summary>
     public bool TryReadHeader(out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> value, out string? reason)
     {
         name = value = default;
@@ -78,11 +74,11 @@ internal ref struct HttpHeadReader(ReadOnlySpan<byte> head)
             return false;
         var colon = line.IndexOf((byte)':');
         if (line[0] is (byte)' ' or (byte)'\t')
-            reason = $"The header line {Wording.Quote(line)} is folded; a header must stand on one line.";
+            reason = $"The header line {Wording.Quote(line)} is folded; a header must be on one line.";
         else if (colon < 1 || !IsToken(line[..colon]))
             reason = $"The header line {Wording.Quote(line)} is not Name: value.";
         else if (line.Contains((byte)0))
-            reason = $"The header {Encoding.ASCII.GetString(line[..colon])} holds a control character.";
+            reason = $"The header {Encoding.ASCII.GetString(line[..colon])} contains a control character.";
         if (reason is not null)
             return false;
         name = line[..colon];
@@ -90,7 +86,7 @@ internal ref struct HttpHeadReader(ReadOnlySpan<byte> head)
         return true;
     }
 
-    /// <summary>Whether a comma-separated list holds the token, in any case.</summary>
+    /// <summary>Whether a comma-separated list contains the token, ignoring case.</summary>
     public static bool ListHolds(ReadOnlySpan<byte> list, ReadOnlySpan<byte> token)
     {
         foreach (var range in list.Split((byte)','))
@@ -111,10 +107,10 @@ internal ref struct HttpHeadReader(ReadOnlySpan<byte> head)
     }
 }
 
-/// <summary>The headers an opening is judged by (RFC 6455 section 4.2.1); all others are ignored.</summary>
+/// <summary>The headers that matter for a WebSocket upgrade (RFC 6455 section 4.2.1); all others are ignored.</summary>
 internal sealed class UpgradeHeaders
 {
-    // Browsers can send no header of their own, so applications put an access token among the subprotocols. Names are short, tokens are not.
+    // Browsers cannot send custom headers, so applications pass access tokens as subprotocols. Tokens are longer than names.
     private const int LongestSubprotocolName = 64;
 
     public string? Host { get; private set; }
@@ -125,22 +121,22 @@ internal sealed class UpgradeHeaders
 
     public string? Origin { get; private set; }
 
-    /// <summary>The first subprotocol that is offered and is no access token; the first of all where each looks like one.</summary>
+    /// <summary>The first offered subprotocol that is not an access token, or the first one if all look like tokens.</summary>
     public string? Subprotocol { get; private set; }
 
-    /// <summary>Whether it offers to compress messages in a way that can be taken.</summary>
+    /// <summary>Whether the client offers compression with supported parameters.</summary>
     public bool OffersDeflate { get; private set; }
 
     public bool UpgradesToWebSocket { get; private set; }
 
     public bool ConnectionUpgrades { get; private set; }
 
-    /// <summary>Whether a proxy has passed the request on, which is known by headers that no browser sends and no page can add to a WebSocket.</summary>
+    /// <summary>Whether a proxy forwarded the request, judging by headers that neither a browser nor a page can send.</summary>
     public bool IsForwarded { get; private set; }
 
     public bool HasBody { get; private set; }
 
-    /// <summary>Says so when a header that must come once came twice.</summary>
+    /// <summary>The error message if a single-value header appeared twice.</summary>
     public string? Duplicate { get; private set; }
 
     public void Take(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
@@ -182,7 +178,7 @@ internal sealed class UpgradeHeaders
     {
         ConnectionUpgrades |= HttpHeadReader.ListHolds(value, "upgrade"u8);
 
-        // Browsers write Upgrade. nginx replaces the header by what its configuration says, and every example of that says upgrade.
+        // Browsers send "Upgrade". nginx sends the configured value, which is "upgrade" in every example configuration.
         IsForwarded |= value.SequenceEqual("upgrade"u8);
     }
 
@@ -199,7 +195,7 @@ internal sealed class UpgradeHeaders
     private string Once(string name, string? earlier, ReadOnlySpan<byte> value)
     {
         if (earlier is not null)
-            Duplicate = $"The header {name} comes twice; it must come once.";
+            Duplicate = $"The header {name} appears twice; send it once.";
         return Encoding.UTF8.GetString(value);
     }
 }
@@ -210,10 +206,7 @@ internal sealed class UpgradeHeaders
 /// </summary>
 internal static class RequestTarget
 {
-    /// <param name="target">The target as it stands in the request line.</param>
-    /// <param name="host">Host and port of the absolute form, which count instead of the header <c>Host</c>.</param>
-    /// <param name="path">The path.</param>
-    /// <param name="query">What is behind the question mark.</param>
+    /// <summary>Splits a target. Only the absolute form has a host, which overrides the <c>Host</c> header.</summary>
     public static bool TrySplit(ReadOnlySpan<byte> target, out string? host, out string path, out ReadOnlySpan<byte> query)
     {
         host = null;
@@ -241,7 +234,7 @@ internal static class RequestTarget
         return true;
     }
 
-    /// <summary>How often the query asks for a <see cref="Heartbeat"/>, in seconds.</summary>
+    /// <summary>Returns the <see cref="Heartbeat"/> interval that the query requests, in seconds.</summary>
     public static int? FindHeartbeat(ReadOnlySpan<byte> query)
     {
         foreach (var range in query.Split((byte)'&'))
@@ -253,7 +246,7 @@ internal static class RequestTarget
         return null;
     }
 
-    /// <summary>Finds the lease a client claims; false, with a reason, when what stands there is none.</summary>
+    /// <summary>Finds the lease that a client claims. Returns false with a reason if it is invalid.</summary>
     public static bool TryFindLease(ReadOnlySpan<byte> query, out string? lease, out string? reason)
     {
         lease = reason = null;
@@ -264,9 +257,9 @@ internal static class RequestTarget
                 continue;
             var token = parameter["lease=".Length..];
             if (lease is not null)
-                reason = "The query names lease twice; a connection claims one.";
+                reason = "The query contains lease twice; send it once.";
             else if (!LeaseToken.IsValid(token))
-                reason = $"lease {Wording.Quote(token)} is no token; it must be {LeaseToken.Form}.";
+                reason = $"lease {Wording.Quote(token)} is invalid; it must be {LeaseToken.Form}.";
             if (reason is not null)
                 return false;
             lease = Encoding.ASCII.GetString(token);
@@ -276,21 +269,21 @@ internal static class RequestTarget
     }
 }
 
-/// <summary>The web page that a browser sends a request for, and how the request came here (RFC 6454, RFC 6455 section 10.2).</summary>
+/// <summary>The web page behind a browser request, and the route of the request (RFC 6454, RFC 6455 section 10.2).</summary>
 /// <param name="Origin">Header <c>Origin</c>, as <c>https://chat.example.com</c>.</param>
-/// <param name="Host">Header <c>Host</c>: whom the browser believes it talks to.</param>
-/// <param name="IsForwarded">Whether headers show that a proxy has passed the request on.</param>
+/// <param name="Host">Header <c>Host</c>: the host that the browser addressed.</param>
+/// <param name="IsForwarded">Whether the headers show that a proxy forwarded the request.</param>
 public sealed record PageOrigin(string Origin, string Host, bool IsForwarded)
 {
-    /// <summary>What browsers call the origin of a page that was opened from the disk, and of one in a sandboxed frame.</summary>
+    /// <summary>The origin that browsers send for local files and sandboxed frames.</summary>
     public const string Opaque = "null";
 
     private const string Http = "http://";
     private const string Https = "https://";
 
     /// <summary>
-    /// Whether a page of another machine may have had a browser of this machine send the request straight to one of its ports. It cannot have where a
-    /// proxy was in between: that serves the public, and the origin is the public site.
+    /// Returns whether a page from another machine may have made a local browser connect directly to a local port. Always
+    /// false behind a proxy, which serves the public site.
     /// </summary>
     /// <param name="port">The port on which the request arrived.</param>
     public bool IsForeignOn(int port)
@@ -299,16 +292,16 @@ public sealed record PageOrigin(string Origin, string Host, bool IsForwarded)
         if (IsForwarded || (Origin != Opaque && !IsForeign(isEncrypted ? Https : Http)))
             return false;
 
-        // Another name in Host is that of a public site behind a proxy, or one that was made to point here (DNS rebinding). The second kind names this
-        // port, and belongs to a page that is not encrypted: browsers let no other use ws:// with such a name.
+        // Any other Host is a public site behind a proxy, or DNS rebinding. With rebinding, Host names this port and the
+        // page is unencrypted, because browsers do not let HTTPS pages use ws:// with such a name.
         var (name, to) = Split(Host);
         return IsThisMachine(name) || (!isEncrypted && to == port);
     }
 
-    /// <summary>Whether it is a page of the very host, and port, that the browser believes it connects to.</summary>
+    /// <summary>Whether the page has the same host and port that the browser addressed.</summary>
     public bool IsOfHost => Origin.IndexOf("://", StringComparison.Ordinal) is > 0 and var scheme && Origin[(scheme + 3)..].Equals(Host, StringComparison.OrdinalIgnoreCase);
 
-    // Other schemes are programs with a browser inside, and extensions: their user has installed them.
+    // Other schemes belong to browser extensions and embedded browsers, which the user installed.
     private bool IsForeign(string scheme) =>
         Origin.StartsWith(scheme, StringComparison.OrdinalIgnoreCase) && !IsThisMachine(Split(Origin[scheme.Length..]).Name);
 

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ClusterActors.Protocol.Handshake;
 
-/// <summary>Everything that an HTTP request says of itself, for whoever decides by more than an upgrade needs.</summary>
+/// <summary>The path, query and headers of an HTTP request, for decisions that need more than the upgrade headers.</summary>
 public sealed class RequestHead
 {
     private RequestHead(string path, string query, IReadOnlyDictionary<string, string> headers) => (Path, Query, Headers) = (path, query, headers);
@@ -10,13 +10,16 @@ public sealed class RequestHead
     /// <summary>Path of the target, as it was sent.</summary>
     public string Path { get; }
 
-    /// <summary>What is behind its question mark, as it was sent.</summary>
+    /// <summary>The query string after the question mark, as it was sent.</summary>
     public string Query { get; }
 
-    /// <summary>Headers, their names in any case. Those that came several times are joined with commas, and cookies with semicolons (RFC 9113 section 8.2.3).</summary>
+    /// <summary>
+    /// The headers, by case-insensitive name. Repeated headers are joined with commas, cookies with semicolons (RFC 9113
+    /// section 8.2.3).
+    /// </summary>
     public IReadOnlyDictionary<string, string> Headers { get; }
 
-    /// <summary>Reads a head that <see cref="WebSocketUpgradeReader"/> has found to be good.</summary>
+    /// <summary>Reads a head that <see cref="WebSocketUpgradeReader"/> has validated.</summary>
     /// <param name="head">From its first line to its blank line.</param>
     public static RequestHead Read(ReadOnlySpan<byte> head)
     {
@@ -34,10 +37,10 @@ public sealed class RequestHead
         return new RequestHead(path, Encoding.UTF8.GetString(query), headers);
     }
 
-    /// <summary>The query, decoded; of a name that comes twice the first value.</summary>
+    /// <summary>Decodes the query. For a repeated name, the first value wins.</summary>
     public IReadOnlyDictionary<string, string> ReadQuery() => Pairs(Query, '&', text => Uri.UnescapeDataString(text.Replace('+', ' ')));
 
-    /// <summary>The cookies (RFC 6265 section 4.2.1); of a name that comes twice the first value.</summary>
+    /// <summary>Parses the cookies (RFC 6265 section 4.2.1). For a repeated name, the first value wins.</summary>
     public IReadOnlyDictionary<string, string> ReadCookies() => Pairs(Headers.GetValueOrDefault("Cookie") ?? "", ';', text => text.Trim().Trim('"'));
 
     private static Dictionary<string, string> Pairs(string text, char separator, Func<string, string> decode)

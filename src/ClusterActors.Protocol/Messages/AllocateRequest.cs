@@ -4,57 +4,58 @@ using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>A client asks a manager for a server: action 0 (PROTOCOL.md section 4). Answered by <see cref="AllocationReply"/>.</summary>
-/// <param name="Key">Sticks the client to the same worker while that lives; 1-256 characters. Parameter <c>key</c>.</param>
-/// <param name="Explain">Whether the reply shall say why each worker was or was not chosen. Parameter <c>explain</c>, 0 or 1.</param>
+/// <summary>
+/// Action 0: a client requests a worker from a manager (PROTOCOL.md section 4). The reply is <see cref="AllocationReply"/>.
+/// </summary>
+/// <param name="Key">Pins the client to one worker while that worker is alive; 1-256 characters. Parameter <c>key</c>.</param>
+/// <param name="Explain">Whether the reply should explain the choice for each worker. Parameter <c>explain</c>, 0 or 1.</param>
 public sealed record AllocateRequest(string? Key = null, bool Explain = false) : Message
 {
     /// <summary>Longest <see cref="Key"/> in characters.</summary>
     public const int MaxKeyLength = 256;
 
-    /// <summary>Most workers in <see cref="Avoid"/>: who could reach none of so many has a network of its own to mend.</summary>
+    /// <summary>
+    /// The maximum length of <see cref="Avoid"/>. If this many workers are unreachable, the client's network is at fault.
+    /// </summary>
     public const int MaxAvoided = 16;
 
     /// <summary>
-    /// Node id of the worker at which data began that the client wants to use: it is sent to whoever serves that now, whatever the key.
-    /// Parameter <c>origin</c> (extension); <see langword="null"/>: any worker will do.
+    /// The local store that the client needs, named by its worker's node id. The client is sent to the store's current
+    /// primary, regardless of the key. Parameter <c>origin</c> (extension); <see langword="null"/> for any worker.
     /// </summary>
     public string? Origin { get; init; }
 
     /// <summary>
-    /// Node ids of the workers that the client was sent to lately and could not connect to, at most <see cref="MaxAvoided"/>: it is sent to another one as
-    /// long as one has room. Parameter <c>avoid</c> (extension), written like <c>keys</c> in section 8.1; <see langword="null"/>: none.
+    /// The node ids of up to <see cref="MaxAvoided"/> workers that the client recently failed to reach. Another worker is
+    /// chosen if one has capacity. Parameter <c>avoid</c> (extension), encoded like <c>keys</c> in section 8.1.
     /// </summary>
     public KeyList? Avoid { get; init; }
 
-    /// <summary>Whether only a port will do that clients reach over TLS, as for a page that came by https. Parameter <c>secure</c>, 0 or 1 (extension).</summary>
+    /// <summary>Whether the client requires a TLS port, as an HTTPS page does. Parameter <c>secure</c>, 0 or 1 (extension).</summary>
     public bool Secure { get; init; }
 }
 
-/// <summary>The worker a client is sent to: what a done reply to action 0 carries (PROTOCOL.md section 4).</summary>
+/// <summary>The worker allocated to a client: the successful reply to action 0 (PROTOCOL.md section 4).</summary>
 /// <param name="Ip">Address of the worker. Parameter <c>ip</c>.</param>
-/// <param name="Port">Its business port. Parameter <c>port</c>.</param>
+/// <param name="Port">Its client port. Parameter <c>port</c>.</param>
 /// <param name="Node">Its node id. Parameter <c>node</c>.</param>
 /// <param name="Lease">Token to present when connecting there. Parameter <c>lease</c>.</param>
-/// <param name="ExpiresSeconds">Seconds the lease waits to be claimed. Parameter <c>expires</c>.</param>
-/// <param name="Explain">Why each worker was or was not chosen, when that was asked for. Parameter <c>explain</c>, a JSON array.</param>
+/// <param name="ExpiresSeconds">Seconds until the lease expires if it is not claimed. Parameter <c>expires</c>.</param>
+/// <param name="Explain">Why each worker was or was not chosen, if requested. Parameter <c>explain</c>, a JSON array.</param>
 public sealed record AllocationReply(
     string Ip, int Port, string Node, string Lease, int ExpiresSeconds, IReadOnlyList<AllocationCandidate>? Explain = null)
 {
-    /// <summary>
-    /// Epoch of the management authority under which it was allocated; <see langword="null"/> from a manager that knows none, as existing
-    /// CshBBrain managers do not. Parameter <c>epoch</c>.
-    /// </summary>
+    /// <summary>The leader's epoch at allocation; <see langword="null"/> from CshBBrain managers. Parameter <c>epoch</c>.</summary>
     public long? Epoch { get; init; }
 
     /// <summary>
-    /// Where a client from outside connects, as <c>wss://chat.example.com/</c>; <see langword="null"/> where that is <see cref="Ip"/> and <see cref="Port"/>.
-    /// Parameter <c>url</c> (extension).
+    /// The public URL, such as <c>wss://chat.example.com/</c>; <see langword="null"/> if clients connect to <see cref="Ip"/>
+    /// and <see cref="Port"/>. Parameter <c>url</c> (extension).
     /// </summary>
     public string? Url { get; init; }
 
-    /// <summary>The reply that carries this.</summary>
-    /// <param name="seq">The mark of the request.</param>
+    /// <summary>Converts this value to a reply.</summary>
+    /// <param name="seq">The request id.</param>
     public Reply ToReply(string? seq = null)
     {
         List<Parameter> values =
@@ -74,11 +75,11 @@ public sealed record AllocationReply(
         return Reply.Done(values) with { Seq = seq };
     }
 
-    /// <summary>The reply to a request that no worker was found for, with the explanation that was asked for.</summary>
+    /// <summary>Creates the reply for a request that found no worker, including the explanation.</summary>
     public static Reply Refused(string code, string msg, IReadOnlyList<AllocationCandidate> explain) =>
         Reply.Failed(code, msg, new Parameter("explain", JsonArrays.Write(explain, AllocationCandidateJson.Write)));
 
-    /// <summary>Reads the explanation of a reply to action 0, done or not; empty when it carries none.</summary>
+    /// <summary>Reads the explanation from a successful or failed reply to action 0; empty if there is none.</summary>
     public static IReadOnlyList<AllocationCandidate> ReadExplanation(Reply reply)
     {
         ArgumentNullException.ThrowIfNull(reply);
@@ -87,10 +88,10 @@ public sealed record AllocationReply(
             : [];
     }
 
-    /// <summary>Reads what a reply to action 0 carries.</summary>
-    /// <param name="reply">A reply that is done.</param>
-    /// <param name="allocation">The allocation, when the reply carries a good one.</param>
-    /// <param name="reason">Otherwise what is wrong with it.</param>
+    /// <summary>Parses a reply to action 0.</summary>
+    /// <param name="reply">A successful reply.</param>
+    /// <param name="allocation">The allocation, on success.</param>
+    /// <param name="reason">The error, on failure.</param>
     public static bool TryRead(Reply reply, out AllocationReply? allocation, out string? reason)
     {
         ArgumentNullException.ThrowIfNull(reply);
@@ -114,17 +115,14 @@ public sealed record AllocationReply(
     }
 }
 
-/// <summary>
-/// Why a worker was or was not chosen: an element of <c>explain</c> in the answer to action 0 with <c>explain=1</c>
-/// (PROTOCOL.md section 4).
-/// </summary>
+/// <summary>Why a worker was or was not chosen: an element of <c>explain</c> in the reply to action 0 (PROTOCOL.md section 4).</summary>
 /// <param name="Node">Node id.</param>
 /// <param name="State">State in the manager's registry.</param>
-/// <param name="Load">(clients + outstanding leases) / maxClientCount; 1 and more is full.</param>
-/// <param name="CpuUsage">CPU of its machine in percent, when known: decides between equal loads.</param>
+/// <param name="Load">(clients + outstanding leases) / maxClientCount; 1 or more means full.</param>
+/// <param name="CpuUsage">The machine's CPU usage in percent, if known. Breaks ties between equal loads.</param>
 /// <param name="Leases">Leases outstanding.</param>
 /// <param name="Chosen">Whether the request went to this worker.</param>
-/// <param name="Reason">In words: chosen and why, or why not.</param>
+/// <param name="Reason">A human-readable explanation.</param>
 public sealed record AllocationCandidate(
     string Node,
     ServerState State,
@@ -142,7 +140,7 @@ internal static class AllocationCandidateJson
         json.WriteString("node"u8, candidate.Node);
         json.WriteString("state"u8, candidate.State.ToWord());
 
-        // JSON has no form for the load of a server that takes nobody (n / 0); it is left out and read as not a number.
+        // JSON cannot represent the load of a server with zero capacity (n / 0). It is omitted and read as NaN.
         if (double.IsFinite(candidate.Load))
             json.WriteNumber("load"u8, candidate.Load);
         if (candidate.CpuUsage is { } cpu)

@@ -2,9 +2,9 @@ using ClusterActors.Protocol.Access;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>Action 90: the dialer proves who it is, as the first message on a link (PROTOCOL.md section 6).</summary>
-/// <param name="Node">Parameter <c>node</c>: who it says it is.</param>
-/// <param name="Scope">Parameter <c>scope</c>: what it may do then.</param>
+/// <summary>Action 90: the dialer authenticates, in the first message on a link (PROTOCOL.md section 6).</summary>
+/// <param name="Node">Parameter <c>node</c>: the claimed name.</param>
+/// <param name="Scope">Parameter <c>scope</c>: the claimed scope.</param>
 /// <param name="Proof">Parameter <c>proof</c>: <see cref="AccessProof.OfDialer"/>.</param>
 public sealed record AuthenticateRequest(string Node, AccessScope Scope, string Proof) : Message
 {

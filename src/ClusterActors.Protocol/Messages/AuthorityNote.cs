@@ -1,28 +1,28 @@
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>
-/// Actions 60-69: what nodes say to each other about management authority (PROTOCOL.md section 4.5), and action 49: what its holder and the voters say
-/// about registers (section 4.8). A notice: it may get lost, and a good one gets no reply.
+/// A notification about leader election (actions 60-69, PROTOCOL.md section 4.5) or registers (action 49, section 4.8). It
+/// may be lost, and a valid one gets no reply.
 /// </summary>
-/// <param name="Action">Which one, from <see cref="FirstAction"/> to <see cref="LastAction"/>, or <see cref="RegisterAction"/>.</param>
+/// <param name="Action"><see cref="FirstAction"/> to <see cref="LastAction"/>, or <see cref="RegisterAction"/>.</param>
 public sealed record AuthorityNote(int Action) : Message
 {
-    /// <summary>The one about registers.</summary>
+    /// <summary>The action for registers.</summary>
     public const int RegisterAction = 49;
 
-    /// <summary>The lowest of the others.</summary>
+    /// <summary>The lowest election action.</summary>
     public const int FirstAction = 60;
 
-    /// <summary>The highest of them.</summary>
+    /// <summary>The highest election action.</summary>
     public const int LastAction = 69;
 
-    /// <summary>All parameters but <c>action</c> and <c>seq</c> in the order they came, decoded.</summary>
+    /// <summary>All parameters except <c>action</c> and <c>seq</c>, decoded, in the order received.</summary>
     public IReadOnlyList<Parameter> Values { get; init; } = [];
 
-    /// <summary>Whether the action is one of these.</summary>
+    /// <summary>Returns whether the action is such a notification.</summary>
     public static bool Knows(long action) => action is RegisterAction or (>= FirstAction and <= LastAction);
 
-    /// <summary>The value of a parameter; <see langword="null"/> when the note has none of that name.</summary>
+    /// <summary>Returns the value of a parameter, or <see langword="null"/> if it is missing.</summary>
     public string? Find(string name)
     {
         foreach (var value in Values)
@@ -36,35 +36,35 @@ public sealed record AuthorityNote(int Action) : Message
 }
 
 /// <summary>
-/// Action 6, management authority moves (PROTOCOL.md section 4.6): an operator names the server that is to take over
-/// (<see cref="Node"/>), or a manager tells who holds it now (<see cref="Ip"/>, <see cref="Port"/>, <see cref="Epoch"/>). One of the two, never both.
+/// Action 6: a leadership change (PROTOCOL.md section 4.6). Either an operator names the next leader (<see cref="Node"/>),
+/// or a manager announces the current one (<see cref="Ip"/>, <see cref="Port"/>, <see cref="Epoch"/>), never both.
 /// </summary>
 public sealed record AuthorityMove : Message
 {
-    /// <summary>Parameter <c>node</c>: the node id of the server that is to take over; 1-128 bytes.</summary>
+    /// <summary>Parameter <c>node</c>: the node id of the next leader; 1-128 bytes.</summary>
     public string? Node { get; init; }
 
-    /// <summary>Parameter <c>ip</c>: the host of the holder's cluster port.</summary>
+    /// <summary>Parameter <c>ip</c>: the host of the leader's cluster port.</summary>
     public string? Ip { get; init; }
 
-    /// <summary>Parameter <c>port</c>: the holder's cluster port, 1-65535.</summary>
+    /// <summary>Parameter <c>port</c>: the leader's cluster port, 1-65535.</summary>
     public int? Port { get; init; }
 
-    /// <summary>Parameter <c>epoch</c>: the epoch at which it holds authority.</summary>
+    /// <summary>Parameter <c>epoch</c>: the leader's epoch.</summary>
     public long? Epoch { get; init; }
 
-    /// <summary>Parameter <c>by</c> (extension): who orders it, in words, for the logs of every server on the way.</summary>
+    /// <summary>Parameter <c>by</c> (extension): who gave the command, for the logs of every server that handles it.</summary>
     public string? By { get; init; }
 }
 
-/// <summary>Reads actions 6, 71 and 72 (PROTOCOL.md section 4.6) out of a message whose form has been checked.</summary>
+/// <summary>Reads actions 6, 71 and 72 (PROTOCOL.md section 4.6) from a well-formed message.</summary>
 internal ref struct AuthorityReader
 {
     private const int Moves = 6;
     private const int Forces = 71;
     private const int Readmits = 72;
 
-    // What a server of either role can be dialed at is no longer than a DNS name.
+    // The maximum length of a DNS name.
     private const int MaxHostBytes = 253;
     private const int MaxVotersBytes = ForceAuthorityRequest.MaxVoters * (MaxHostBytes + 10) * 3;
 
@@ -79,7 +79,7 @@ internal ref struct AuthorityReader
     /// <summary>Whether <see cref="Read"/> knows the action.</summary>
     public static bool Knows(long action) => action is Moves or Forces or Readmits;
 
-    /// <summary>Reads a request, or says in words what is wrong with it.</summary>
+    /// <summary>Returns the request, or an error message.</summary>
     public static (Message? Message, string? Reason) Read(long action, ReadOnlySpan<byte> payload)
     {
         var reader = new AuthorityReader();
@@ -104,7 +104,7 @@ internal ref struct AuthorityReader
         var isNews = _node is null && _ip is not null && _port is not null && _epoch is not null;
         return isOrder || isNews
             ? (new AuthorityMove { Node = _node, Ip = _ip, Port = _port, Epoch = _epoch, By = _by }, null)
-            : (null, "action 6 needs either node, the server that is to take over, or ip, port and epoch, those of the holder");
+            : (null, "action 6 needs either node (the next leader) or ip, port and epoch (the current leader)");
     }
 
     private readonly (Message? Message, string? Reason) BuildForce()
@@ -113,10 +113,10 @@ internal ref struct AuthorityReader
             return (null, "action 71 needs voters");
         return _isConfirmed
             ? (new ForceAuthorityRequest(voters) { By = _by }, null)
-            : (null, "confirm must be 1: it says that every voter which is not among voters is stopped");
+            : (null, "confirm must be 1 to confirm that every voter not listed in voters is stopped");
     }
 
-    /// <summary>Takes what the action has; what only another one has is ignored like every unknown name.</summary>
+    /// <summary>Reads a parameter of this action. Parameters of other actions are ignored like unknown ones.</summary>
     private string? Take(long action, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
         if (name.SequenceEqual("by"u8))
@@ -184,7 +184,7 @@ internal ref struct AuthorityReader
     }
 }
 
-/// <summary>Writes what actions 6, 71 and 72 carry behind action and seq (PROTOCOL.md section 4.6).</summary>
+/// <summary>Writes the parameters of actions 6, 71 and 72 after action and seq (PROTOCOL.md section 4.6).</summary>
 internal static class AuthorityWriter
 {
     public static void Write(ParameterWriter parameters, AuthorityMove move)
@@ -217,25 +217,23 @@ internal static class AuthorityWriter
 }
 
 /// <summary>
-/// Action 71 (extension): a voter is to go on with these voters alone, although a majority of the old ones is lost (PROTOCOL.md
-/// section 4.6). Right only when the others are stopped, which the operator confirms: parameter <c>confirm=1</c> is always written
-/// and must be there.
+/// Action 71 (extension): forces a new voter set after a majority of the old one is lost (PROTOCOL.md section 4.6). This is
+/// safe only if the other voters are stopped. The operator confirms that with the required parameter <c>confirm=1</c>, which
+/// is always written.
 /// </summary>
-/// <param name="Voters">The voters from now on, 1-5 different addresses host:port. Parameter <c>voters</c>, comma-separated.</param>
+/// <param name="Voters">The new voters, 1-5 distinct host:port addresses. Parameter <c>voters</c>, comma-separated.</param>
 public sealed record ForceAuthorityRequest(IReadOnlyList<string> Voters) : Message
 {
-    /// <summary>Most <see cref="Voters"/>.</summary>
+    /// <summary>The maximum number of <see cref="Voters"/>.</summary>
     public const int MaxVoters = 5;
 
-    /// <summary>Parameter <c>by</c> (extension): who orders it, in words, for the logs.</summary>
+    /// <summary>Parameter <c>by</c> (extension): who gave the command, for the logs.</summary>
     public string? By { get; init; }
 }
 
-/// <summary>
-/// Action 72 (extension): the voter that gets this has lost what it knew and asks the others to be admitted again (PROTOCOL.md section 4.6).
-/// </summary>
+/// <summary>Action 72 (extension): makes a voter that lost its state request readmission (PROTOCOL.md section 4.6).</summary>
 public sealed record ReadmitRequest : Message
 {
-    /// <summary>Parameter <c>by</c> (extension): who orders it, in words, for the logs.</summary>
+    /// <summary>Parameter <c>by</c> (extension): who gave the command, for the logs.</summary>
     public string? By { get; init; }
 }

@@ -5,22 +5,22 @@ using System.Text.Json;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>Which clients of a worker are meant by actions 12 and 13 (PROTOCOL.md section 4.12): those for whom all is true that is given here.</summary>
+/// <summary>Selects clients for actions 12 and 13 (PROTOCOL.md section 4.12). A client must match every property that is set.</summary>
 public sealed record ClientFilter
 {
     /// <summary>Every client.</summary>
     public static ClientFilter All { get; } = new();
 
-    /// <summary>Number of the connection at its worker. Parameter <c>client</c>.</summary>
+    /// <summary>The connection id at the worker. Parameter <c>client</c>.</summary>
     public long? Id { get; init; }
 
-    /// <summary>IP address that the client comes from, without a port. Parameter <c>address</c>.</summary>
+    /// <summary>The client's IP address, without a port. Parameter <c>address</c>.</summary>
     public string? Address { get; init; }
 
-    /// <summary>Who the client is, as a token or business code has said; see <see cref="CommandRequest.IsName"/>. Parameter <c>user</c>.</summary>
+    /// <summary>The user, as set by a token or the handler; see <see cref="CommandRequest.IsName"/>. Parameter <c>user</c>.</summary>
     public string? User { get; init; }
 
-    /// <summary>What is wrong with it, in words; <see langword="null"/> when nothing is.</summary>
+    /// <summary>Returns an error message, or <see langword="null"/> if the filter is valid.</summary>
     public string? WhyNot()
     {
         if (Id < 0)
@@ -32,7 +32,7 @@ public sealed record ClientFilter
             : $"user {Wording.Quote(User)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters";
     }
 
-    /// <summary>As the operator writes it: <c>42 --address 10.0.0.7 --user alice</c>.</summary>
+    /// <summary>Formats the filter as command arguments: <c>42 --address 10.0.0.7 --user alice</c>.</summary>
     internal string ToWords() => string.Join(' ', ((string?[])
     [
         Id?.ToString(CultureInfo.InvariantCulture),
@@ -41,35 +41,35 @@ public sealed record ClientFilter
     ]).OfType<string>());
 }
 
-/// <summary>A client of a worker: an element of <c>clients</c> in the answer to action 12 (PROTOCOL.md section 4.12).</summary>
-/// <param name="Id">Number of its connection, unique at this worker until that restarts.</param>
-/// <param name="Address">Where it comes from, with the port: <c>10.0.0.7:50123</c>.</param>
-/// <param name="Port">The business port that it connected to.</param>
-/// <param name="SinceMs">For how many milliseconds it has been connected.</param>
-/// <param name="IsWebSocket">Whether it speaks WebSocket.</param>
-/// <param name="IsEncrypted">Whether it speaks TLS with the worker itself; of a client behind a proxy that is the proxy's part.</param>
+/// <summary>A client of a worker: an element of <c>clients</c> in the reply to action 12 (PROTOCOL.md section 4.12).</summary>
+/// <param name="Id">The connection id, unique at this worker until it restarts.</param>
+/// <param name="Address">The remote address and port: <c>10.0.0.7:50123</c>.</param>
+/// <param name="Port">The client port that it connected to.</param>
+/// <param name="SinceMs">The age of the connection in milliseconds.</param>
+/// <param name="IsWebSocket">Whether it uses WebSocket.</param>
+/// <param name="IsEncrypted">Whether the connection to the worker uses TLS. Behind a proxy, this describes the proxy's connection.</param>
 public sealed record ClientView(long Id, string Address, int Port, long SinceMs, bool IsWebSocket, bool IsEncrypted)
 {
-    /// <summary>Most characters of <see cref="User"/>; what is longer is cut when it is written.</summary>
+    /// <summary>The maximum length of <see cref="User"/> in characters. Longer names are truncated when written.</summary>
     public const int MaxUserLength = 128;
 
-    /// <summary>Who it is, as a token or business code has said; <see langword="null"/> when that is not known.</summary>
+    /// <summary>The user, as set by a token or the handler; <see langword="null"/> if unknown.</summary>
     public string? User { get; init; }
 }
 
-/// <summary>Clients of a worker, the newest first: what a good answer to action 12 carries (PROTOCOL.md section 4.12).</summary>
-/// <param name="Count">How many clients are meant in all.</param>
-/// <param name="Clients">Those of this page.</param>
-/// <param name="HasMore">Whether there are older ones: ask again for those before the last one here.</param>
+/// <summary>A page of a worker's clients, newest first: the successful reply to action 12 (PROTOCOL.md section 4.12).</summary>
+/// <param name="Count">The total number of matching clients.</param>
+/// <param name="Clients">The clients on this page.</param>
+/// <param name="HasMore">Whether older clients match. To get them, request the clients before the last one on this page.</param>
 public sealed record ClientPage(int Count, IReadOnlyList<ClientView> Clients, bool HasMore)
 {
-    /// <summary>Most clients of a page.</summary>
+    /// <summary>The maximum page size.</summary>
     public const int MaxClients = 1000;
 
-    /// <summary>Clients of a page where nobody says how many.</summary>
+    /// <summary>The default page size.</summary>
     public const int UsualClients = 100;
 
-    /// <summary>The values of the reply that carries this.</summary>
+    /// <summary>Converts the page to reply parameters.</summary>
     public IReadOnlyList<Parameter> ToValues() =>
     [
         new("count", Count.ToString(CultureInfo.InvariantCulture)),
@@ -77,10 +77,10 @@ public sealed record ClientPage(int Count, IReadOnlyList<ClientView> Clients, bo
         new("clients", JsonArrays.Write(Clients, ClientViewJson.Write)),
     ];
 
-    /// <summary>Reads what a reply to action 12 carries.</summary>
-    /// <param name="reply">A reply that is done.</param>
-    /// <param name="page">The clients, when the reply carries good ones.</param>
-    /// <param name="reason">Otherwise what is wrong with it.</param>
+    /// <summary>Parses a reply to action 12.</summary>
+    /// <param name="reply">A successful reply.</param>
+    /// <param name="page">The page, on success.</param>
+    /// <param name="reason">The error, on failure.</param>
     public static bool TryRead(Reply reply, out ClientPage? page, out string? reason)
     {
         ArgumentNullException.ThrowIfNull(reply);
@@ -94,7 +94,7 @@ public sealed record ClientPage(int Count, IReadOnlyList<ClientView> Clients, bo
         return reason is null;
     }
 
-    /// <summary>How many bytes a client takes in the answer.</summary>
+    /// <summary>Returns the size of a client in the reply, in bytes.</summary>
     public static int SizeOf(ClientView client) => Encoding.UTF8.GetByteCount(JsonArrays.WriteObject(client, ClientViewJson.Write)) + 1;
 }
 
@@ -140,7 +140,7 @@ internal static class ClientViewJson
     }
 }
 
-/// <summary>Reads what only actions 12 and 13 have (PROTOCOL.md section 4.12).</summary>
+/// <summary>Reads the parameters specific to actions 12 and 13 (PROTOCOL.md section 4.12).</summary>
 internal ref struct ClientOrderReader
 {
     private long? _client;
@@ -152,12 +152,12 @@ internal ref struct ClientOrderReader
 
     private readonly ClientFilter Which => new() { Id = _client, Address = _address, User = _user };
 
-    /// <summary>Whether one of the two has a parameter of that name.</summary>
+    /// <summary>Whether either action has this parameter.</summary>
     public static bool Knows(ReadOnlySpan<byte> name) =>
         name.SequenceEqual("client"u8) || name.SequenceEqual("address"u8) || name.SequenceEqual("user"u8)
         || name.SequenceEqual("before"u8) || name.SequenceEqual("most"u8) || name.SequenceEqual("reason"u8);
 
-    /// <summary>Takes one of them, or says in words what is wrong with it.</summary>
+    /// <summary>Reads a parameter. Returns an error message if it is invalid.</summary>
     public string? Take(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => name switch
     {
         _ when name.SequenceEqual("client"u8) => TakeId("client", value, ref _client),
@@ -168,7 +168,7 @@ internal ref struct ClientOrderReader
         _ => CommandReader.TakeNumber("most", value, 1, ref _most) ?? (_most > ClientPage.MaxClients ? $"most {_most} must be a whole number from 1 to {ClientPage.MaxClients}" : null),
     };
 
-    /// <summary>The order; <see langword="null"/> when something is missing.</summary>
+    /// <summary>Returns the command, or <see langword="null"/> if a parameter is missing.</summary>
     public readonly ServerCommand? Build(long action) => action switch
     {
         12 => new ServerCommand.ListClients(Which, _before, _most ?? ClientPage.UsualClients),
@@ -190,7 +190,7 @@ internal ref struct ClientOrderReader
             : $"reason {Wording.Quote(value)} must be 1-{ServerCommand.Disconnect.MaxReasonBytes} bytes of UTF-8 without control characters";
 }
 
-/// <summary>Writes what only actions 12 and 13 have (PROTOCOL.md section 4.12).</summary>
+/// <summary>Writes the parameters specific to actions 12 and 13 (PROTOCOL.md section 4.12).</summary>
 internal static class ClientOrderWriter
 {
     public static void Write(ref ParameterWriter parameters, ServerCommand.ListClients list)

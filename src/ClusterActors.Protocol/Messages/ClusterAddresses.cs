@@ -7,7 +7,7 @@ namespace ClusterActors.Protocol.Messages;
 /// <summary>Lists of Akka addresses in action 70 and its reply (PROTOCOL.md section 4.7): comma-separated, without blanks.</summary>
 internal static class ClusterAddresses
 {
-    /// <summary>Reads action 70 out of a message whose form has been checked.</summary>
+    /// <summary>Reads action 70 from a well-formed message.</summary>
     public static (Message? Message, string? Reason) ReadQuery(ReadOnlySpan<byte> payload)
     {
         IReadOnlyList<string> known = [];
@@ -25,15 +25,14 @@ internal static class ClusterAddresses
         return (new ClusterQuery(known), null);
     }
 
-    /// <summary>Writes what action 70 has beyond action and seq.</summary>
+    /// <summary>Writes the parameters of action 70 after action and seq.</summary>
     public static void WriteQuery(ParameterWriter parameters, ClusterQuery query)
     {
         if (query.Known.Count > 0)
             parameters.Add("cluster"u8, string.Join(',', query.Known.Take(ClusterQuery.MaxAddresses)));
     }
 
-    /// <summary>Reads a list.</summary>
-    /// <returns>What is wrong with it, if anything.</returns>
+    /// <summary>Reads a list. Returns an error message if it is invalid.</summary>
     public static string? Read(string text, out IReadOnlyList<string> addresses)
     {
         addresses = [];
@@ -56,12 +55,12 @@ internal static class ClusterAddresses
 /// <summary>The address of a cluster port as servers name each other: <c>10.0.0.7:9292</c>, <c>[::1]:9292</c>.</summary>
 internal static class ClusterAddress
 {
-    /// <summary>What it must be, to stand behind "must be".</summary>
+    /// <summary>The valid format, to follow "must be" in error messages.</summary>
     public const string Form = "host:port, as in 10.0.0.7:9292 or [::1]:9292";
 
     private const int MaxHostLength = 253;
 
-    /// <summary>Whether a text is one; the port without leading zeros, so that one address has one form.</summary>
+    /// <summary>Validates an address. The port must not have leading zeros, so that each address has one spelling.</summary>
     public static bool IsValid(string text)
     {
         var colon = text.LastIndexOf(':');
@@ -77,25 +76,26 @@ internal static class ClusterAddress
     }
 }
 
-/// <summary>Which Akka cluster lives: what a done reply to action 70 carries (PROTOCOL.md section 4.7).</summary>
-/// <param name="Members">Akka addresses of members that can be joined through, those that are up first; empty: none is known. Parameter <c>cluster</c>.</param>
-/// <param name="Forming">Whether the one who answers is about to form a cluster. Parameter <c>forming</c>, 0 or 1.</param>
+/// <summary>The running Akka cluster: the successful reply to action 70 (PROTOCOL.md section 4.7).</summary>
+/// <param name="Members">Akka addresses of members to join through, up members first; empty if none is known. Parameter
+/// <c>cluster</c>.</param>
+/// <param name="Forming">Whether the replying node is about to form a cluster. Parameter <c>forming</c>, 0 or 1.</param>
 public sealed record ClusterAnswer(IReadOnlyList<string> Members, bool Forming)
 {
     /// <summary>No cluster is known and none is about to be formed.</summary>
     public static ClusterAnswer None { get; } = new([], false);
 
-    /// <summary>The reply that carries this.</summary>
-    /// <param name="seq">The mark of the request.</param>
+    /// <summary>Converts this value to a reply.</summary>
+    /// <param name="seq">The request id.</param>
     public Reply ToReply(string? seq = null) => Reply.Done(
         new Parameter("cluster", string.Join(',', Members.Take(ClusterQuery.MaxAddresses))),
         new Parameter("forming", Forming ? "1" : "0")) with
     { Seq = seq };
 
-    /// <summary>Reads what a reply to action 70 carries.</summary>
-    /// <param name="reply">A reply that is done.</param>
-    /// <param name="answer">The answer, when the reply carries a good one.</param>
-    /// <param name="reason">Otherwise what is wrong with it.</param>
+    /// <summary>Parses a reply to action 70.</summary>
+    /// <param name="reply">A successful reply.</param>
+    /// <param name="answer">The result, on success.</param>
+    /// <param name="reason">The error, on failure.</param>
     public static bool TryRead(Reply reply, out ClusterAnswer? answer, out string? reason)
     {
         ArgumentNullException.ThrowIfNull(reply);
@@ -113,7 +113,7 @@ public sealed record ClusterAnswer(IReadOnlyList<string> Members, bool Forming)
 }
 
 /// <summary>
-/// A node asks which Akka cluster lives, and says which one it knows itself: action 70 (PROTOCOL.md section 4.7). Answered by
+/// Action 70: a node queries the running Akka cluster and reports the one it knows (PROTOCOL.md section 4.7). The reply is
 /// <see cref="ClusterAnswer"/>.
 /// </summary>
 /// <param name="Known">
@@ -122,19 +122,17 @@ public sealed record ClusterAnswer(IReadOnlyList<string> Members, bool Forming)
 /// </param>
 public sealed record ClusterQuery(IReadOnlyList<string> Known) : Message
 {
-    /// <summary>Addresses in a message at most.</summary>
+    /// <summary>The maximum number of addresses in a message.</summary>
     public const int MaxAddresses = 1024;
 
-    /// <summary>Characters of an address at most: a DNS name has at most 253.</summary>
+    /// <summary>The maximum address length in characters. A DNS name has at most 253.</summary>
     public const int MaxAddressLength = 384;
 }
 
 /// <summary>
-/// Action 73 (extension): a node asks the holder of management authority which workers live, to choose those that keep copies of its data
-/// (PROTOCOL.md section 4.9).
+/// Action 73 (extension): a node requests the live workers from the leader, to choose its replicas (PROTOCOL.md section
+/// 4.9).
 /// </summary>
-/// <param name="Origin">
-/// Parameter <c>origin</c>: whose data it is about, see <see cref="CommandRequest.IsName"/>. Where there are more workers than an answer holds, it has
-/// those that come first for this origin.
-/// </param>
+/// <param name="Origin">Parameter <c>origin</c>: the local store; see <see cref="CommandRequest.IsName"/>. If not all
+/// workers fit in the reply, it lists those that rank highest for this store.</param>
 public sealed record WorkersRequest(string Origin) : Message;

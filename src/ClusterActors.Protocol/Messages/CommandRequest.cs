@@ -3,39 +3,36 @@ using System.Text;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Actions 2-5, 7, 8, 10-14 and 32: a command for a worker (PROTOCOL.md section 4.4).</summary>
-/// <param name="Command">What is to be done.</param>
+/// <param name="Command">The command.</param>
 public sealed record CommandRequest(ServerCommand Command) : Message
 {
-    /// <summary>Most bytes of <see cref="Node"/>, <see cref="From"/>, <see cref="Run"/> and <see cref="By"/>.</summary>
+    /// <summary>The maximum length of <see cref="Node"/>, <see cref="From"/>, <see cref="Run"/> and <see cref="By"/>, in bytes.</summary>
     public const int MaxNameBytes = 128;
 
-    /// <summary>
-    /// Parameter <c>node</c>: the worker that is meant, given by an operator to a manager; <see langword="null"/> on the way from a
-    /// manager to that worker.
-    /// </summary>
+    /// <summary>Parameter <c>node</c>: the target worker; <see langword="null"/> when a manager forwards the command to it.</summary>
     public string? Node { get; init; }
 
-    /// <summary>Parameter <c>epoch</c>: the management authority under which the command is sent; <see langword="null"/> without one.</summary>
+    /// <summary>Parameter <c>epoch</c>: the epoch of the leader that sends the command, or <see langword="null"/>.</summary>
     public long? Epoch { get; init; }
 
     /// <summary>
-    /// Parameter <c>from</c>: the address of the manager that holds <see cref="Epoch"/> and sends the command, as others are told it;
-    /// <see langword="null"/> on the way from an operator.
+    /// Parameter <c>from</c>: the advertised address of that leader; <see langword="null"/> if an operator sends the
+    /// command.
     /// </summary>
     public string? From { get; init; }
 
-    /// <summary>Parameter <c>run</c>: the random id of that manager's start, since the same manager after a restart holds nothing.</summary>
+    /// <summary>Parameter <c>run</c>: the random id of that manager's current run, because a restart ends its leadership.</summary>
     public string? Run { get; init; }
 
-    /// <summary>Parameter <c>by</c> (extension): who ordered it, in words, for the logs of every server on the way.</summary>
+    /// <summary>Parameter <c>by</c> (extension): who gave the command, for the logs of every server that handles it.</summary>
     public string? By { get; init; }
 
-    /// <summary>Whether a text may stand as <see cref="Node"/>, <see cref="From"/>, <see cref="Run"/> or <see cref="By"/>: not empty, not too long, no control characters.</summary>
+    /// <summary>Returns whether a text is a valid name: 1 to <see cref="MaxNameBytes"/> bytes without control characters.</summary>
     public static bool IsName(string? text) =>
         text is { Length: > 0 } && Encoding.UTF8.GetByteCount(text) <= MaxNameBytes && !text.Any(char.IsControl);
 }
 
-/// <summary>Reads actions 2-5, 7, 8, 10-14 and 32 (PROTOCOL.md section 4.4) out of a message whose form has been checked.</summary>
+/// <summary>Reads actions 2-5, 7, 8, 10-14 and 32 (PROTOCOL.md section 4.4) from a well-formed message.</summary>
 internal ref struct CommandReader
 {
     private int? _count;
@@ -58,7 +55,7 @@ internal ref struct CommandReader
     /// <summary>Whether <see cref="Read"/> knows the action.</summary>
     public static bool Knows(long action) => action is (>= 2 and <= 5) or 7 or 8 or (>= 10 and <= 14) or 32;
 
-    /// <summary>Reads a command, or says in words what is wrong with it.</summary>
+    /// <summary>Returns the command, or an error message.</summary>
     public static (Message? Message, string? Reason) Read(long action, ReadOnlySpan<byte> payload)
     {
         var reader = new CommandReader();
@@ -101,7 +98,7 @@ internal ref struct CommandReader
         _ => null,
     };
 
-    /// <summary>Takes what the action has; what only another one has is ignored like every unknown name.</summary>
+    /// <summary>Reads a parameter of this action. Parameters of other actions are ignored like unknown ones.</summary>
     private string? Take(long action, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
         if (action <= 5 && name.SequenceEqual("count"u8))
@@ -178,7 +175,6 @@ internal ref struct CommandReader
         return null;
     }
 
-    /// <summary>Takes a text that must be a name.</summary>
     public static string? TakeName(string name, ReadOnlySpan<byte> value, ref string? target)
     {
         target = value.Length <= CommandRequest.MaxNameBytes * 3 ? PercentCoding.DecodeText(value) : null;
@@ -195,7 +191,6 @@ internal ref struct CommandReader
 /// <summary>Writes actions 2-5, 7, 8, 10-14 and 32 (PROTOCOL.md section 4.4).</summary>
 internal static class CommandWriter
 {
-    /// <summary>The action of a command.</summary>
     public static long ActionOf(ServerCommand command) => command switch
     {
         ServerCommand.AddThreads => 2,
@@ -210,7 +205,7 @@ internal static class CommandWriter
         ServerCommand.Disconnect => 13,
         ServerCommand.SetLogLevel => 14,
         ServerCommand.Exchange or ServerCommand.SendEntries => 32,
-        _ => throw new ArgumentException($"{command.GetType().Name} has no form on the wire.", nameof(command)),
+        _ => throw new ArgumentException($"{command.GetType().Name} has no wire format.", nameof(command)),
     };
 
     /// <summary>Writes what follows action and seq.</summary>
@@ -285,15 +280,15 @@ internal static class CommandWriter
     }
 }
 
-/// <summary>What a worker is to do for business data and its copies: parameter <c>what</c> of action 11 (PROTOCOL.md section 4.4).</summary>
+/// <summary>An operation on a local store and its replicas: parameter <c>what</c> of action 11 (PROTOCOL.md section 4.4).</summary>
 public enum BackupOrder
 {
-    /// <summary>Compare the copies with the owner's data, and mend what differs.</summary>
+    /// <summary>Compare the replicas with the primary and repair differences.</summary>
     Scrub,
 
-    /// <summary>Get the data that began at this worker back, from its copies or from the worker that owns it now.</summary>
+    /// <summary>Restore this worker's local store from its replicas or its current primary.</summary>
     Restore,
 
-    /// <summary>Take over data that began at another worker.</summary>
+    /// <summary>Become the primary for another worker's local store.</summary>
     Adopt,
 }

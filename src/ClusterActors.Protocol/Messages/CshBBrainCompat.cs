@@ -4,7 +4,7 @@ using System.Text;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>What existing CshBBrain (Java) servers say and can bear (PROTOCOL.md section 5).</summary>
+/// <summary>Message formats and workarounds for CshBBrain (Java) servers (PROTOCOL.md section 5).</summary>
 public static class CshBBrainCompat
 {
     private const int ByteLength = 127;
@@ -14,21 +14,21 @@ public static class CshBBrainCompat
     private static readonly byte[] Failed = Encoding.UTF8.GetBytes("500处理失败了");
     private static readonly byte[] NoAction = Encoding.UTF8.GetBytes("没有指明的请求操作，请求中必须指明action类型");
 
-    /// <summary>Writes an allocation in their form, <c>{ip:'1.2.3.4',port:7070}</c>, as a payload.</summary>
-    /// <exception cref="ArgumentException">The address holds a quote.</exception>
+    /// <summary>Writes an allocation payload in the CshBBrain format, <c>{ip:'1.2.3.4',port:7070}</c>.</summary>
+    /// <exception cref="ArgumentException">The address contains a quote.</exception>
     public static void WriteAllocation(IBufferWriter<byte> writer, string ip, int port)
     {
         ArgumentNullException.ThrowIfNull(writer);
         ArgumentNullException.ThrowIfNull(ip);
         if (ip.Contains('\'', StringComparison.Ordinal))
-            throw new ArgumentException("An address holds no quote.", nameof(ip));
+            throw new ArgumentException("The address must not contain a quote.", nameof(ip));
         writer.WriteUtf8(string.Create(CultureInfo.InvariantCulture, $"{{ip:'{ip}',port:{port}}}"));
     }
 
-    /// <summary>Reads an allocation in their form.</summary>
+    /// <summary>Reads an allocation in the CshBBrain format.</summary>
     /// <param name="payload">Payload of a text frame.</param>
     /// <param name="ip">Address of the worker.</param>
-    /// <param name="port">Its business port.</param>
+    /// <param name="port">Its client port.</param>
     public static bool TryReadAllocation(ReadOnlySpan<byte> payload, out string ip, out int port)
     {
         (ip, port) = ("", 0);
@@ -47,9 +47,9 @@ public static class CshBBrainCompat
         return true;
     }
 
-    /// <summary>Recognises their two answers to a request that failed, and says in English what they mean.</summary>
+    /// <summary>Recognizes the two CshBBrain error replies and translates them into English.</summary>
     /// <param name="payload">Payload of a text frame.</param>
-    /// <param name="reason">What went wrong there.</param>
+    /// <param name="reason">The translated error.</param>
     public static bool TryReadFailure(ReadOnlySpan<byte> payload, out string? reason)
     {
         reason = payload.SequenceEqual(Failed) ? "the CshBBrain server could not process the request"
@@ -59,8 +59,8 @@ public static class CshBBrainCompat
     }
 
     /// <summary>
-    /// Bytes of padding a parameter payload of this length needs: their reader takes a length of 127 for the 64-bit form and
-    /// lengths of 32,768-65,533 for negative ones.
+    /// Returns the padding that a parameter payload needs, in bytes. CshBBrain misreads a length of 127 as the 64-bit form, and
+    /// lengths of 32,768-65,533 as negative.
     /// </summary>
     /// <param name="payloadLength">Payload in bytes.</param>
     /// <returns>0 when none is needed, otherwise 4 or more.</returns>
@@ -71,8 +71,8 @@ public static class CshBBrainCompat
         _ => 0,
     };
 
-    /// <summary>Writes the padding behind a parameter payload: <c>&amp;x=1</c> with as many digits as it takes.</summary>
-    /// <param name="writer">Where to, directly behind the payload.</param>
+    /// <summary>Writes the padding after a parameter payload: <c>&amp;x=1</c> with as many digits as needed.</summary>
+    /// <param name="writer">The destination, positioned directly after the payload.</param>
     /// <param name="payloadLength">Length of the payload in bytes.</param>
     public static void WritePadding(IBufferWriter<byte> writer, int payloadLength)
     {

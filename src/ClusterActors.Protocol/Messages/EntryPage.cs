@@ -7,12 +7,12 @@ using ClusterActors.Protocol.Data;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>
-/// Entries that one worker hands to another (PROTOCOL.md section 4.11), one behind the other:
-/// <c>key length (2) | seconds to live (4), 0: it stays | value length (4) | key | value</c>, numbers in network order.
+/// A sequence of entries that one worker sends to another (PROTOCOL.md section 4.11). Each is
+/// <c>key length (2) | seconds to live (4), 0: no expiry | value length (4) | key | value</c>, in network byte order.
 /// </summary>
 public static class EntryPage
 {
-    /// <summary>Bytes of an entry beside its key and value.</summary>
+    /// <summary>The size of an entry's header in bytes.</summary>
     public const int HeadBytes = 10;
 
     /// <summary>Writes entries.</summary>
@@ -34,9 +34,9 @@ public static class EntryPage
         return page;
     }
 
-    /// <summary>Reads them; they lie in the page.</summary>
+    /// <summary>Reads entries. Their keys and values point into the page.</summary>
     /// <param name="page">The page.</param>
-    /// <param name="reason">What is wrong with it, in words; <see langword="null"/> when nothing is.</param>
+    /// <param name="reason">The error, or <see langword="null"/>.</param>
     public static ImmutableArray<PageEntry> Read(ReadOnlyMemory<byte> page, out string? reason)
     {
         var entries = ImmutableArray.CreateBuilder<PageEntry>();
@@ -56,9 +56,9 @@ public static class EntryPage
             if (keyLength is 0 or > DataLimits.MaxKeyBytes)
                 reason = $"the entry at byte {at} has a key of {keyLength} bytes; it must have 1-{DataLimits.MaxKeyBytes}";
             else if (seconds is < 0 or > DataLimits.MaxExpirySeconds)
-                reason = $"the entry at byte {at} lives for {seconds} s; it must be 0-{DataLimits.MaxExpirySeconds}";
+                reason = $"the entry at byte {at} has a lifetime of {seconds} s; it must be 0-{DataLimits.MaxExpirySeconds}";
             else if (valueLength is < 0 or > DataLimits.MaxValueBytes || valueLength > rest.Length - HeadBytes - keyLength)
-                reason = $"the entry at byte {at} has a value of {valueLength} bytes; it must have 0-{DataLimits.MaxValueBytes}, and be there";
+                reason = $"the entry at byte {at} has a value of {valueLength} bytes; it must have 0-{DataLimits.MaxValueBytes} and fit in the page";
             else if (!Utf8.IsValid(rest.Span.Slice(HeadBytes, keyLength)))
                 reason = $"the key of the entry at byte {at} is not UTF-8";
             else
@@ -69,7 +69,7 @@ public static class EntryPage
         return reason is null ? entries.ToImmutable() : [];
     }
 
-    /// <summary>What sender and receiver compare: the first 16 bytes of SHA-256 over lengths, keys and values, in lower-case hex.</summary>
+    /// <summary>Computes the checksum: the first 16 bytes of SHA-256 over lengths, keys and values, in lower-case hex.</summary>
     public static string Checksum(IEnumerable<PageEntry> entries)
     {
         ArgumentNullException.ThrowIfNull(entries);
@@ -91,21 +91,21 @@ public static class EntryPage
 /// <summary>An entry of an <see cref="EntryPage"/>.</summary>
 /// <param name="Key">1-1,024 bytes of UTF-8.</param>
 /// <param name="Value">Up to 1 MiB.</param>
-/// <param name="Seconds">How long it is to live from now on; 0: until it is removed.</param>
+/// <param name="Seconds">The remaining time to live; 0 for no expiry.</param>
 public readonly record struct PageEntry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, int Seconds);
 
-/// <summary>Which entries a worker is to hand over (PROTOCOL.md section 4.11).</summary>
+/// <summary>Selects the entries that a worker transfers (PROTOCOL.md section 4.11).</summary>
 public abstract record EntrySelection
 {
     private EntrySelection()
     {
     }
 
-    /// <summary>Parameter <c>prefix</c>: those whose keys begin so.</summary>
+    /// <summary>Parameter <c>prefix</c>: the entries whose keys start with a prefix.</summary>
     /// <param name="Prefix">At most 1,024 bytes of UTF-8; empty for all.</param>
     public sealed record ByPrefix(string Prefix) : EntrySelection;
 
-    /// <summary>Parameter <c>keys</c>: exactly these.</summary>
+    /// <summary>Parameter <c>keys</c>: the entries with the listed keys.</summary>
     /// <param name="Keys">Their keys.</param>
     public sealed record ByKeys(KeyList Keys) : EntrySelection;
 }

@@ -2,42 +2,42 @@ using System.Text.Json;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>Something that happened in the fleet, as a manager remembers it: an element of <c>events</c> in the answer to action 9 (PROTOCOL.md section 4.3).</summary>
-/// <param name="TimeMs">When, in milliseconds since 1970 (UTC), by the clock of the manager that answers.</param>
-/// <param name="Kind">What kind of thing it was.</param>
-/// <param name="Node">Node id of the server that it is about.</param>
-/// <param name="Text">What happened, in a sentence without its full stop.</param>
+/// <summary>An event that a manager recorded: an element of <c>events</c> in the reply to action 9 (PROTOCOL.md section 4.3).</summary>
+/// <param name="TimeMs">The Unix time in milliseconds, by the clock of the replying manager.</param>
+/// <param name="Kind">The event type.</param>
+/// <param name="Node">The node id of the affected server.</param>
+/// <param name="Text">The description, one sentence without a full stop.</param>
 public sealed record FleetEvent(long TimeMs, FleetEventKind Kind, string Node, string Text)
 {
-    /// <summary>Most events of one answer, and the most that can be asked for.</summary>
+    /// <summary>The maximum number of events in a request or reply.</summary>
     public const int MaxEvents = 1000;
 
-    /// <summary>Most events of one report (PROTOCOL.md section 4.1).</summary>
+    /// <summary>The maximum number of events in a report (PROTOCOL.md section 4.1).</summary>
     public const int MaxReported = 32;
 
-    /// <summary>Most characters of <see cref="Text"/>; what is longer is cut when it is written.</summary>
+    /// <summary>The maximum length of <see cref="Text"/> in characters. Longer text is truncated when written.</summary>
     public const int MaxTextLength = 300;
 
-    /// <summary>The last moment that <see cref="At"/> can show.</summary>
+    /// <summary>The latest time that <see cref="At"/> can represent.</summary>
     internal const long MaxTimeMs = 253_402_300_799_999;
 
-    /// <summary>Who ordered it, in words; <see langword="null"/> for what nobody did.</summary>
+    /// <summary>Who gave the command; <see langword="null"/> if no command caused the event.</summary>
     public string? By { get; init; }
 
     /// <summary>When it happened.</summary>
     public DateTimeOffset At => DateTimeOffset.FromUnixTimeMilliseconds(TimeMs);
 }
 
-/// <summary>What kind of thing a <see cref="FleetEvent"/> tells of (PROTOCOL.md section 4.3).</summary>
+/// <summary>The type of a <see cref="FleetEvent"/> (PROTOCOL.md section 4.3).</summary>
 public enum FleetEventKind
 {
-    /// <summary>A word of a newer server.</summary>
+    /// <summary>A type that only a newer server knows.</summary>
     Unknown,
 
-    /// <summary>A server reports that this manager did not know.</summary>
+    /// <summary>A server reported to this manager for the first time.</summary>
     Came,
 
-    /// <summary>A server is well again after it was late, unreachable, gone or draining.</summary>
+    /// <summary>A server is up again after being late, unreachable, gone or draining.</summary>
     Up,
 
     /// <summary>A server has not reported for three intervals.</summary>
@@ -46,16 +46,16 @@ public enum FleetEventKind
     /// <summary>A server cannot be reached.</summary>
     Unreachable,
 
-    /// <summary>A server left, or could not be reached for so long that it is taken to have left.</summary>
+    /// <summary>A server left, or was unreachable long enough to be considered gone.</summary>
     Gone,
 
-    /// <summary>A server takes no new clients.</summary>
+    /// <summary>A server accepts no new clients.</summary>
     Draining,
 
-    /// <summary>A server holds management authority from now on.</summary>
+    /// <summary>A server became the leader.</summary>
     Authority,
 
-    /// <summary>Nobody holds management authority any more.</summary>
+    /// <summary>The fleet lost its leader.</summary>
     NoAuthority,
 
     /// <summary>A worker executed a command.</summary>
@@ -64,23 +64,23 @@ public enum FleetEventKind
     /// <summary>A worker did not execute a command.</summary>
     Refused,
 
-    /// <summary>A worker owns business data that began at another one.</summary>
+    /// <summary>A worker became the primary for another worker's local store.</summary>
     Adopted,
 
-    /// <summary>Business data has fewer copies than are wanted.</summary>
+    /// <summary>A store has fewer replicas than configured.</summary>
     Degraded,
 
-    /// <summary>Business data has as many copies as are wanted again.</summary>
+    /// <summary>A store has the configured number of replicas again.</summary>
     Serving,
 
-    /// <summary>Business data is damaged and not served.</summary>
+    /// <summary>A store is damaged and not served.</summary>
     Broken,
 }
 
-/// <summary>The words a <see cref="FleetEventKind"/> has on the wire and on the console (PROTOCOL.md section 4.3).</summary>
+/// <summary>The names of <see cref="FleetEventKind"/> values on the wire and on the console (PROTOCOL.md section 4.3).</summary>
 public static class FleetEventKindWords
 {
-    /// <summary>The word of a kind.</summary>
+    /// <summary>Returns the name of an event type.</summary>
     public static string ToWord(this FleetEventKind kind) => kind switch
     {
         FleetEventKind.Came => "came",
@@ -100,15 +100,15 @@ public static class FleetEventKindWords
         _ => "unknown",
     };
 
-    /// <summary>The kind of a word; <see cref="FleetEventKind.Unknown"/> for one that is not known here.</summary>
+    /// <summary>Parses a name; <see cref="FleetEventKind.Unknown"/> if it is not recognized.</summary>
     internal static FleetEventKind FromWord(string word) =>
         Array.Find(Enum.GetValues<FleetEventKind>(), kind => kind.ToWord() == word);
 }
 
-/// <summary>A <see cref="FleetEvent"/> as an element of <c>events</c>: in a view with all members, in a report without time and node (PROTOCOL.md sections 4.1 and 4.3).</summary>
+/// <summary>A <see cref="FleetEvent"/> as an element of <c>events</c> in a report or a view (PROTOCOL.md sections 4.1 and 4.3).</summary>
 internal static class FleetEventJson
 {
-    /// <summary>Writes one of a view.</summary>
+    /// <summary>Writes an event for a view, with all members.</summary>
     public static void Write(Utf8JsonWriter json, FleetEvent happened)
     {
         json.WriteNumber("time"u8, happened.TimeMs);
@@ -117,7 +117,7 @@ internal static class FleetEventJson
         WriteWords(json, happened);
     }
 
-    /// <summary>Writes one of a report: the manager knows who reports, and goes by its own clock.</summary>
+    /// <summary>Writes an event for a report, without node and time: the manager knows the sender and uses its own clock.</summary>
     public static void WriteReported(Utf8JsonWriter json, FleetEvent happened)
     {
         json.WriteString("kind"u8, happened.Kind.ToWord());

@@ -6,7 +6,7 @@ using System.Text.Unicode;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>Reads members of a JSON object by name and remembers the first that is not what it must be; others are ignored.</summary>
+/// <summary>Reads members of a JSON object by name and records the first error. Unknown members are ignored.</summary>
 internal sealed class JsonObjectReader
 {
     private readonly JsonElement _element;
@@ -18,28 +18,24 @@ internal sealed class JsonObjectReader
             Reason = "it must be an object";
     }
 
-    /// <summary>What is wrong.</summary>
     public string? Reason { get; private set; }
 
-    /// <summary>All members, for those whose names are read elsewhere.</summary>
+    /// <summary>All members, for callers that match the names themselves.</summary>
     public IEnumerable<JsonProperty> Members => _element.ValueKind == JsonValueKind.Object ? _element.EnumerateObject() : [];
 
-    /// <summary>A text that must be there.</summary>
+    /// <summary>Reads a required string.</summary>
     public string Text(string name)
     {
         if (Find(name) is { ValueKind: JsonValueKind.String } member && TryGetText(member, out var text))
             return text;
-        Refuse($"{name} must be a text");
+        Refuse($"{name} must be a string");
         return "";
     }
 
-    /// <summary>A text; <see langword="null"/> when there is none.</summary>
     public string? TextIfAny(string name) => Find(name) is null ? null : Text(name);
 
-    /// <summary>A whole number; <see langword="null"/> when there is none.</summary>
     public long? WholeIfAny(string name, long max) => Find(name) is null ? null : Whole(name, max, 0);
 
-    /// <summary>True or false; <see langword="null"/> when there is none.</summary>
     public bool? FlagIfAny(string name)
     {
         if (Find(name) is { ValueKind: not (JsonValueKind.True or JsonValueKind.False) })
@@ -47,7 +43,7 @@ internal sealed class JsonObjectReader
         return Find(name) is null ? null : Flag(name);
     }
 
-    /// <summary>A whole number; <paramref name="missing"/> when there is none.</summary>
+    /// <summary>Reads an integer, or returns <paramref name="missing"/> if it is absent.</summary>
     public long Whole(string name, long max, long missing)
     {
         if (Find(name) is not { } member)
@@ -58,7 +54,6 @@ internal sealed class JsonObjectReader
         return missing;
     }
 
-    /// <summary>A number; <see langword="null"/> when there is none.</summary>
     public double? Number(string name)
     {
         if (Find(name) is not { } member)
@@ -69,10 +64,10 @@ internal sealed class JsonObjectReader
         return null;
     }
 
-    /// <summary>True or false; false when there is none.</summary>
+    /// <summary>Reads a Boolean; false if it is absent.</summary>
     public bool Flag(string name) => Find(name) is { ValueKind: JsonValueKind.True };
 
-    /// <summary>A state that must be there.</summary>
+    /// <summary>Reads a required server state.</summary>
     public ServerState State(string name)
     {
         if (ServerStateWords.FromWord(Text(name)) is { } state)
@@ -81,11 +76,11 @@ internal sealed class JsonObjectReader
         return default;
     }
 
-    /// <summary>What the Akka.Cluster says; <see langword="null"/> when there is none, or a word of a newer manager.</summary>
+    /// <summary>Reads an Akka.Cluster member state; <see langword="null"/> if it is absent or only a newer manager knows it.</summary>
     public MemberState? Member(string name) =>
         Find(name) is { ValueKind: JsonValueKind.String } member && TryGetText(member, out var text) ? MemberStateWords.FromWord(text) : null;
 
-    /// <summary>An array of objects; empty when there is none.</summary>
+    /// <summary>Reads an array of objects; empty if it is absent.</summary>
     public IReadOnlyList<T> Objects<T>(string name, Func<JsonObjectReader, T?> readMembers, int most)
         where T : class
     {
@@ -96,7 +91,7 @@ internal sealed class JsonObjectReader
         return items;
     }
 
-    /// <summary>An array of texts; empty when there is none. More than so many are left out.</summary>
+    /// <summary>Reads an array of strings; empty if it is absent. Elements beyond the limit are dropped.</summary>
     public IReadOnlyList<string> Texts(string name, int most)
     {
         if (Find(name) is not { ValueKind: JsonValueKind.Array } member)
@@ -111,10 +106,10 @@ internal sealed class JsonObjectReader
         return texts;
     }
 
-    /// <summary>Remembers what is wrong, unless something was already.</summary>
+    /// <summary>Records an error unless there is an earlier one.</summary>
     public void Refuse(string reason) => Reason ??= reason;
 
-    // JSON may escape half a surrogate pair, which is no text.
+    // JSON can escape an unpaired surrogate, which is not valid text.
     private static bool TryGetText(JsonElement member, out string text)
     {
         try
@@ -141,7 +136,7 @@ internal static class JsonArrays
     // Other scripts stay readable; & and + come out as \u escapes and so need no percent-encoding on top.
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.Create(UnicodeRanges.All) };
 
-    // Nothing in it needs percent-encoding at all.
+    // Produces output that needs no percent-encoding at all.
     private static readonly JsonWriterOptions ValueOptions = new() { Encoder = PlainInValues() };
 
     public static string Write<T>(IReadOnlyList<T> items, Action<Utf8JsonWriter, T> writeMembers)
@@ -168,7 +163,6 @@ internal static class JsonArrays
         json.WriteEndArray();
     }
 
-    /// <summary>One object alone.</summary>
     public static string WriteObject<T>(T item, Action<Utf8JsonWriter, T> writeMembers)
     {
         var buffer = new ArrayBufferWriter<byte>();
@@ -177,7 +171,7 @@ internal static class JsonArrays
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
-    /// <summary>Reads an array of objects; a reason in words when it is none or when an element cannot be read.</summary>
+    /// <summary>Reads an array of objects. Returns an error message if the array or an element is invalid.</summary>
     public static string? TryRead<T>(
         string name, string text, Func<JsonObjectReader, T?> readMembers, out IReadOnlyList<T> items, int most = int.MaxValue)
         where T : class
@@ -190,11 +184,11 @@ internal static class JsonArrays
         catch (JsonException e)
         {
             items = [];
-            return $"{name} is no JSON: {Wording.WithoutControls(e.Message)}";
+            return $"{name} is not valid JSON: {Wording.WithoutControls(e.Message)}";
         }
     }
 
-    /// <summary>The same with an array inside other JSON.</summary>
+    /// <summary>Reads an array that is nested in other JSON.</summary>
     public static string? TryRead<T>(
         string name, JsonElement array, Func<JsonObjectReader, T?> readMembers, out IReadOnlyList<T> items, int most)
         where T : class

@@ -1,9 +1,9 @@
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>What the Akka.Cluster says of a server (PROTOCOL.md section 4.3).</summary>
+/// <summary>A server's membership state in Akka.Cluster (PROTOCOL.md section 4.3).</summary>
 public enum MemberState
 {
-    /// <summary>It is no member: it does not take part, has not joined yet, or has left.</summary>
+    /// <summary>It is not a member: it does not take part, has not joined yet, or has left.</summary>
     None,
 
     /// <summary>It is a member and can be reached.</summary>
@@ -16,7 +16,7 @@ public enum MemberState
     Leaving,
 }
 
-/// <summary>The words a <see cref="MemberState"/> has on the wire (PROTOCOL.md section 4.3).</summary>
+/// <summary>The wire names of <see cref="MemberState"/> values (PROTOCOL.md section 4.3).</summary>
 internal static class MemberStateWords
 {
     public static string ToWord(this MemberState state) => state switch

@@ -12,16 +12,16 @@ public static class MessageReader
 {
     /// <summary>Reads one message.</summary>
     /// <param name="payload">Payload of a text frame.</param>
-    /// <param name="message">The message, when it is a good one of a known action.</param>
+    /// <param name="message">The message, if it is valid and its action is known.</param>
     /// <param name="refusal">
     /// Otherwise the reply to send: <see cref="FailureCode.BadRequest"/> naming parameter, value and what is allowed, or
     /// <see cref="FailureCode.UnknownAction"/> naming the action; with the <c>seq</c> of the message if that can be read.
-    /// <see langword="null"/> when what came is a bad reply itself, since a reply is never answered.
+    /// <see langword="null"/> if the invalid message is itself a reply, because replies are never answered.
     /// </param>
     public static bool TryRead(ReadOnlySpan<byte> payload, out Message? message, out Reply? refusal) =>
         Read(payload, isHead: false, out message, out refusal);
 
-    /// <summary>Reads the line of parameters that stands in front of the content of a binary message (section 4.11).</summary>
+    /// <summary>Reads the parameter line that precedes the content of a binary message (section 4.11).</summary>
     internal static bool TryReadHead(ReadOnlySpan<byte> line, out Message? message, out Reply? refusal) =>
         Read(line, isHead: true, out message, out refusal);
 
@@ -60,14 +60,14 @@ public static class MessageReader
     }
 
     /// <summary>
-    /// Checks what holds for every message, and finds action and seq as far as they can be read. What may be a report is
-    /// collected on the way, since reports are nearly all that managers read.
+    /// Checks the syntax and reads action and seq where possible. Parses a report in the same pass, because almost all
+    /// messages that a manager reads are reports.
     /// </summary>
     /// <param name="payload">The message.</param>
-    /// <param name="report">Takes the parameters of what is, or may still turn out to be, a report.</param>
+    /// <param name="report">Receives the parameters while the message may be a report.</param>
     /// <param name="envelope">Action and seq.</param>
-    /// <param name="wrongValue">The first value that a report must not have; it counts only if nothing is wrong with the form.</param>
-    /// <returns>What is wrong with the form.</returns>
+    /// <param name="wrongValue">The first error in a report value. Relevant only if the syntax is valid.</param>
+    /// <returns>The syntax error, if any.</returns>
     private static string? Walk(
         ReadOnlySpan<byte> payload, ref ReportReader report, out MessageEnvelope envelope, out string? wrongValue)
     {
@@ -184,7 +184,7 @@ public static class MessageReader
                 values.Add(new Parameter(key, text));
         }
 
-        // A peer that gives no code has failed in a way it cannot name.
+        // A failure without a code counts as an internal error.
         return failed
             ? (Reply.Failed(code ?? FailureCode.Internal, msg ?? "", values), null)
             : (Reply.Done(values), null);
@@ -197,11 +197,11 @@ public abstract record Message
     /// <summary>Longest <see cref="Seq"/> in characters.</summary>
     public const int MaxSeqLength = 32;
 
-    /// <summary>Parameter <c>seq</c>: a request's own mark, carried by its reply; at most 32 characters.</summary>
+    /// <summary>Parameter <c>seq</c>: the request id, which the reply repeats; at most 32 characters.</summary>
     public string? Seq { get; init; }
 }
 
-/// <summary>Takes the parameters of a report one by one, whatever they are then written as.</summary>
+/// <summary>Receives the parameters of a report, independent of the output format.</summary>
 internal interface IReportSink
 {
     void Number(ReadOnlySpan<byte> name, long value);

@@ -8,7 +8,8 @@ namespace ClusterActors.Protocol.Messages;
 public static class MessageWriter
 {
     /// <summary>Writes any message.</summary>
-    /// <exception cref="ArgumentException">The <c>seq</c> has more than 32 characters, its type is not one of this assembly, or the action of a note is none of 49 and 60-69.</exception>
+    /// <exception cref="ArgumentException">The <c>seq</c> exceeds 32 characters, the message type is unknown, or a note's
+    /// action is not 49 or 60-69.</exception>
     public static void Write(IBufferWriter<byte> writer, Message message)
     {
         ArgumentNullException.ThrowIfNull(writer);
@@ -58,14 +59,14 @@ public static class MessageWriter
                 WriteReply(writer, reply);
                 break;
             default:
-                throw new ArgumentException($"{message.GetType().Name} has no form on the wire.", nameof(message));
+                throw new ArgumentException($"{message.GetType().Name} has no wire format.", nameof(message));
         }
     }
 
-    /// <summary>Writes a report: the names every server knows, then the others that are present.</summary>
-    /// <param name="writer">Where to.</param>
+    /// <summary>Writes a report: first the parameters that every server knows, then any others.</summary>
+    /// <param name="writer">The destination.</param>
     /// <param name="report">What to report.</param>
-    /// <param name="seq">The mark of the request, when it is to have one.</param>
+    /// <param name="seq">The request id, if any.</param>
     /// <param name="firstRowOnly">Leaves out what existing CshBBrain managers do not know (PROTOCOL.md section 5).</param>
     public static void WriteReport(IBufferWriter<byte> writer, ServerReport report, string? seq = null, bool firstRowOnly = false)
     {
@@ -116,7 +117,7 @@ public static class MessageWriter
     private static void WriteNote(IBufferWriter<byte> writer, AuthorityNote note)
     {
         if (!AuthorityNote.Knows(note.Action))
-            throw new ArgumentException($"A note about management authority has action {AuthorityNote.RegisterAction} or one from {AuthorityNote.FirstAction} to {AuthorityNote.LastAction}, not {note.Action}.", nameof(note));
+            throw new ArgumentException($"An AuthorityNote must have action {AuthorityNote.RegisterAction} or one from {AuthorityNote.FirstAction} to {AuthorityNote.LastAction}, not {note.Action}.", nameof(note));
         WriteValues(Begin(writer, note.Action, note.Seq), note.Values);
     }
 
@@ -129,7 +130,7 @@ public static class MessageWriter
     private static ParameterWriter Begin(IBufferWriter<byte> writer, long action, string? seq)
     {
         if (seq is { Length: > Message.MaxSeqLength })
-            throw new ArgumentException($"A seq has at most {Message.MaxSeqLength} characters, not {seq.Length}.", nameof(seq));
+            throw new ArgumentException($"The seq must have at most {Message.MaxSeqLength} characters, not {seq.Length}.", nameof(seq));
         var parameters = new ParameterWriter(writer);
         parameters.Add("action"u8, action);
         if (seq is not null)
@@ -156,7 +157,7 @@ public static class MessageWriter
     }
 }
 
-/// <summary>What every message carries: its action and, if it is marked, its seq (PROTOCOL.md section 3).</summary>
+/// <summary>The action and optional seq of a message (PROTOCOL.md section 3).</summary>
 internal struct MessageEnvelope()
 {
     private const long LastAction = 999_999_999;
@@ -166,7 +167,7 @@ internal struct MessageEnvelope()
     /// <summary>The action, -1 while none was found.</summary>
     public long Action { get; private set; } = -1;
 
-    /// <summary>The mark, when there is a good one.</summary>
+    /// <summary>The seq, if present and valid.</summary>
     public string? Seq { get; private set; }
 
     /// <summary>Whether the message is a report, or its action is not known yet.</summary>
@@ -175,10 +176,10 @@ internal struct MessageEnvelope()
     /// <summary>Whether the message is a reply, which is never answered.</summary>
     public readonly bool IsReply => Action is 1000 or 2000;
 
-    /// <summary>What is wrong with action or seq.</summary>
+    /// <summary>The error in action or seq, if any.</summary>
     public readonly string? Reason => _wrong ?? (Action < 0 ? "there is no action; every message must carry one" : null);
 
-    /// <summary>Finds action and seq in a message that is otherwise wrong, so that even then it gets its answer.</summary>
+    /// <summary>Finds action and seq in a malformed message, so that it still gets a reply.</summary>
     public static MessageEnvelope FindIn(ReadOnlySpan<byte> payload)
     {
         var envelope = new MessageEnvelope();
@@ -194,8 +195,7 @@ internal struct MessageEnvelope()
         return envelope;
     }
 
-    /// <summary>Takes one parameter.</summary>
-    /// <returns>Whether it is one of the two; all others are ignored.</returns>
+    /// <summary>Reads a parameter if it is action or seq, and returns whether it was.</summary>
     public bool TryTake(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
         if (name.SequenceEqual("action"u8))

@@ -4,31 +4,29 @@ using System.Text.Unicode;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>
-/// Walks over <c>name=value&amp;name=value</c> without allocating: splits first, decodes after (PROTOCOL.md section 3).
-/// </summary>
+/// <summary>Reads <c>name=value&amp;name=value</c> without allocating. Splits first, then decodes (PROTOCOL.md section 3).</summary>
 /// <param name="payload">Payload of a text message.</param>
 public ref struct ParameterReader(ReadOnlySpan<byte> payload)
 {
-    /// <summary>Most parameters of one message.</summary>
+    /// <summary>The maximum number of parameters in a message.</summary>
     public const int MaxParameters = 64;
 
     private readonly ReadOnlySpan<byte> _payload = payload;
     private int _position;
     private int _count;
 
-    // One bit per hash of a name seen: only when a bit is set already are the earlier names compared.
+    // One bit per name hash. Earlier names are compared only if the bit is already set.
     private ulong _seen;
 
-    /// <summary>Whether any value may hold an escape; hardly any message does, and one look at all of it is cheaper than many.</summary>
+    /// <summary>Whether any value has an escape. Few messages do, and one scan is cheaper than one per value.</summary>
     internal bool HoldsEscapes { get; } = payload.Contains((byte)'%');
 
-    /// <summary>What is wrong with the message, once <see cref="TryRead"/> answered false; <see langword="null"/> at its end.</summary>
+    /// <summary>The error after <see cref="TryRead"/> returns false; <see langword="null"/> at the end of the message.</summary>
     public string? Error { get; private set; }
 
     /// <summary>Reads the next parameter.</summary>
-    /// <param name="name">Its name as it came, never empty, and never one that was read before. Names are not decoded.</param>
-    /// <param name="value">Its value as it came, its escapes well formed; <see cref="TryDecode"/> makes text of it.</param>
+    /// <param name="name">The name, which is non-empty and unique in the message. Names are not decoded.</param>
+    /// <param name="value">The raw value, with well-formed escapes. Decode it with <see cref="TryDecode"/>.</param>
     /// <returns>False at the end and at an error; see <see cref="Error"/>.</returns>
     public bool TryRead(out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> value)
     {
@@ -45,7 +43,7 @@ public ref struct ParameterReader(ReadOnlySpan<byte> payload)
         else if (HoldsEscapes && !PercentCoding.IsWellFormed(value))
             Error = $"{Encoding.UTF8.GetString(name)} {Wording.Quote(value)} has a malformed escape; % must be followed by two hex digits";
         else if (IsDuplicate(name, start))
-            Error = $"parameter {Wording.Quote(name)} comes twice; it must come once";
+            Error = $"parameter {Wording.Quote(name)} appears twice; send it once";
         return Error is null;
     }
 
@@ -109,7 +107,7 @@ public readonly record struct Parameter(string Name, string Value);
 /// <summary>Reads numbers from digits alone: no sign, no exponent, no white space, no culture.</summary>
 internal static class NumberReading
 {
-    /// <summary>Reads a whole number from 0 to <paramref name="max"/>; leading zeros are taken.</summary>
+    /// <summary>Reads a whole number from 0 to <paramref name="max"/>; leading zeros are allowed.</summary>
     public static bool TryReadWhole(ReadOnlySpan<byte> digits, long max, out long number)
     {
         number = 0;
@@ -175,7 +173,7 @@ internal static class PercentCoding
         }
     }
 
-    /// <summary>Encodes what is UTF-8 already.</summary>
+    /// <summary>Encodes UTF-8 bytes.</summary>
     public static void Encode(IBufferWriter<byte> writer, ReadOnlySpan<byte> value)
     {
         while (true)
@@ -228,9 +226,9 @@ internal static class PercentCoding
     }
 
     /// <summary>Decodes a well-formed value.</summary>
-    /// <param name="value">The value as it came.</param>
+    /// <param name="value">The raw value.</param>
     /// <param name="scratch">At least as long as the value.</param>
-    /// <returns>The value itself when it holds no escape, otherwise the part of the scratch that was filled.</returns>
+    /// <returns>The value itself if it has no escape, otherwise the filled part of the scratch buffer.</returns>
     public static ReadOnlySpan<byte> Decode(ReadOnlySpan<byte> value, Span<byte> scratch)
     {
         var at = value.IndexOf((byte)'%');

@@ -4,27 +4,27 @@ using System.Globalization;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Writes <c>name=value&amp;name=value</c> (PROTOCOL.md section 3). Names are plain; values are encoded where they must be.</summary>
-/// <param name="writer">Where to.</param>
+/// <param name="writer">The destination.</param>
 public ref struct ParameterWriter(IBufferWriter<byte> writer)
 {
     private readonly IBufferWriter<byte> _writer = writer;
     private bool _begun;
 
-    /// <summary>Adds a text.</summary>
+    /// <summary>Adds a string.</summary>
     public void Add(ReadOnlySpan<byte> name, ReadOnlySpan<char> value)
     {
         Begin(name);
         PercentCoding.Encode(_writer, value);
     }
 
-    /// <summary>Adds a text that is UTF-8 already.</summary>
+    /// <summary>Adds a UTF-8 string.</summary>
     public void AddUtf8(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
         Begin(name);
         PercentCoding.Encode(_writer, value);
     }
 
-    /// <summary>Adds a name whose value the caller writes, encoded, behind it.</summary>
+    /// <summary>Adds a name. The caller appends the encoded value.</summary>
     internal void AddName(ReadOnlySpan<byte> name) => Begin(name);
 
     /// <summary>Adds a whole number.</summary>
@@ -56,7 +56,7 @@ public ref struct ParameterWriter(IBufferWriter<byte> writer)
         }
     }
 
-    /// <summary>Adds a comma-separated list of words that hold no comma.</summary>
+    /// <summary>Adds a comma-separated list of strings, which must not contain commas.</summary>
     public void AddList(ReadOnlySpan<byte> name, IReadOnlyList<string> values)
     {
         ArgumentNullException.ThrowIfNull(values);

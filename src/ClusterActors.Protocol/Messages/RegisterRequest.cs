@@ -3,39 +3,39 @@ using System.Text;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>
-/// Action 48 (extension): a node reads a register that the voters for management authority keep, or has it changed (PROTOCOL.md section 4.8).
-/// Answered by <see cref="RegisterReply"/>.
+/// Action 48 (extension): a node reads or updates a register that the voters store (PROTOCOL.md section 4.8).
+/// The reply is <see cref="RegisterReply"/>.
 /// </summary>
 /// <param name="Name">Parameter <c>name</c>: which register, see <see cref="CommandRequest.IsName"/>.</param>
 public sealed record RegisterRequest(string Name) : Message
 {
-    /// <summary>Most bytes of <see cref="Value"/>, as UTF-8.</summary>
+    /// <summary>The maximum length of <see cref="Value"/> in UTF-8 bytes.</summary>
     public const int MaxValueBytes = 4096;
 
-    /// <summary>The highest revision: every peer can hold it exactly, in a floating-point number too.</summary>
+    /// <summary>The highest revision. Peers that use floating-point numbers can still represent it exactly.</summary>
     public const long MaxRevision = 1L << 53;
 
     /// <summary>
-    /// Parameter <c>revision</c>: the one at which the register is to be changed, 0 when there is to be none yet; <see langword="null"/> together
-    /// with <see cref="Value"/>: it is only read.
+    /// Parameter <c>revision</c>: the expected revision, or 0 if the register must not exist yet. For a read, this and
+    /// <see cref="Value"/> are <see langword="null"/>.
     /// </summary>
     public long? Revision { get; init; }
 
-    /// <summary>Parameter <c>value</c>: what it is to say from then on.</summary>
+    /// <summary>Parameter <c>value</c>: the new value.</summary>
     public string? Value { get; init; }
 
-    /// <summary>Whether a text may stand in a register: it is not too long.</summary>
+    /// <summary>Returns whether a text fits in a register.</summary>
     public static bool IsValue(string? text) => text is not null && Encoding.UTF8.GetByteCount(text) <= MaxValueBytes;
 }
 
-/// <summary>What a register says: what a reply to action 48 carries (PROTOCOL.md section 4.8).</summary>
-/// <param name="Revision">Parameter <c>revision</c>: how often it was changed; 0 when there is none of that name.</param>
-/// <param name="Value">Parameter <c>value</c>; <see langword="null"/> when there is none of that name.</param>
-/// <param name="IsConflict">It was to be changed at another revision and was not: code <c>conflict</c>.</param>
+/// <summary>The state of a register: the reply to action 48 (PROTOCOL.md section 4.8).</summary>
+/// <param name="Revision">Parameter <c>revision</c>: the number of updates; 0 if the register does not exist.</param>
+/// <param name="Value">Parameter <c>value</c>; <see langword="null"/> if the register does not exist.</param>
+/// <param name="IsConflict">Whether the update was rejected because the revision differed: code <c>conflict</c>.</param>
 public sealed record RegisterReply(long Revision, string? Value, bool IsConflict = false)
 {
-    /// <summary>The reply that carries this.</summary>
-    /// <param name="seq">The mark of the request.</param>
+    /// <summary>Converts this value to a reply.</summary>
+    /// <param name="seq">The request id.</param>
     public Reply ToReply(string? seq = null)
     {
         var revision = new Parameter("revision", Revision.ToString(System.Globalization.CultureInfo.InvariantCulture));
@@ -43,10 +43,10 @@ public sealed record RegisterReply(long Revision, string? Value, bool IsConflict
         return (IsConflict ? Reply.Failed(FailureCode.Conflict, "the register is at another revision; nothing was changed", values) : Reply.Done(values)) with { Seq = seq };
     }
 
-    /// <summary>Reads what a reply to action 48 carries.</summary>
+    /// <summary>Parses a reply to action 48.</summary>
     /// <param name="reply">A reply.</param>
-    /// <param name="answer">What the register says, when the reply carries that.</param>
-    /// <param name="reason">Otherwise what is wrong with it, or why nothing was done.</param>
+    /// <param name="answer">The state of the register, on success.</param>
+    /// <param name="reason">Why the reply is invalid or the request failed.</param>
     public static bool TryRead(Reply reply, out RegisterReply? answer, out string? reason)
     {
         ArgumentNullException.ThrowIfNull(reply);
@@ -57,17 +57,17 @@ public sealed record RegisterReply(long Revision, string? Value, bool IsConflict
         var value = reply.Find("value");
         reason = values.Reason;
         if (reason is null && (revision > 0 ? !RegisterRequest.IsValue(value) : value is not null))
-            reason = $"revision {revision} goes with {(revision > 0 ? $"a value of at most {RegisterRequest.MaxValueBytes} bytes" : "no value")}";
+            reason = $"revision {revision} must have {(revision > 0 ? $"a value of at most {RegisterRequest.MaxValueBytes} bytes" : "no value")}";
         if (reason is null)
             answer = new RegisterReply(revision, value, isConflict);
         return reason is null;
     }
 }
 
-/// <summary>Reads and writes what actions 48 and 73 carry behind action and seq (PROTOCOL.md sections 4.8 and 4.9).</summary>
+/// <summary>Reads and writes the parameters of actions 48 and 73 after action and seq (PROTOCOL.md sections 4.8 and 4.9).</summary>
 internal static class RegisterParameters
 {
-    /// <summary>Reads action 48 out of a message whose form has been checked, or says in words what is wrong with it.</summary>
+    /// <summary>Reads action 48 from a well-formed message, or returns an error message.</summary>
     public static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload)
     {
         string? register = null, text = null;
@@ -87,7 +87,7 @@ internal static class RegisterParameters
         }
 
         if (register is null)
-            return (null, "action 48 needs name, the register that is meant");
+            return (null, "action 48 needs name (the register)");
         return revision is null == text is null
             ? (new RegisterRequest(register) { Revision = revision, Value = text }, null)
             : (null, "action 48 needs both revision and value to change a register, and neither to read it");
@@ -104,7 +104,7 @@ internal static class RegisterParameters
                 return (null, wrong);
         }
 
-        return origin is null ? (null, "action 73 needs origin, whose data it is about") : (new WorkersRequest(origin), null);
+        return origin is null ? (null, "action 73 needs origin (the local store)") : (new WorkersRequest(origin), null);
     }
 
     /// <summary>Writes action 48.</summary>

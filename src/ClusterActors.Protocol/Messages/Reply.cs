@@ -3,34 +3,34 @@ using System.Text;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>
-/// The one answer to a request (PROTOCOL.md section 3): action 1000, done, or action 2000, not done and why. A reply is
-/// never answered.
+/// The single reply to a request (PROTOCOL.md section 3): action 1000 for success, 2000 for failure. A reply is never
+/// answered.
 /// </summary>
 public sealed record Reply : Message
 {
-    /// <summary>Why it was not done, one of <see cref="FailureCode"/> or a newer word; <see langword="null"/> when it was done.</summary>
+    /// <summary>The error code, one of <see cref="FailureCode"/> or a code from a newer peer; <see langword="null"/> on success.</summary>
     public string? Code { get; init; }
 
-    /// <summary>The failure in a sentence, parameter <c>msg</c>; <see langword="null"/> when it was done.</summary>
+    /// <summary>The error message, parameter <c>msg</c>; <see langword="null"/> on success.</summary>
     public string? Msg { get; init; }
 
-    /// <summary>All other parameters in the order they came.</summary>
+    /// <summary>All other parameters, in the order received.</summary>
     public IReadOnlyList<Parameter> Values { get; init; } = [];
 
-    /// <summary>Whether the request was done: action 1000.</summary>
+    /// <summary>Whether the request succeeded: action 1000.</summary>
     public bool IsDone => Code is null;
 
-    /// <summary>Action 1000 with these values.</summary>
+    /// <summary>Creates a success reply (action 1000).</summary>
     public static Reply Done(params IReadOnlyList<Parameter> values) => new() { Values = values };
 
-    /// <summary>Action 2000.</summary>
+    /// <summary>Creates a failure reply (action 2000).</summary>
     /// <param name="code">One of <see cref="FailureCode"/>.</param>
-    /// <param name="msg">What went wrong, in a sentence for the person who asked.</param>
-    /// <param name="values">What else the code carries.</param>
+    /// <param name="msg">A human-readable error message.</param>
+    /// <param name="values">Additional parameters for the code.</param>
     public static Reply Failed(string code, string msg, params IReadOnlyList<Parameter> values) =>
         new() { Code = code, Msg = msg, Values = values };
 
-    /// <summary>The value of a parameter; <see langword="null"/> when the reply has none of that name.</summary>
+    /// <summary>Returns the value of a parameter, or <see langword="null"/> if it is missing.</summary>
     public string? Find(string name)
     {
         foreach (var value in Values)
@@ -43,13 +43,12 @@ public sealed record Reply : Message
     }
 }
 
-/// <summary>Reads the values of a reply by name and remembers the first that is missing or not what it must be.</summary>
+/// <summary>Reads the values of a reply by name and records the first error.</summary>
 internal sealed class ReplyReader(Reply reply)
 {
-    /// <summary>What is wrong.</summary>
     public string? Reason { get; private set; } = reply.IsDone ? null : $"the reply is {reply.Code}: {reply.Msg}";
 
-    /// <summary>A text that must be there and not empty.</summary>
+    /// <summary>Reads a required, non-empty string.</summary>
     public string Text(string name)
     {
         if (reply.Find(name) is { Length: > 0 } text)
@@ -58,10 +57,9 @@ internal sealed class ReplyReader(Reply reply)
         return "";
     }
 
-    /// <summary>A whole number; <see langword="null"/> when there is none.</summary>
     public long? WholeIfAny(string name, long min, long max) => reply.Find(name) is null ? null : Whole(name, min, max);
 
-    /// <summary>A whole number that must be there.</summary>
+    /// <summary>Reads a required integer.</summary>
     public long Whole(string name, long min, long max)
     {
         var text = Text(name);
@@ -72,52 +70,52 @@ internal sealed class ReplyReader(Reply reply)
     }
 }
 
-/// <summary>The words that parameter <c>code</c> of action 2000 takes (PROTOCOL.md section 3). A peer may know more of them.</summary>
+/// <summary>The values of <c>code</c> in action 2000 (PROTOCOL.md section 3). A peer may send others.</summary>
 public static class FailureCode
 {
-    /// <summary>The message is not well formed or a parameter is not what it must be.</summary>
+    /// <summary>The message is malformed or a parameter is invalid.</summary>
     public const string BadRequest = "bad-request";
 
     /// <summary>The receiver knows no such action.</summary>
     public const string UnknownAction = "unknown-action";
 
-    /// <summary>The sender may not ask for this.</summary>
+    /// <summary>The sender is not allowed to make this request.</summary>
     public const string NotAuthorized = "not-authorized";
 
-    /// <summary>The receiver does not hold management authority; <c>ip</c>, <c>port</c> and <c>epoch</c> name the holder.</summary>
+    /// <summary>The receiver is not the leader; <c>ip</c>, <c>port</c> and <c>epoch</c> identify the leader.</summary>
     public const string NotAuthority = "not-authority";
 
-    /// <summary>The command comes from an authority that has been replaced.</summary>
+    /// <summary>The command comes from a leader that has been replaced.</summary>
     public const string StaleEpoch = "stale-epoch";
 
     /// <summary>No server of that name is known.</summary>
     public const string UnknownNode = "unknown-node";
 
-    /// <summary>None of the clients that are meant is connected.</summary>
+    /// <summary>No matching client is connected.</summary>
     public const string UnknownClient = "unknown-client";
 
-    /// <summary>No worker can take a client now.</summary>
+    /// <summary>No worker can accept a client now.</summary>
     public const string NoCapacity = "no-capacity";
 
-    /// <summary>The register is at another revision; <c>revision</c> and <c>value</c> say at which one.</summary>
+    /// <summary>The register is at another revision; <c>revision</c> and <c>value</c> give its current state.</summary>
     public const string Conflict = "conflict";
 
-    /// <summary>The port is taken.</summary>
+    /// <summary>The port is in use.</summary>
     public const string PortInUse = "port-in-use";
 
     /// <summary>The number is well formed but outside what this server allows.</summary>
     public const string OutOfRange = "out-of-range";
 
-    /// <summary>Another living server has the same node id; <c>msg</c> says where.</summary>
+    /// <summary>Another live server has the same node id; <c>msg</c> gives its address.</summary>
     public const string DuplicateNode = "duplicate-node";
 
-    /// <summary>The server that is meant cannot be reached.</summary>
+    /// <summary>The target server is unreachable.</summary>
     public const string Unreachable = "unreachable";
 
-    /// <summary>No answer came in time.</summary>
+    /// <summary>No reply arrived in time.</summary>
     public const string Timeout = "timeout";
 
-    /// <summary>The business code of the receiver does not want to answer; <c>msg</c> is what it says.</summary>
+    /// <summary>The receiver's handler refused the request; <c>msg</c> gives its reason.</summary>
     public const string Refused = "refused";
 
     /// <summary>The receiver failed.</summary>

@@ -4,40 +4,40 @@ using System.Text.Json;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>The servers a manager knows: what a done reply to action 9 carries (PROTOCOL.md section 4).</summary>
+/// <summary>The servers that a manager knows: the successful reply to action 9 (PROTOCOL.md section 4).</summary>
 /// <param name="Count">Number of servers. Parameter <c>count</c>.</param>
-/// <param name="Authority">Node id of the holder of management authority, when there is one. Parameter <c>authority</c>.</param>
-/// <param name="Epoch">Epoch of management authority, 0 before the first. Parameter <c>epoch</c>.</param>
-/// <param name="Manager">Node id of the manager that answers. Parameter <c>manager</c>.</param>
+/// <param name="Authority">The leader's node id, if there is a leader. Parameter <c>authority</c>.</param>
+/// <param name="Epoch">The leadership epoch, 0 before the first election. Parameter <c>epoch</c>.</param>
+/// <param name="Manager">The node id of the replying manager. Parameter <c>manager</c>.</param>
 /// <param name="Nodes">The servers. Parameter <c>nodes</c>, a JSON array.</param>
 public sealed record ViewReply(int Count, string? Authority, long Epoch, string Manager, IReadOnlyList<ServerView> Nodes)
 {
-    /// <summary>Address host:port of the holder's cluster port, when there is a holder. Parameter <c>holder</c> (extension).</summary>
+    /// <summary>The host:port of the leader's cluster port, if there is a leader. Parameter <c>holder</c> (extension).</summary>
     public string? Holder { get; init; }
 
-    /// <summary>For how many milliseconds this manager has known it as the holder. Parameter <c>since</c> (extension).</summary>
+    /// <summary>Milliseconds since this manager learned of the leader. Parameter <c>since</c> (extension).</summary>
     public long? SinceMs { get; init; }
 
-    /// <summary>Why there is no holder, in a sentence. Parameter <c>why</c> (extension).</summary>
+    /// <summary>Why there is no leader, in one sentence. Parameter <c>why</c> (extension).</summary>
     public string? Why { get; init; }
 
-    /// <summary>The voters; empty from a manager that does not tell. Parameter <c>voters</c> (extension), a JSON array.</summary>
+    /// <summary>The voters; empty if the manager does not report them. Parameter <c>voters</c> (extension), a JSON array.</summary>
     public IReadOnlyList<VoterView> Voters { get; init; } = [];
 
     /// <summary>
-    /// The newest events of the fleet as this manager saw them, the oldest first; empty where none were asked for, and from a manager that remembers none.
+    /// The latest fleet events that this manager saw, oldest first; empty if none were requested or recorded.
     /// Parameter <c>events</c> (extension), a JSON array.
     /// </summary>
     public IReadOnlyList<FleetEvent> Events { get; init; } = [];
 
-    /// <summary>The reply that carries this.</summary>
-    /// <param name="seq">The mark of the request.</param>
+    /// <summary>Converts this value to a reply.</summary>
+    /// <param name="seq">The request id.</param>
     public Reply ToReply(string? seq = null) =>
         Reply.Done([.. ValuesBeforeNodes(), new("nodes", JsonArrays.Write(Nodes, ServerViewJson.Write))]) with { Seq = seq };
 
-    /// <summary>Writes the reply that carries this as a message, without making text of it first: that of a large fleet has some MiB.</summary>
-    /// <param name="writer">Where to.</param>
-    /// <param name="seq">The mark of the request.</param>
+    /// <summary>Writes the reply without an intermediate string, which would take several MiB for a large fleet.</summary>
+    /// <param name="writer">The destination.</param>
+    /// <param name="seq">The request id.</param>
     public void Write(IBufferWriter<byte> writer, string? seq = null)
     {
         ArgumentNullException.ThrowIfNull(writer);
@@ -66,10 +66,10 @@ public sealed record ViewReply(int Count, string? Authority, long Epoch, string 
         return values;
     }
 
-    /// <summary>Reads what a reply to action 9 carries.</summary>
-    /// <param name="reply">A reply that is done.</param>
-    /// <param name="view">The view, when the reply carries a good one.</param>
-    /// <param name="reason">Otherwise what is wrong with it.</param>
+    /// <summary>Parses a reply to action 9.</summary>
+    /// <param name="reply">A successful reply.</param>
+    /// <param name="view">The view, on success.</param>
+    /// <param name="reason">The error, on failure.</param>
     public static bool TryRead(Reply reply, out ViewReply? view, out string? reason)
     {
         ArgumentNullException.ThrowIfNull(reply);
@@ -104,13 +104,15 @@ public sealed record ViewReply(int Count, string? Authority, long Epoch, string 
     }
 }
 
-/// <summary>Someone asks a manager which servers there are: action 9 (PROTOCOL.md section 4). Answered by <see cref="ViewReply"/>.</summary>
+/// <summary>Action 9: requests a manager's list of servers (PROTOCOL.md section 4). The reply is <see cref="ViewReply"/>.</summary>
 public sealed record ViewRequest : Message
 {
-    /// <summary>How many of the newest events are wanted, up to <see cref="FleetEvent.MaxEvents"/>. Parameter <c>events</c> (extension).</summary>
+    /// <summary>
+    /// The number of recent events to return, up to <see cref="FleetEvent.MaxEvents"/>. Parameter <c>events</c> (extension).
+    /// </summary>
     public int Events { get; init; }
 
-    /// <summary>Reads it out of a message whose form has been checked.</summary>
+    /// <summary>Reads the request from a well-formed message.</summary>
     internal static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload)
     {
         var position = 0;
@@ -128,43 +130,43 @@ public sealed record ViewRequest : Message
 }
 
 /// <summary>
-/// A voter for management authority as a manager knows it: an element of <c>voters</c> in the answer to action 9 (PROTOCOL.md section 4.3).
-/// What has not been told is <see langword="null"/>.
+/// A manager's view of a voter: an element of <c>voters</c> in the reply to action 9 (PROTOCOL.md section 4.3).
+/// Values that were not reported are <see langword="null"/>.
 /// </summary>
-/// <param name="Address">Its cluster port, host:port: how voters name each other.</param>
+/// <param name="Address">The host:port of its cluster port, which identifies a voter.</param>
 public sealed record VoterView(string Address)
 {
-    /// <summary>Most voters of one view; more than there can be, since one set may follow another.</summary>
+    /// <summary>The maximum number of voters in a view. It exceeds the size of a voter set, because old and new sets may overlap.</summary>
     public const int MaxVoters = 16;
 
     /// <summary>Its node id.</summary>
     public string? Node { get; init; }
 
-    /// <summary>1 worker, 2 manager, 3 both. A server that only manages does not report, and is in no other list.</summary>
+    /// <summary>1 worker, 2 manager, 3 both. A manager-only server sends no reports and appears in no other list.</summary>
     public int? Role { get; init; }
 
-    /// <summary>Whether there is a link between the two now.</summary>
+    /// <summary>Whether the manager currently has a link to the voter.</summary>
     public bool Linked { get; init; }
 
-    /// <summary>How many milliseconds ago it last told of itself.</summary>
+    /// <summary>Milliseconds since it last reported its state.</summary>
     public long? Seen { get; init; }
 
-    /// <summary>The highest epoch it promised to.</summary>
+    /// <summary>The highest epoch that it has promised.</summary>
     public long? Promised { get; init; }
 
-    /// <summary>Whether its vote counts: not until every other voter has confirmed this start of its memory, or after its disk was lost.</summary>
+    /// <summary>Whether its vote counts. With new or lost state, it does not count until every other voter has confirmed it.</summary>
     public bool? Admitted { get; init; }
 
-    /// <summary>For how many milliseconds it still gives no vote, having started lately; 0 when it does.</summary>
+    /// <summary>Milliseconds until it may vote after a recent start; 0 if it may vote now.</summary>
     public long? Silent { get; init; }
 
-    /// <summary>For how many milliseconds it is still bound to <see cref="Holder"/>; 0 when it is not.</summary>
+    /// <summary>Milliseconds until its lease to <see cref="Holder"/> expires; 0 if there is no lease.</summary>
     public long? Lease { get; init; }
 
-    /// <summary>Address of the server it is bound to.</summary>
+    /// <summary>The address of the server that has its lease.</summary>
     public string? Holder { get; init; }
 
-    /// <summary>Epoch of the newest holder it knows.</summary>
+    /// <summary>The epoch of the latest leader that it knows.</summary>
     public long? Epoch { get; init; }
 }
 

@@ -57,10 +57,10 @@ public sealed class SharedSecretSpecs : IDisposable
     }
 
     [Theory]
-    [InlineData(0, "a secret has at least 16 bytes, this one 0")]
-    [InlineData(15, "a secret has at least 16 bytes, this one 15")]
-    [InlineData(1025, "a secret has at most 1024 bytes")]
-    [InlineData(100_000, "a secret has at most 1024 bytes")]
+    [InlineData(0, "a secret must have at least 16 bytes, but this one has 0")]
+    [InlineData(15, "a secret must have at least 16 bytes, but this one has 15")]
+    [InlineData(1025, "a secret must have at most 1024 bytes")]
+    [InlineData(100_000, "a secret must have at most 1024 bytes")]
     public void Has_a_length_that_cannot_be_guessed_and_not_be_taken_for_a_disk_image(int length, string problem)
     {
         File.WriteAllText(_file, new string('x', length));

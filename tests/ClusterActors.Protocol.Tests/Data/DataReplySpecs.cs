@@ -116,9 +116,9 @@ public class DataReplySpecs
     [InlineData("x=1", "there is neither ok nor event")]
     [InlineData("ok=2", "ok '2' must be 0 or 1")]
     [InlineData("ok=1&version=1.1", "version '1.1' must be like")]
-    [InlineData("ok=1&keys=a,%254", "keys holds '%4'")]
+    [InlineData("ok=1&keys=a,%254", "keys contains '%4'")]
     [InlineData("event=gone&key=a&version=1.1.1", "event 'gone' is not known")]
-    [InlineData("event=put&key=a", "an event carries key and version")]
+    [InlineData("event=put&key=a", "an event must have key and version")]
     [InlineData("ok=1&%=1", null)] // a name is never decoded
     public void What_cannot_be_read_is_told(string text, string? reason)
     {

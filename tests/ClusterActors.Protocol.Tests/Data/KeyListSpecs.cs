@@ -34,13 +34,13 @@ public class KeyListSpecs
 
     public static TheoryData<string, string> Mistakes => new()
     {
-        { "", "holds ''; a key must have 1-1024 bytes of UTF-8" },
-        { "a,,b", "holds ''; a key must have 1-1024 bytes of UTF-8" },
-        { "a,k" + Longest, "holds 'kkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkk...'; a key must have 1-1024 bytes of UTF-8" },
-        { "a,100%", "holds '100%'; in a key % must be written %25, and a comma %2C" },
-        { "a%ff", "holds 'a%ff'; in a key % must be written %25, and a comma %2C" },                                         // not UTF-8
-        { string.Join(',', Enumerable.Range(0, 1001)), "holds more than 1000 keys" },
-        { string.Join(',', Enumerable.Range(1000, 600).Select(i => i + Longest[4..])), "has 614999 bytes with its escapes; it must have at most 524288" },
+        { "", "contains ''; a key must have 1-1024 bytes of UTF-8" },
+        { "a,,b", "contains ''; a key must have 1-1024 bytes of UTF-8" },
+        { "a,k" + Longest, "contains 'kkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkk...'; a key must have 1-1024 bytes of UTF-8" },
+        { "a,100%", "contains '100%'; in a key % must be written %25, and a comma %2C" },
+        { "a%ff", "contains 'a%ff'; in a key % must be written %25, and a comma %2C" },                                         // not UTF-8
+        { string.Join(',', Enumerable.Range(0, 1001)), "contains more than 1000 keys" },
+        { string.Join(',', Enumerable.Range(1000, 600).Select(i => i + Longest[4..])), "has 614999 bytes when escaped; it must have at most 524288" },
     };
 
     [Theory]
@@ -54,8 +54,8 @@ public class KeyListSpecs
     [Fact]
     public void A_list_that_cannot_be_is_not_made()
     {
-        Assert.Contains("holds 0 keys; it must be 1-1000", Assert.Throws<ArgumentException>(() => KeyList.Create([])).Message, StringComparison.Ordinal);
-        Assert.Contains("holds 1001 keys", Assert.Throws<ArgumentException>(() => KeyList.Create(Enumerable.Range(0, 1001).Select(i => $"{i}"))).Message, StringComparison.Ordinal);
+        Assert.Contains("contains 0 keys; it must contain 1-1000", Assert.Throws<ArgumentException>(() => KeyList.Create([])).Message, StringComparison.Ordinal);
+        Assert.Contains("contains 1001 keys", Assert.Throws<ArgumentException>(() => KeyList.Create(Enumerable.Range(0, 1001).Select(i => $"{i}"))).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -115,8 +115,8 @@ public class FrameReaderSpecs
             { "82 ff 00 00 00 00 00 00 00 05", 1002, "shortest form" },
             { "82 7f 80 00 00 00 00 00 00 00", 1002, "highest bit" },                    // negative
             { "82 7f ff ff ff ff ff ff ff ff", 1002, "highest bit" },
-            { "82 7f 7f ff ff ff ff ff ff ff", 1009, "may have 100000 bytes" },          // eight exabytes
-            { "82 7f 00 00 00 00 00 01 86 a1", 1009, "may have 100000 bytes" },          // one over the limit
+            { "82 7f 7f ff ff ff ff ff ff ff", 1009, "exceeds 100000 bytes" },          // eight exabytes
+            { "82 7f 00 00 00 00 00 01 86 a1", 1009, "exceeds 100000 bytes" },          // one over the limit
             { "81 02 c3 28", 1007, "not UTF-8" },
             { "81 03 ed a0 80", 1007, "not UTF-8" },                                     // half a surrogate pair
             { "81 02 c0 80", 1007, "not UTF-8" },                                        // overlong NUL
@@ -124,17 +124,17 @@ public class FrameReaderSpecs
             { "81 01 e5", 1007, "not UTF-8" },                                           // ends inside a character
             { "01 01 e5 80 02 61 61", 1007, "not UTF-8" },                               // over the fragments together
             { "88 01 03", 1002, "two bytes" },
-            { "88 02 00 00", 1002, "0 is no close code" },
-            { "88 02 03 e7", 1002, "999 is no close code" },
-            { "88 02 03 ec", 1002, "1004 is no close code" },
-            { "88 02 03 ed", 1002, "1005 is no close code" },
-            { "88 02 03 ee", 1002, "1006 is no close code" },
-            { "88 02 03 f7", 1002, "1015 is no close code" },
-            { "88 02 03 f8", 1002, "1016 is no close code" },
-            { "88 02 0b b7", 1002, "2999 is no close code" },
-            { "88 02 13 88", 1002, "5000 is no close code" },
-            { "88 02 ff ff", 1002, "65535 is no close code" },
-            { "88 04 03 e8 c3 28", 1007, "reason of a close is not UTF-8" },
+            { "88 02 00 00", 1002, "0 is not a valid close code" },
+            { "88 02 03 e7", 1002, "999 is not a valid close code" },
+            { "88 02 03 ec", 1002, "1004 is not a valid close code" },
+            { "88 02 03 ed", 1002, "1005 is not a valid close code" },
+            { "88 02 03 ee", 1002, "1006 is not a valid close code" },
+            { "88 02 03 f7", 1002, "1015 is not a valid close code" },
+            { "88 02 03 f8", 1002, "1016 is not a valid close code" },
+            { "88 02 0b b7", 1002, "2999 is not a valid close code" },
+            { "88 02 13 88", 1002, "5000 is not a valid close code" },
+            { "88 02 ff ff", 1002, "65535 is not a valid close code" },
+            { "88 04 03 e8 c3 28", 1007, "close reason is not UTF-8" },
             { "80 00", 1002, "without a message to continue" },
             { "00 01 41", 1002, "without a message to continue" },
             { "81 00 80 00", 1002, "without a message to continue" },                    // after a whole message

@@ -152,32 +152,32 @@ public class HandshakeRequestReaderSpecs
             { "X", "the first line is 'X'; it must be CshBBrain" },                               // and at once
             { "CshBBrain \r\n", "the first line is 'CshBBrain '; it must be CshBBrain" },         // trailing space
             { "CshBBrain\rHost:h\r\n", "the first line" },                                        // bare CR
-            { "\u0016\u0003\u0001", "the first line is '???'; it must be CshBBrain. What came is TLS" },      // a TLS client hello
-            { "GET / HTTP/1.1\r\n", "the first line is 'GET / HTTP/1.1'; it must be CshBBrain. What came is HTTP" },      // a browser at a cluster port
+            { "\u0016\u0003\u0001", "the first line is '???'; it must be CshBBrain. Received TLS" },      // a TLS client hello
+            { "GET / HTTP/1.1\r\n", "the first line is 'GET / HTTP/1.1'; it must be CshBBrain. Received HTTP" },      // a browser at a cluster port
             { "CshBBrain\r\nHost\r\n", "line 2 has no colon: 'Host'; it must be Name:value" },    // no colon
             { "CshBBrain\r\n\r\n", "line 2 is blank" },                                           // blank line
             { Head + "\r\n", "line 3 is blank" },                                                 // blank line before Protocol
             { "CshBBrain\r\n:h\r\n", "line 2 has a bad name ''" },                                // empty name
             { "CshBBrain\r\nHost :h\r\n", "line 2 has a bad name 'Host '" },                      // space ahead of the colon
-            { "CshBBrain\r\nHost:a\tb\r\n", "line 2 holds a control character (0x09)" },          // tab in a value
-            { "CshBBrain\r\nHost:a\0", "line 2 holds a control character (0x00)" },               // NUL, before the line ends
-            { "CshBBrain\r\nHost:a\rb\r\n", "line 2 holds a control character (0x0d)" },          // bare CR in a value
+            { "CshBBrain\r\nHost:a\tb\r\n", "line 2 contains a control character (0x09)" },          // tab in a value
+            { "CshBBrain\r\nHost:a\0", "line 2 contains a control character (0x00)" },               // NUL, before the line ends
+            { "CshBBrain\r\nHost:a\rb\r\n", "line 2 contains a control character (0x0d)" },          // bare CR in a value
             { "CshBBrain\r\nHost:ä\r\n", "Host 'ä' is not plain ASCII" },                         // beyond ASCII
             { "CshBBrain\r\nX:ä\r\n", "X 'ä' is not plain ASCII" },                               // also where the name is unknown
-            { "CshBBrain\r\nHost:\r\n", "Host '' is no address" },                                // empty
-            { "CshBBrain\r\nHost:a b\r\n", "Host 'a b' is no address" },                          // inner space
-            { "CshBBrain\r\nHost:  a\r\n", "Host ' a' is no address" },                           // only one space is trimmed
-            { Head + "HOST:h\r\n", "HOST comes twice" },                                          // duplicate, other case
-            { Head + KeyLine + KeyLine, "Key comes twice" },                                      // duplicate key
-            { Head + "X:1\r\nx:2\r\n", "x comes twice" },                                         // duplicate of an unknown name
+            { "CshBBrain\r\nHost:\r\n", "Host '' is not an address" },                                // empty
+            { "CshBBrain\r\nHost:a b\r\n", "Host 'a b' is not an address" },                          // inner space
+            { "CshBBrain\r\nHost:  a\r\n", "Host ' a' is not an address" },                           // only one space is trimmed
+            { Head + "HOST:h\r\n", "HOST appears twice" },                                          // duplicate, other case
+            { Head + KeyLine + KeyLine, "Key appears twice" },                                      // duplicate key
+            { Head + "X:1\r\nx:2\r\n", "x appears twice" },                                         // duplicate of an unknown name
             { Head + "Key:\r\n", "Key has 0 characters; it must be 24" },                         // empty key
             { Head + "Key:4tAjitqO9So2Wu8lkrsq3w=\r\n", "Key has 23 characters" },                // one short
             { Head + "Key:4tAjitqO9So2Wu8lkrsq3w===\r\n", "Key has 25 characters" },              // one over
             { Head + "Key:4tAjitqO9So2 u8lkrsq3w==\r\n", "without spaces" },                      // inner space
-            { Head + "Lease:\r\n", "Lease '' is no token; it must be 1-64 characters" },          // empty lease
-            { Head + "Auth:root\r\n", "Auth 'root' is no scope; it must be node, operator or viewer" },
-            { Head + "Lease:a b\r\n", "Lease 'a b' is no token" },                                // bad character
-            { Head + "Lease:" + new string('x', 65) + "\r\n", "is no token" },                    // too long
+            { Head + "Lease:\r\n", "Lease '' is invalid; it must be 1-64 characters" },          // empty lease
+            { Head + "Auth:root\r\n", "Auth 'root' is not a scope; it must be node, operator or viewer" },
+            { Head + "Lease:a b\r\n", "Lease 'a b' is invalid" },                                // bad character
+            { Head + "Lease:" + new string('x', 65) + "\r\n", "is invalid" },                    // too long
             { Head + "Protocol:Clusters\r\n", "there is no Key line" },                           // no key
             { "CshBBrain\r\n" + KeyLine + "Protocol:Clusters\r\n", "there is no Host line" },     // no host
             { Head + KeyLine + "Protocol:http\r\n", "Protocol 'http' is not known; it must be Clusters" }, // unknown
@@ -212,7 +212,7 @@ public class HandshakeRequestReaderSpecs
             var bytes = Bytes.Of("CshBBrain\r\nX:" + new string('x', 2000));
 
             Assert.Equal(ReadStatus.NeedMore, Read(bytes[..1023]).Status);
-            Assert.Equal((ReadStatus.Violation, "the handshake takes more than 1024 bytes"), (Read(bytes[..1024]).Status, Read(bytes[..1024]).Reason));
+            Assert.Equal((ReadStatus.Violation, "the handshake exceeds 1024 bytes"), (Read(bytes[..1024]).Status, Read(bytes[..1024]).Reason));
         }
 
         [Fact]

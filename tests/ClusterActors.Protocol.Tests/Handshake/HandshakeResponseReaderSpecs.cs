@@ -50,16 +50,16 @@ public class HandshakeResponseReaderSpecs
 
     public static TheoryData<string, string> Refusals => new()
     {
-        { "CshBBrain\r\nError:no Key; give 24 characters\r\n", "refused by the far end: no Key; give 24 characters" },
-        { "CshBBrain\nerror: 服务器满了\n", "refused by the far end: 服务器满了" },                                   // any script, LF, other case
+        { "CshBBrain\r\nError:no Key; give 24 characters\r\n", "refused by the peer: no Key; give 24 characters" },
+        { "CshBBrain\nerror: 服务器满了\n", "refused by the peer: 服务器满了" },                                   // any script, LF, other case
         { "HTTP/1.1 400 Bad Request\r\n", "the first line is 'HTTP/1.1 400 Bad Request'; it must be CshBBrain" },
-        { "CshBBrain\r\nAccept:AAAAGLZrb9fS3Rj8WzExJdCsedg=\r\n", "does not answer the key that was sent" },         // another key
-        { "CshBBrain\r\nAccept:bEVeGLZrb9fS3Rj8WzExJdCsedg\r\n", "does not answer the key that was sent" },          // one character short
-        { "CshBBrain\r\nAccept:\r\n", "does not answer the key that was sent" },
+        { "CshBBrain\r\nAccept:AAAAGLZrb9fS3Rj8WzExJdCsedg=\r\n", "does not match the key that was sent" },         // another key
+        { "CshBBrain\r\nAccept:bEVeGLZrb9fS3Rj8WzExJdCsedg\r\n", "does not match the key that was sent" },          // one character short
+        { "CshBBrain\r\nAccept:\r\n", "does not match the key that was sent" },
         { "CshBBrain\r\nProtocol:Clusters\r\n", "there is no Accept line" },
         { "CshBBrain\r\nAccept:bEVeGLZrb9fS3Rj8WzExJdCsedg=\r\nProtocol:Protocol\r\n", "Protocol 'Protocol' is not known; it must be Clusters" },
-        { "CshBBrain\r\nHost:a\r\nHost:b\r\n", "Host comes twice" },
-        { "CshBBrain\r\n" + "X:" + new string('x', 1024), "the handshake response takes more than 1024 bytes" },
+        { "CshBBrain\r\nHost:a\r\nHost:b\r\n", "Host appears twice" },
+        { "CshBBrain\r\n" + "X:" + new string('x', 1024), "the handshake response exceeds 1024 bytes" },
     };
 
     [Theory]

@@ -59,7 +59,7 @@ public class HandshakeWriterSpecs
         var status = HandshakeResponseReader.TryRead(bytes, Example, 4096, out _, out _, out var reason);
 
         Assert.Equal(ReadStatus.Violation, status);
-        Assert.StartsWith("refused by the far end: 字", reason, StringComparison.Ordinal);
+        Assert.StartsWith("refused by the peer: 字", reason, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -32,17 +32,17 @@ public class WebSocketClientHandshakeSpecs
     }
 
     [Theory]
-    [InlineData("HTTP/1.1 503 Service Unavailable\r\nRetry-After: 5\r\n\r\nThis server is full.\n", "it answers 'HTTP/1.1 503 Service Unavailable': This server is full.")]
-    [InlineData("HTTP/1.1 502 Bad Gateway\r\n\r\n<html>", "it answers 'HTTP/1.1 502 Bad Gateway'")]
-    [InlineData("HTTP/1.1 101 Switching Protocols\r\nSec-WebSocket-Accept: x\r\n\r\n", "its Sec-WebSocket-Accept does not answer the key that was sent")]
-    [InlineData("HTTP/1.1 404 Not Found\n\n", "it answers 'HTTP/1.1 404 Not Found'")]
-    [InlineData("SSH-2.0-x\n", "its answer is no HTTP")]
+    [InlineData("HTTP/1.1 503 Service Unavailable\r\nRetry-After: 5\r\n\r\nThis server is full.\n", "the server responded with 'HTTP/1.1 503 Service Unavailable': This server is full.")]
+    [InlineData("HTTP/1.1 502 Bad Gateway\r\n\r\n<html>", "the server responded with 'HTTP/1.1 502 Bad Gateway'")]
+    [InlineData("HTTP/1.1 101 Switching Protocols\r\nSec-WebSocket-Accept: x\r\n\r\n", "Sec-WebSocket-Accept does not match the key that was sent")]
+    [InlineData("HTTP/1.1 404 Not Found\n\n", "the server responded with 'HTTP/1.1 404 Not Found'")]
+    [InlineData("SSH-2.0-x\n", "the response is not HTTP")]
     public void A_refusal_is_told_in_its_own_words(string answer, string reason) =>
         Assert.Equal((ReadStatus.Violation, false, 0, reason), Read(answer));
 
     [Fact]
     public void An_endless_head_is_refused() =>
-        Assert.Equal("its answer has a head of more than 16384 bytes", Read($"HTTP/1.1 101 x\r\nA: {new string('a', 17000)}").Reason);
+        Assert.Equal("the response head exceeds 16384 bytes", Read($"HTTP/1.1 101 x\r\nA: {new string('a', 17000)}").Reason);
 
     private static (ReadStatus Status, bool IsCshBBrain, int Consumed, string? Reason) Read(string answer)
     {

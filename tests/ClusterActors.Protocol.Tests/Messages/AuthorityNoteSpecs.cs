@@ -45,7 +45,7 @@ public class AuthorityNoteSpecs
     [Theory]
     [InlineData("action=60&x=%ff&seq=5", "x '%ff' must be UTF-8")]
     [InlineData("action=69&n=1&voters=a%c3%28&seq=5", "voters 'a%c3%28' must be UTF-8")]
-    [InlineData("action=64&n=1&n=2&seq=5", "parameter 'n' comes twice")]
+    [InlineData("action=64&n=1&n=2&seq=5", "parameter 'n' appears twice")]
     [InlineData("action=64&n&seq=5", "'n' is not name=value")]
     [InlineData("action=64&n=%4&seq=5", "n '%4' has a malformed escape")]
     public void A_bad_one_is_answered_like_every_request(string text, string words)

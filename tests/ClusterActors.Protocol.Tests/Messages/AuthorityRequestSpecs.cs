@@ -6,9 +6,9 @@ namespace ClusterActors.Protocol.Tests.Messages;
 
 public class AuthorityRequestSpecs
 {
-    private const string MoveNeeds = "action 6 needs either node, the server that is to take over, or ip, port and epoch, those of the holder";
+    private const string MoveNeeds = "action 6 needs either node (the next leader) or ip, port and epoch (the current leader)";
     private const string VotersMust = "must be 1-5 different addresses separated by commas, each host:port, as in 10.0.0.7:9292 or [::1]:9292";
-    private const string ConfirmMust = "confirm must be 1: it says that every voter which is not among voters is stopped";
+    private const string ConfirmMust = "confirm must be 1 to confirm that every voter not listed in voters is stopped";
 
     public static TheoryData<string, string> Refusals => new()
     {

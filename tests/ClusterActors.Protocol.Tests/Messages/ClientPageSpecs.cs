@@ -30,7 +30,7 @@ public class ClientPageSpecs
 
     [Theory]
     [InlineData("{}", "clients must be a JSON array")]
-    [InlineData("""[{"id":1}]""", "clients[0]: address must be a text")]
+    [InlineData("""[{"id":1}]""", "clients[0]: address must be a string")]
     [InlineData("""[{"id":-1,"address":"1.2.3.4:5"}]""", "clients[0]: id must be a whole number from 0")]
     [InlineData("""[{"id":1,"address":"here"}]""", "clients[0]: address 'here' must be an IP address and a port")]
     [InlineData("""[{"id":1,"address":"1.2.3.4:5","user":"a\nb"}]""", "clients[0]: user must have at most 128 characters, none of them a control character")]

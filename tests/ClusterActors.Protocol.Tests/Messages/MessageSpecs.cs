@@ -147,10 +147,10 @@ public class MessageSpecs
             { "action=0&&seq=5", "bad-request", "5", "'' is not name=value" },                                // empty part
             { "action=0&seq=5&key", "bad-request", "5", "'key' is not name=value" },                          // no =
             { "action=0&seq=5&=k", "bad-request", "5", "'=k' is not name=value" },                            // no name
-            { "action=0&seq=5&key=a&key=a", "bad-request", "5", "parameter 'key' comes twice" },
-            { "action=0&seq=5&x=a&y=1&x=b", "bad-request", "5", "parameter 'x' comes twice" },                // also an unknown one
-            { "action=9&action=9&seq=5", "bad-request", "5", "parameter 'action' comes twice" },
-            { "action=9&seq=5&seq=6", "bad-request", "5", "parameter 'seq' comes twice" },
+            { "action=0&seq=5&key=a&key=a", "bad-request", "5", "parameter 'key' appears twice" },
+            { "action=0&seq=5&x=a&y=1&x=b", "bad-request", "5", "parameter 'x' appears twice" },                // also an unknown one
+            { "action=9&action=9&seq=5", "bad-request", "5", "parameter 'action' appears twice" },
+            { "action=9&seq=5&seq=6", "bad-request", "5", "parameter 'seq' appears twice" },
             { "action=0&seq=5&key=%", "bad-request", "5", "key '%' has a malformed escape" },
             { "action=0&seq=5&key=%4", "bad-request", "5", "malformed escape" },
             { "action=0&seq=5&key=%4g", "bad-request", "5", "malformed escape" },
@@ -159,7 +159,7 @@ public class MessageSpecs
             { "action=0&seq=5&key=", "bad-request", "5", "key '' must be 1-256 characters" },
             { "action=0&seq=5&key=" + new string('k', 257), "bad-request", "5", "must be 1-256 characters" },
             { "action=0&seq=5&explain=yes", "bad-request", "5", "explain 'yes' must be 0 or 1" },
-            { "action=0&seq=5&avoid=", "bad-request", "5", "avoid holds ''; a key must have 1-1024 bytes of UTF-8" },
+            { "action=0&seq=5&avoid=", "bad-request", "5", "avoid contains ''; a key must have 1-1024 bytes of UTF-8" },
             { "action=0&seq=5&avoid=1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17", "bad-request", "5", "must be 1-16 node ids" },
             { "action=0&seq=5&origin=", "bad-request", "5", "origin '' must be a node id: 1-128 bytes of UTF-8 without control characters" },
             { "action=9&seq=" + new string('5', 33), "bad-request", null, "must be at most 32 characters" },
@@ -190,7 +190,7 @@ public class MessageSpecs
             { "action=1&node=a%0Ab", "bad-request", null, "node 'a?b' must be" },                             // would forge a log line
             { "action=1&coreCount=x&port=y&seq=5", "bad-request", "5", "coreCount 'x' must be" },             // the first of two
             { "action=1&coreCount=x&seq=5&q=%", "bad-request", "5", "q '%' has a malformed escape" },         // the form comes first
-            { "action=1&coreCount=x&coreCount=1", "bad-request", null, "parameter 'coreCount' comes twice" },
+            { "action=1&coreCount=x&coreCount=1", "bad-request", null, "parameter 'coreCount' appears twice" },
             { "action=1&coreCount=x&seq=%fe", "bad-request", null, "seq '%fe' must be at most" },             // so does the seq
             { "coreCount=x&action=1&seq=5", "bad-request", "5", "coreCount 'x' must be" },
             { "coreCount=x&action=77&seq=5", "unknown-action", "5", "action 77 is not known here" },

@@ -12,7 +12,7 @@ public class RegisterSpecs
     }
 
     [Theory]
-    [InlineData("action=48", "action 48 needs name, the register that is meant")]
+    [InlineData("action=48", "action 48 needs name (the register)")]
     [InlineData("action=48&name=", "name '' must be 1-128 bytes of UTF-8 without control characters")]
     [InlineData("action=48&name=a%0Ab", "name 'a%0Ab' must be 1-128 bytes")]
     [InlineData("action=48&name=a&revision=1", "needs both revision and value to change a register")]
@@ -20,7 +20,7 @@ public class RegisterSpecs
     [InlineData("action=48&name=a&value=x&revision=-1", "revision '-1' must be a whole number from 0 to 9007199254740992")]
     [InlineData("action=48&name=a&value=x&revision=9007199254740993", "must be a whole number from 0 to 9007199254740992")]
     [InlineData("action=48&name=a&revision=1&value=%ff", "value '%ff' must be at most 4096 bytes of UTF-8")]
-    [InlineData("action=73", "action 73 needs origin, whose data it is about")]
+    [InlineData("action=73", "action 73 needs origin (the local store)")]
     [InlineData("action=73&origin=", "origin '' must be 1-128 bytes")]
     public void A_bad_request_is_refused_in_words(string text, string words) => Assert.Contains(words, RefusalOf($"{text}&seq=5"), StringComparison.Ordinal);
 
@@ -50,8 +50,8 @@ public class RegisterSpecs
     [Theory]
     [InlineData("action=1000", "the reply has no revision")]
     [InlineData("action=1000&revision=x", "revision 'x' must be a whole number")]
-    [InlineData("action=1000&revision=1", "revision 1 goes with a value of at most 4096 bytes")]
-    [InlineData("action=1000&revision=0&value=a", "revision 0 goes with no value")]
+    [InlineData("action=1000&revision=1", "revision 1 must have a value of at most 4096 bytes")]
+    [InlineData("action=1000&revision=0&value=a", "revision 0 must have no value")]
     [InlineData("action=2000&code=timeout&msg=late&revision=1&value=a", "the reply is timeout: late")]
     public void What_is_none_is_said_to_be_none(string text, string words)
     {

@@ -56,7 +56,7 @@ public class ReplyContentSpecs
         [InlineData("ip=1&port=1&node=n&lease=a b&expires=1", "lease 'a b' must be 1-64 characters")]
         [InlineData("ip=1&port=1&node=n&lease=l&expires=1.5", "expires '1.5' must be a whole number")]
         [InlineData("ip=1&port=1&node=n&lease=l&expires=1&epoch=-1", "epoch '-1' must be a whole number from 0 to 9223372036854775807")]
-        [InlineData("ip=1&port=1&node=n&lease=l&expires=1&explain=x", "explain is no JSON")]
+        [InlineData("ip=1&port=1&node=n&lease=l&expires=1&explain=x", "explain is not valid JSON")]
         [InlineData("ip=1&port=1&node=n&lease=l&expires=1&explain={}", "explain must be a JSON array")]
         [InlineData("ip=1&port=1&node=n&lease=l&expires=1&explain=[1]", "explain[0]: it must be an object")]
         [InlineData("ip=1&port=1&node=n&lease=l&expires=1&explain=[{\"node\":\"a\",\"state\":\"best\",\"reason\":\"\"}]", "state must be up, late, unreachable, draining or gone")]
@@ -148,8 +148,8 @@ public class ReplyContentSpecs
         [InlineData("holder", "9292", "holder '9292' must be host:port")]
         [InlineData("since", "-5", "since '-5' must be a whole number from 0 to 9223372036854775807")]
         [InlineData("voters", "{}", "voters must be a JSON array")]
-        [InlineData("voters", "[", "voters is no JSON")]
-        [InlineData("voters", "[{}]", "voters[0]: address must be a text")]
+        [InlineData("voters", "[", "voters is not valid JSON")]
+        [InlineData("voters", "[{}]", "voters[0]: address must be a string")]
         [InlineData("voters", """[{"address":"a:1"},{"address":"a"}]""", "voters[1]: address 'a' must be host:port")]
         [InlineData("voters", """[{"address":"a:1","linked":1}]""", "voters[0]: linked must be true or false")]
         [InlineData("voters", """[{"address":"a:1","admitted":"yes"}]""", "voters[0]: admitted must be true or false")]
@@ -256,9 +256,9 @@ public class ReplyContentSpecs
         [InlineData("""[{"node":"n","state":"up","ip":"i","new":{"a":[1]},"also":null,"flag":true}]""", null)] // unknown members
         [InlineData("""[{"node":"n","state":"up","ip":"i","ports":[],"leases":["a"],"cpuUsage":100}]""", null)]
         [InlineData("""[{"node":"n","state":"up","ip":"i","member":"asleep"}]""", null)] // a word of a newer manager
-        [InlineData("""[{"state":"up","ip":"i"}]""", "nodes[0]: node must be a text")]
-        [InlineData("""[{"node":7,"state":"up","ip":"i"}]""", "nodes[0]: node must be a text")]
-        [InlineData("""[{"node":"\ud800","state":"up","ip":"i"}]""", "nodes[0]: node must be a text")] // half a surrogate pair
+        [InlineData("""[{"state":"up","ip":"i"}]""", "nodes[0]: node must be a string")]
+        [InlineData("""[{"node":7,"state":"up","ip":"i"}]""", "nodes[0]: node must be a string")]
+        [InlineData("""[{"node":"\ud800","state":"up","ip":"i"}]""", "nodes[0]: node must be a string")] // half a surrogate pair
         [InlineData("""[{"node":"n","state":"UP","ip":"i"}]""", "nodes[0]: state must be up")]
         [InlineData("""[{"node":"n","state":"up","ip":"i","coreCount":-1}]""", "nodes[0]: coreCount '-1' must be a whole number")]
         [InlineData("""[{"node":"n","state":"up","ip":"i","coreCount":1.5}]""", "nodes[0]: coreCount '1.5' must be a whole number")]
@@ -267,7 +267,7 @@ public class ReplyContentSpecs
         [InlineData("""[{"node":"n","state":"up","ip":"i","ports":[80,[81]]}]""", "nodes[0]: ports '80,[81]' must be")]
         [InlineData("""[{"node":"n","state":"up","ip":"i","version":"\ud800"}]""", "nodes[0]: version '' must be")]
         [InlineData("""[{"node":"n","state":"up","ip":"i"},3]""", "nodes[1]: it must be an object")]
-        [InlineData("""[{"node":"n"]""", "nodes is no JSON")]
+        [InlineData("""[{"node":"n"]""", "nodes is not valid JSON")]
         public void Unknown_members_are_ignored_and_wrong_ones_named(string nodes, string? words)
         {
             var reply = Reply.Done(new("count", "1"), new("epoch", "0"), new("manager", "m"), new("nodes", nodes));
