@@ -4,9 +4,9 @@ using System.Numerics;
 namespace ClusterActors.Transport.Connections;
 
 /// <summary>
-/// Memory for what waits to be sent or to be complete. Small pieces come from the pool of the whole process; it would keep large ones by the hundred after a
-/// burst, so of these only a few are kept. Of the largest, such as views of a large fleet once a second, two are kept until memory is cleaned up: to make each anew
-/// would have it cleaned up once a second.
+/// Buffers for pending output and incomplete input. Small ones come from the shared pool. That pool would retain hundreds of
+/// large ones after a burst, so these use a small separate pool. Two of the largest are cached until the next GC: allocating
+/// one every second, for the view of a large fleet, would trigger a GC every second.
 /// </summary>
 internal static class Buffers
 {
@@ -14,7 +14,7 @@ internal static class Buffers
     private const int LargestKept = 4 * 1024 * 1024;
     private const int KeptOfEachSize = 8;
 
-    // Sizes of 1, 2, 4 and 8 KiB, and so many bytes of each.
+    // The thread-local cache holds buffers of 1, 2, 4 and 8 KiB, up to NearBytes per size.
     private const int SmallestNearLog2 = 10;
     private const int NearSizes = 4;
     private const int NearBytes = 256 * 1024;
@@ -27,12 +27,12 @@ internal static class Buffers
     private static Stack<byte[]>[]? _near;
 
     /// <summary>
-    /// Has the calling thread keep short buffers for itself. A loop needs one for each connection of a round; the pool of the process keeps a single one for a
-    /// thread, and the others behind a lock.
+    /// Enables a cache of small buffers for the calling thread. A loop needs one buffer per connection in a round, but the
+    /// shared pool caches only one per thread and takes a lock for the rest.
     /// </summary>
     public static void KeepOnThisThread() => _near = [.. Enumerable.Range(0, NearSizes).Select(_ => new Stack<byte[]>())];
 
-    /// <summary>An array of at least that length, with anything in it.</summary>
+    /// <summary>Rents an uninitialized array of at least the given length.</summary>
     public static byte[] Rent(int length)
     {
         if (NearOf(length) is { } near && near.TryPop(out var buffer))
@@ -40,7 +40,6 @@ internal static class Buffers
         return length > LargestKept ? RentLargest(length) : PoolOf(length).Rent(length);
     }
 
-    /// <summary>Gives back what <see cref="Rent"/> gave.</summary>
     public static void Return(byte[] buffer)
     {
         if (NearOf(buffer.Length) is { } near && near.Count * buffer.Length < NearBytes)
@@ -67,7 +66,7 @@ internal static class Buffers
 
     private static byte[] RentLargest(int length)
     {
-        // A longer one would count for more than what is in it.
+        // Reuse only an exact size. A longer buffer would overstate the memory in use.
         var size = (int)Math.Min(BitOperations.RoundUpToPowerOf2((uint)length), (uint)Array.MaxLength);
         for (var i = 0; i < Largest.Length; i++)
         {

@@ -11,8 +11,9 @@ using ClusterActors.Transport.Tls;
 namespace ClusterActors.Transport.Connections;
 
 /// <summary>
-/// One TCP connection: hands what arrives to its <see cref="ConnectionActor"/>, and sends what the actor writes to
-/// <see cref="Output"/> once the actor has returned. Every member is used on the thread of the loop that owns it.
+/// A TCP connection. It passes received bytes to its <see cref="ConnectionActor"/>, and sends what the actor wrote to
+/// <see cref="Output"/> after the actor returns. Use its members only on the thread of its event loop, unless stated
+/// otherwise.
 /// </summary>
 public sealed class Connection : IChannelHandler
 {
@@ -46,41 +47,41 @@ public sealed class Connection : IChannelHandler
         LocalPort = ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
-    /// <summary>Number of the connection in this process, for logs.</summary>
+    /// <summary>The connection id within this process, for logs.</summary>
     public ConnectionId Id { get; }
 
     /// <summary>
-    /// Address and port of the far end; an IPv4 address is shown as one even where a dual-stack port took it. To be set where a proxy says whom it passes on.
+    /// The peer's address and port. IPv4-mapped addresses appear as IPv4. Set it when a proxy reports the original client.
     /// </summary>
     public IPEndPoint Remote { get; set; }
 
-    /// <summary>Port on this side.</summary>
+    /// <summary>The local port.</summary>
     public int LocalPort { get; }
 
-    /// <summary>Bounds of its output and of its closing. Others may be set for a connection that turns out to carry more than most.</summary>
+    /// <summary>The output and close limits. Replace them for a connection that carries more traffic than usual.</summary>
     public ConnectionSettings Settings { get; set; }
 
-    /// <summary>Whether and how it is encrypted; to be set before it is opened. By default it is not.</summary>
+    /// <summary>The TLS role; by default none. Set it before the connection opens.</summary>
     public TlsRole? Tls { get; set; }
 
-    /// <summary>Reads what may come ahead of everything else; to be set before it is opened. By default nothing does.</summary>
+    /// <summary>Reads a preface that precedes all other input; by default none. Set it before the connection opens.</summary>
     public IPreface? Preface { get; set; }
 
-    /// <summary>What TLS has come to; <see langword="null"/> before it is opened, and where it is not to be encrypted.</summary>
+    /// <summary>The TLS handshake result; <see langword="null"/> before the connection opens, or without TLS.</summary>
     public ITlsOutcome? TlsOutcome => _channel as ITlsOutcome;
 
-    /// <summary>Asks the operating system at the far end whether it is there.</summary>
+    /// <summary>Checks with TCP keep-alive whether the peer's host is reachable.</summary>
     public TcpProbe Probe => _probe ??= new TcpProbe(_socket);
 
-    /// <summary>Whether it serves the other connections of this node, and so is to end after them.</summary>
+    /// <summary>Whether this node's other connections depend on this one, so that it must close after them.</summary>
     public bool IsLast { get; private set; }
 
-    /// <summary>Number of the lane it belongs to, which stays the same when the lane moves to another loop.</summary>
+    /// <summary>The number of its lane, which stays the same when the lane moves to another loop.</summary>
     public int LaneNumber => _lane.Number;
 
     /// <summary>
-    /// Where to write what is to be sent. It goes out after the actor has handled its present message. What is written when
-    /// nothing can be sent any more is dropped.
+    /// The output buffer. It is sent after the actor has handled its current message. Bytes written after the sending side
+    /// has closed are dropped.
     /// </summary>
     public IBufferWriter<byte> Output
     {
@@ -94,35 +95,32 @@ public sealed class Connection : IChannelHandler
         }
     }
 
-    /// <summary>
-    /// Bytes that its actor has taken and keeps, because the message that they belong to has not arrived as a whole: fragments, for one.
-    /// </summary>
+    /// <summary>The number of bytes that the actor has consumed but buffers for an incomplete message, such as fragments.</summary>
     public int KeptInput { get; set; }
 
     /// <summary>Bytes written and not yet sent.</summary>
     public int PendingOutput => _writer.Length;
 
-    /// <summary>Whether so little waits that more may be written for a far end that reads slowly: at most half of the high water.</summary>
+    /// <summary>Whether pending output is at most half the high-water mark, so that more can be written to a slow peer.</summary>
     public bool IsOutputLow => _writer.IsBelowLowWater;
 
-    /// <summary>Whether output waits for the far end to read.</summary>
+    /// <summary>Whether output is blocked because the peer is not reading.</summary>
     public bool IsStuck => _clock.IsStuck;
 
-    /// <summary>Whether the connection is past the point where it takes input from the far end.</summary>
+    /// <summary>Whether the connection is closing and accepts no more input.</summary>
     public bool IsClosing => _stage >= ConnectionStage.Flushing;
 
-    /// <summary>How long ago it came to its loop.</summary>
+    /// <summary>The time since an event loop accepted the connection.</summary>
     public TimeSpan Age => Loop.Elapsed(_since);
 
-    /// <summary>How long ago the last bytes arrived; time in which reading was paused does not count.</summary>
+    /// <summary>The time since bytes last arrived, excluding time in which reading was paused.</summary>
     public TimeSpan IdleTime => Loop.Elapsed(_clock.QuietSince);
 
     internal int Slot { get; set; } = -1;
 
-    /// <summary>Where it is served now.</summary>
     internal IoLoop Loop => _lane.Loop;
 
-    /// <summary>From now on it <see cref="IsLast"/>.</summary>
+    /// <summary>Sets <see cref="IsLast"/>.</summary>
     public void EndLast()
     {
         if (!IsLast && _stage != ConnectionStage.Ended)
@@ -130,23 +128,23 @@ public sealed class Connection : IChannelHandler
         IsLast = true;
     }
 
-    /// <summary>Asks for one call at the end of the loop's present round.</summary>
+    /// <summary>Requests one callback at the end of the loop's current round.</summary>
     public void AtRoundEnd(IRoundEnd gatherer) => Loop.AtRoundEnd(gatherer);
 
-    /// <summary>Whether this is called on the thread that owns the socket. May be asked on any thread.</summary>
+    /// <summary>Whether the caller is on the connection's event loop. Thread-safe.</summary>
     public bool IsOnThisThread => Loop.IsCurrent;
 
-    /// <summary>Runs something on the thread that owns the socket. Called on any thread; an exception in it would end the loop.</summary>
+    /// <summary>Runs work on the connection's event loop. Thread-safe. The work must not throw, or the loop terminates.</summary>
     public void Post(IRunnable run) => _lane.Execute(run);
 
-    /// <summary>Tells its actor something; on the thread that owns the socket an idle actor handles it at once. Called on any thread.</summary>
+    /// <summary>Sends a message to the actor. On the event loop, an idle actor handles it immediately. Thread-safe.</summary>
     public void Tell(object message)
     {
         if (Loop is not { IsCurrent: true } loop || LiveActor is not { } actor || !loop.TryInvoke(actor, message))
             Actor.Tell(message, ActorRefs.NoSender);
     }
 
-    /// <summary>Sends bytes that are kept once for all connections that send them, behind what was written before.</summary>
+    /// <summary>Sends a range of a shared buffer after any earlier output.</summary>
     public void Send(SharedOutput shared, int start, int end)
     {
         ArgumentNullException.ThrowIfNull(shared);
@@ -161,41 +159,43 @@ public sealed class Connection : IChannelHandler
             _writer.Write(source);
     }
 
-    /// <summary>Calls back, on the loop's thread, once everything that its connections have waiting now has had its turn to be sent.</summary>
+    /// <summary>Calls back on the event loop after all currently queued output of that loop has had its turn to be sent.</summary>
     public void AfterOutput(Action call) => Loop.QueueBehind(call);
 
-    /// <summary>A whole message has arrived: what is left is of another one, which has its own time to arrive.</summary>
+    /// <summary>Reports that a message is complete, which restarts the message timeout for the remaining bytes.</summary>
     public void MessageArrived() => _arriving.End();
 
-    /// <summary>Sends what was written now, so that it leaves apart from what is written after it.</summary>
+    /// <summary>Sends pending output now, separately from later writes.</summary>
     public void FlushOutput() => _writer.Flush();
 
     internal IActorRef Actor { get; set; } = ActorRefs.Nobody;
 
-    /// <summary>The actor itself, from its start until it fails or stops.</summary>
+    /// <summary>The actor instance, from its start until it fails or stops.</summary>
     internal ConnectionActor? LiveActor { get; set; }
 
-    /// <summary>Whose loops serve it.</summary>
     internal LoopGroup Group { get; }
 
     internal bool IsPaused => _reader.IsPaused;
 
     internal bool DiscardsInput => _reader.IsDiscarding;
 
-    /// <summary>Asks for one <see cref="ConnectionEvents.OutputRanLow"/>, once <see cref="IsOutputLow"/> has come to hold.</summary>
+    /// <summary>Requests one <see cref="ConnectionEvents.OutputRanLow"/> when <see cref="IsOutputLow"/> becomes true.</summary>
     public void TellWhenOutputIsLow() => _tellsOfLowOutput = true;
 
-    /// <summary>Reads no more until <see cref="ResumeReading"/>; what is left of the bytes at hand comes again then.</summary>
+    /// <summary>Stops reading until <see cref="ResumeReading"/>, which redelivers any unconsumed bytes.</summary>
     public void PauseReading() => _reader.Pause();
 
-    /// <summary>Reads on.</summary>
+    /// <summary>Resumes reading.</summary>
     public void ResumeReading()
     {
         if (_reader.Resume())
             ListensAgain();
     }
 
-    /// <summary>Asks for one <see cref="ConnectionEvents.DeadlinePassed"/>; replaces an earlier deadline. <see langword="null"/> asks for none.</summary>
+    /// <summary>
+    /// Schedules one <see cref="ConnectionEvents.DeadlinePassed"/>, replacing any earlier deadline. <see langword="null"/>
+    /// cancels it.
+    /// </summary>
     public void SetDeadline(TimeSpan? after)
     {
         // A closing connection has a deadline of its own.
@@ -204,19 +204,20 @@ public sealed class Connection : IChannelHandler
     }
 
     /// <summary>
-    /// Asks for <see cref="ConnectionEvents.WentIdle"/>, once for each silence that lasts that long; set again, it is told again.
-    /// <see langword="null"/> asks for none.
+    /// Requests one <see cref="ConnectionEvents.WentIdle"/> for each period without input that reaches the limit. Setting
+    /// the limit again rearms the event; <see langword="null"/> disables it.
     /// </summary>
     public void SetIdleLimit(TimeSpan? limit) => _clock.SetIdleLimit(limit is { } value ? Loop.Ticks(value) : long.MaxValue);
 
-    /// <summary>Asks for <see cref="ConnectionEvents.SentNothing"/>, each time that nothing has been sent for so long.</summary>
+    /// <summary>Requests <see cref="ConnectionEvents.SentNothing"/> each time the limit passes without output.</summary>
     public void SetQuietLimit(TimeSpan limit) => _clock.SetQuietLimit(Loop.Ticks(limit));
 
     /// <summary>
-    /// Sends what waits, then closes; the far end is given a short time to see it. Input is discarded from now on. The actor gets
-    /// <see cref="ConnectionEvents.Disconnected"/> when it is done.
+    /// Sends pending output, then closes, waiting briefly for the peer to close too. Further input is discarded. The actor
+    /// receives
+    /// <see cref="ConnectionEvents.Disconnected"/> at the end.
     /// </summary>
-    /// <param name="limit">How long that may take at most; <see langword="null"/>: as long as the settings say.</param>
+    /// <param name="limit">The timeout; <see langword="null"/> for the configured one.</param>
     public void Close(TimeSpan? limit = null)
     {
         if (_stage == ConnectionStage.New)
@@ -231,10 +232,7 @@ public sealed class Connection : IChannelHandler
         _writer.Queue();
     }
 
-    /// <summary>
-    /// Closes at once, with a reset when something was still to be sent. The actor is told nothing: it is the one that asks, and
-    /// stops by itself.
-    /// </summary>
+    /// <summary>Closes immediately, with a reset if output is pending. The calling actor is not notified and must stop itself.</summary>
     public void Abort()
     {
         _reader.Discard();
@@ -251,8 +249,8 @@ public sealed class Connection : IChannelHandler
     void IChannelHandler.OnWritable(int sent) => _writer.OnWritable(sent);
 
     /// <summary>
-    /// Called on the loop's thread when the far end has closed its side or broken the connection, even while it is not read; what it sent before that may still
-    /// have to be read. Only epoll tells.
+    /// Called on the event loop when the peer closes its side or resets the connection, even while reading is paused.
+    /// Earlier input may still be unread. Only epoll reports this without a read.
     /// </summary>
     internal Action? WhenFarEndEnds { get; set; }
 
@@ -262,13 +260,13 @@ public sealed class Connection : IChannelHandler
     /// </summary>
     internal bool DefersEnd { get; set; }
 
-    /// <summary>Whether the connection is broken, and not only closed at the far end, which may still read then.</summary>
+    /// <summary>Whether the connection is broken, as opposed to half-closed by a peer that may still read.</summary>
     internal bool IsBroken => _stage == ConnectionStage.Ended || _socket.Poll(0, SelectMode.SelectError);
 
-    /// <summary>Finds bytes that its actor is being given in the buffer they lie in; without an array when they lie elsewhere.</summary>
+    /// <summary>Locates bytes being delivered to the actor in their buffer. The segment has no array if they are elsewhere.</summary>
     internal ArraySegment<byte> Locate(ReadOnlySpan<byte> bytes) => _reader.Locate(bytes);
 
-    /// <summary>Begins to read; called by the actor when it starts.</summary>
+    /// <summary>Starts reading; called by the actor when it starts.</summary>
     internal void Open()
     {
         if (_stage == ConnectionStage.Ended)
@@ -289,17 +287,17 @@ public sealed class Connection : IChannelHandler
             _writer.Queue();
     }
 
-    /// <summary>Whether a loop, on whose thread this is called, serves it; what a loop has queued for it before it went is out of date.</summary>
+    /// <summary>Whether the calling loop still serves this connection. Work queued before a move is stale.</summary>
     internal bool IsAt(IoLoop loop) => _lane.Loop == loop;
 
-    /// <summary>Its lane goes to another loop: the socket is not watched for a moment, and nothing is lost by that.</summary>
+    /// <summary>Detaches the socket while its lane moves to another loop. No events are lost.</summary>
     internal void LeaveLoop()
     {
         if (_channel is not null)
             Loop.Poller.Detach(_channel.Watched);
     }
 
-    /// <summary>Its lane has come to another loop.</summary>
+    /// <summary>Attaches the socket to its lane's new loop.</summary>
     internal void ArriveAtLoop()
     {
         if (_channel is null || _stage == ConnectionStage.Ended)
@@ -322,11 +320,10 @@ public sealed class Connection : IChannelHandler
 
     internal void Flush() => _writer.Flush();
 
-    /// <summary>Sends what waited for its turn behind others.</summary>
-    /// <returns>How many bytes were sent.</returns>
+    /// <summary>Sends deferred output and returns the number of bytes sent.</summary>
     internal int FlushAll() => _writer.FlushAll();
 
-    /// <summary>The actor has taken bytes: keeps the rest, and sends what it wrote.</summary>
+    /// <summary>Buffers the bytes that the actor did not consume, and sends its output.</summary>
     internal void Delivered(Received received, int consumed, int needed)
     {
         _reader.Delivered(received, consumed, needed);
@@ -335,10 +332,10 @@ public sealed class Connection : IChannelHandler
             _writer.FlushAnswers();
     }
 
-    /// <summary>Looks at the time limits; called about twice a second.</summary>
+    /// <summary>Checks the timeouts; called about twice a second.</summary>
     internal void Sweep(long now)
     {
-        // TLS may hold a part of what it has shown to nobody.
+        // TLS may be buffering input that it has not delivered yet.
         CountInput();
         if (_stage == ConnectionStage.New && Loop.Elapsed(_clock.QuietSince) > Settings.CloseTimeout)
             Abort();
@@ -354,10 +351,10 @@ public sealed class Connection : IChannelHandler
             Actor.Tell(ConnectionEvents.SentNothing.Instance, ActorRefs.NoSender);
     }
 
-    /// <summary>The far end lives: it has sent something, or could not be heard until now.</summary>
+    /// <summary>Restarts the idle timer, after input arrived or reading resumed.</summary>
     internal void Heard() => _clock.Heard(Loop.Now);
 
-    /// <summary>Some output has left.</summary>
+    /// <summary>Called when some output has been sent.</summary>
     internal void Progressed()
     {
         _clock.Progressed(Loop.Now);
@@ -371,7 +368,7 @@ public sealed class Connection : IChannelHandler
         Actor.Tell(ConnectionEvents.OutputRanLow.Instance, ActorRefs.NoSender);
     }
 
-    /// <summary>Output waits for the far end to read.</summary>
+    /// <summary>Called when output is blocked because the peer is not reading.</summary>
     internal void Stuck(bool aboveHighWater)
     {
         _clock.Stuck(Loop.Now);
@@ -379,14 +376,14 @@ public sealed class Connection : IChannelHandler
             Choke();
     }
 
-    /// <summary>So much waits that the far end is not read until half of it has left.</summary>
+    /// <summary>Applies backpressure: stops reading until output drops to half the high-water mark.</summary>
     internal void Choke()
     {
         if (_stage == ConnectionStage.Open)
             _reader.Choke();
     }
 
-    /// <summary>All output has left.</summary>
+    /// <summary>Called when all output has been sent.</summary>
     internal void Flushed()
     {
         if (_stage != ConnectionStage.Flushing)
@@ -398,7 +395,7 @@ public sealed class Connection : IChannelHandler
             _channel!.ShutdownSend();
     }
 
-    /// <summary>The far end sends no more. What it is still owed goes out before the connection ends.</summary>
+    /// <summary>Handles the end of the peer's stream. Pending output is still sent before the connection closes.</summary>
     internal void EndOfStream(bool insideFrame)
     {
         _farEndClosed = true;
@@ -413,22 +410,20 @@ public sealed class Connection : IChannelHandler
     internal void Broken(SocketError error) =>
         Disconnect(IsClosing ? _end : ConnectionEnd.Broken, _stage == ConnectionStage.Lingering ? SocketError.Success : error);
 
-    /// <summary>What it holds of the memory that all connections use together.</summary>
-    /// <param name="isOutput">Whether output is meant, or unfinished messages.</param>
-    /// <returns>Without weight: nothing, or it has a bound of its own.</returns>
+    /// <summary>Measures its share of total output or input memory. The weight is 0 if it uses none or has its own limit.</summary>
     internal EvictionActor.Holder Weigh(bool isOutput)
     {
         if (!Settings.CountsInTotals || _stage == ConnectionStage.Ended)
             return default;
 
-        // Who is stuck reads slowly; what waits for others is only waiting for its turn.
+        // Only blocked connections are slow readers. The others are just waiting for their turn to send.
         if (isOutput)
             return IsStuck ? new EvictionActor.Holder(this, _writer.OwnLength, _writer.Length - _writer.OwnLength, _writer.Length) : default;
 
         return IsClosing ? default : _arriving.Weigh(this, Loop);
     }
 
-    /// <summary>Makes room for the others.</summary>
+    /// <summary>Closes the connection to free memory.</summary>
     internal void Evict(bool isOutput)
     {
         if (isOutput)
@@ -445,7 +440,7 @@ public sealed class Connection : IChannelHandler
             Actor.Tell(new ConnectionEvents.MessageGivenUp(isLate), ActorRefs.NoSender);
     }
 
-    // Time in which it was not read is not the far end's.
+    // Time in which reading was paused does not count against the peer.
     private void ListensAgain()
     {
         Heard();
@@ -490,63 +485,61 @@ public sealed class Connection : IChannelHandler
     }
 }
 
-/// <summary>How far a connection is.</summary>
 internal enum ConnectionStage
 {
-    /// <summary>Left when its actor starts.</summary>
+    /// <summary>The actor has not started yet.</summary>
     New,
 
-    /// <summary>Left by Close, by the end of the stream while output waits, or by the end of it all.</summary>
+    /// <summary>Lasts until Close, the end of the stream, or a disconnect.</summary>
     Open,
 
-    /// <summary>The last output goes out. Left when it is sent.</summary>
+    /// <summary>Sending the remaining output.</summary>
     Flushing,
 
-    /// <summary>All is sent and FIN as well. Left when the far end closes, or by the deadline.</summary>
+    /// <summary>All output and FIN are sent. Lasts until the peer closes or the deadline passes.</summary>
     Lingering,
 
     /// <summary>The socket is closed.</summary>
     Ended,
 }
 
-/// <summary>Bounds of one connection's output and of its closing. Section <c>connection</c> of the configuration.</summary>
+/// <summary>The output and close limits of a connection. Section <c>connection</c> of the configuration.</summary>
 public sealed record ConnectionSettings
 {
-    /// <summary>Waiting output, in bytes, from which on the peer is not read until half of it has gone out.</summary>
+    /// <summary>Pending output, in bytes, above which reading pauses until the output drops to half this value.</summary>
     public int OutputHighWater { get; init; } = 256 * 1024;
 
-    /// <summary>Waiting output, in bytes, above which nothing more may be written: the connection is closed as a slow consumer then.</summary>
+    /// <summary>Pending output, in bytes, above which a further write closes the connection as a slow consumer.</summary>
     public int OutputLimit { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>
-    /// Output, in bytes, that may wait for all connections of the process together; above it those for which the most waits are closed.
+    /// The limit on pending output across all connections, in bytes. Above it, the connections with the most output are closed.
     /// </summary>
     public int TotalOutputLimit { get; init; } = int.MaxValue;
 
     /// <summary>
-    /// Bytes of unfinished messages that all connections of the process may hold together; above it those that have held the most for the longest are closed.
+    /// The limit on incomplete input across all connections, in bytes. Above it, those that buffered the most for longest
+    /// are closed.
     /// </summary>
     public int TotalInputLimit { get; init; } = int.MaxValue;
 
     /// <summary>
-    /// Whether the connection counts towards the two limits of all together. One between servers that has proven to be one has bounds of its own, and is not closed
-    /// for what others send.
+    /// Whether the connection counts towards the two total limits. An authenticated link between servers has its own limits
+    /// and is not closed because of other traffic.
     /// </summary>
     public bool CountsInTotals { get; init; } = true;
 
-    /// <summary>
-    /// How long a message may take to arrive, and as long again for each MiB of it that has; <see langword="null"/>: as long as it likes.
-    /// </summary>
+    /// <summary>The time allowed to receive a message, plus the same again per MiB received; <see langword="null"/> for no limit.</summary>
     public TimeSpan? MessageTimeout { get; init; }
 
-    /// <summary>How long output may wait without one byte leaving before the connection is closed as a slow consumer.</summary>
+    /// <summary>How long output may be blocked without progress before the connection is closed as a slow consumer.</summary>
     public TimeSpan SlowConsumerTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a closing connection may take to send its last output and to see the far end close.</summary>
+    /// <summary>How long a closing connection may take to send its remaining output and see the peer close.</summary>
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(2);
 }
 
-/// <summary>Number of a TCP connection, unique within the process.</summary>
+/// <summary>The id of a TCP connection, unique within the process.</summary>
 public readonly record struct ConnectionId(long Value)
 {
     /// <inheritdoc/>

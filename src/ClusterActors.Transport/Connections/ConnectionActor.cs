@@ -7,12 +7,12 @@ using Akka.Event;
 namespace ClusterActors.Transport.Connections;
 
 /// <summary>
-/// The actor of one connection. It runs on the loop that owns the socket, so it may use <see cref="Connection"/> directly, and
-/// ends with it: when the connection is over the actor stops, and when the actor stops or fails the connection is closed.
+/// The actor of one connection. It runs on the connection's event loop, so it may use <see cref="Connection"/> directly. It
+/// stops when the connection ends, and the connection closes when the actor stops or fails.
 /// </summary>
 public abstract class ConnectionActor(Connection connection) : UntypedActor
 {
-    /// <summary>Brings what was thrown past the mailbox to where the supervisor hears of it.</summary>
+    /// <summary>Carries an exception from a direct call through the mailbox, so that the supervisor sees it.</summary>
     private sealed record Thrown(ExceptionDispatchInfo Failure) : INoSerializationVerificationNeeded;
 
     private readonly ActorCell _cell = (ActorCell)Context;
@@ -35,10 +35,10 @@ public abstract class ConnectionActor(Connection connection) : UntypedActor
     }
 
     /// <summary>
-    /// Handles a message as its mailbox would, if that is empty and no other actor runs on this thread. The mailbox is made for senders on any thread, and costs
-    /// as much as all the rest of a short message. Called on the loop's thread; never throws.
+    /// Handles a message directly if the mailbox is empty and no other actor runs on this thread. The thread-safe mailbox
+    /// costs as much as all other processing of a short message. Call it on the event loop; it never throws.
     /// </summary>
-    /// <returns>Whether it did.</returns>
+    /// <returns>Whether the message was handled.</returns>
     internal bool TryInvoke(object message)
     {
         if (InternalCurrentActorCellKeeper.Current is not null || _cell.HasMessages)
@@ -70,7 +70,7 @@ public abstract class ConnectionActor(Connection connection) : UntypedActor
         if (message is Thrown thrown)
             thrown.Failure.Throw();
 
-        // An actor that has failed handles nothing more, on either way.
+        // A failed actor handles no more messages, directly or through the mailbox.
         if (Connection.LiveActor is null)
             return;
         try
@@ -84,13 +84,13 @@ public abstract class ConnectionActor(Connection connection) : UntypedActor
         }
     }
 
-    /// <summary>Takes bytes that have arrived, together with what was left of earlier ones.</summary>
+    /// <summary>Handles received bytes, preceded by any that were not consumed earlier.</summary>
     /// <param name="bytes">May be changed in place; valid only during the call.</param>
-    /// <param name="needed">Bytes the first unfinished frame needs in all, 0 when that is not known.</param>
-    /// <returns>How many bytes were consumed; the rest comes again in front of the next ones.</returns>
+    /// <param name="needed">The total length of the first incomplete frame; 0 if unknown.</param>
+    /// <returns>The number of bytes consumed. The rest is passed again with the next input.</returns>
     protected abstract int OnBytes(Span<byte> bytes, out int needed);
 
-    /// <summary>The connection is over. The actor stops after this.</summary>
+    /// <summary>Called when the connection has ended. The actor stops after this.</summary>
     protected virtual void OnDisconnected(ConnectionEvents.Disconnected disconnected)
     {
     }
@@ -110,10 +110,10 @@ public abstract class ConnectionActor(Connection connection) : UntypedActor
     {
     }
 
-    /// <summary>The message that is arriving is not waited for any longer. Closes the connection.</summary>
+    /// <summary>Called when an incomplete message is abandoned. Closes the connection.</summary>
     protected virtual void OnMessageGivenUp(ConnectionEvents.MessageGivenUp givenUp) => Connection.Close();
 
-    /// <summary>Any other message.</summary>
+    /// <summary>Handles any other message.</summary>
     protected virtual void OnMessage(object message) => Unhandled(message);
 
     private void Handle(object message)
@@ -147,7 +147,7 @@ public abstract class ConnectionActor(Connection connection) : UntypedActor
 
     private void Take(Received received)
     {
-        // The connection has ended in the meantime and has taken its buffer back.
+        // The connection has already ended and reclaimed its buffer.
         if (received.Connection != Connection)
             return;
         received.Handled = true;
@@ -161,70 +161,70 @@ public abstract class ConnectionActor(Connection connection) : UntypedActor
     }
 }
 
-/// <summary>What a connection tells its actor, besides the bytes that arrive.</summary>
+/// <summary>The events that a connection sends to its actor, apart from received bytes.</summary>
 public static class ConnectionEvents
 {
-    /// <summary>The connection is over; nothing can be sent any more.</summary>
-    /// <param name="End">Why.</param>
-    /// <param name="Error">What the system said, where it was the system that ended it.</param>
+    /// <summary>The connection has ended; nothing more can be sent.</summary>
+    /// <param name="End">The reason.</param>
+    /// <param name="Error">The socket error, if the operating system ended the connection.</param>
     public sealed record Disconnected(ConnectionEnd End, SocketError Error) : INoSerializationVerificationNeeded;
 
-    /// <summary>The time set with <see cref="Connection.SetDeadline"/> has come.</summary>
+    /// <summary>The deadline set with <see cref="Connection.SetDeadline"/> has passed.</summary>
     public sealed record DeadlinePassed : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The singleton instance.</summary>
         public static DeadlinePassed Instance { get; } = new();
     }
 
     /// <summary>Nothing has arrived for the time set with <see cref="Connection.SetIdleLimit"/>.</summary>
     public sealed record WentIdle : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The singleton instance.</summary>
         public static WentIdle Instance { get; } = new();
     }
 
     /// <summary>Nothing has been sent for the time set with <see cref="Connection.SetQuietLimit"/>.</summary>
     public sealed record SentNothing : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The singleton instance.</summary>
         public static SentNothing Instance { get; } = new();
     }
 
-    /// <summary>The message that is arriving is not to be waited for any longer: the connection is to be closed.</summary>
-    /// <param name="IsLate">Whether it was not complete in time; otherwise all connections together hold too much of unfinished messages.</param>
+    /// <summary>An incomplete message was abandoned, and the connection must be closed.</summary>
+    /// <param name="IsLate">True if the message timed out; false if the total input limit was exceeded.</param>
     public sealed record MessageGivenUp(bool IsLate) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>What <see cref="Connection.TellWhenOutputIsLow"/> asked for: most of the waiting output has left.</summary>
+    /// <summary>Pending output has dropped; requested with <see cref="Connection.TellWhenOutputIsLow"/>.</summary>
     public sealed record OutputRanLow : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The singleton instance.</summary>
         public static OutputRanLow Instance { get; } = new();
     }
 }
 
-/// <summary>Why a connection is over.</summary>
+/// <summary>Why a connection ended.</summary>
 public enum ConnectionEnd
 {
-    /// <summary>The far end sent everything it had and closed.</summary>
+    /// <summary>The peer closed cleanly.</summary>
     EndOfStream,
 
-    /// <summary>The far end closed with a part of a frame or handshake still missing: a broken link, not a clean close.</summary>
+    /// <summary>The peer closed in the middle of a frame or handshake, which is not a clean close.</summary>
     EndOfStreamInsideFrame,
 
-    /// <summary>The network or the far end broke the connection.</summary>
+    /// <summary>The network or the peer broke the connection.</summary>
     Broken,
 
-    /// <summary>The far end did not read what it was sent (PROTOCOL.md knows no way to tell it so).</summary>
+    /// <summary>The peer did not read its output. The protocol has no way to notify it.</summary>
     SlowConsumer,
 
-    /// <summary>More waited for all connections together than may, and the most for this one.</summary>
+    /// <summary>The total output limit was exceeded, and this connection had the most pending output.</summary>
     Evicted,
 
-    /// <summary>This side closed it, and that is done.</summary>
+    /// <summary>This side closed the connection.</summary>
     ClosedHere,
 }
 
-/// <summary>Says which actor serves a new connection: the protocol's side of the transport.</summary>
+/// <summary>Creates the actor for a new connection. Each protocol implements this interface.</summary>
 public interface IConnectionFactory
 {
     /// <summary>Whether its connections go to the reserved loop, where there is one.</summary>
@@ -235,8 +235,8 @@ public interface IConnectionFactory
 }
 
 /// <summary>
-/// Bytes that have arrived, handed to a connection's actor in place: on the loop's thread the actor runs before the loop goes
-/// on, so the bytes need no copy. Only when the actor was already scheduled does the loop copy them and let go.
+/// Received bytes, passed to a connection's actor without copying, because the actor normally runs before the loop
+/// continues. The bytes are copied only if the actor was already scheduled.
 /// </summary>
 internal sealed class Received : INoSerializationVerificationNeeded, IDeadLetterSuppression
 {
@@ -258,7 +258,7 @@ internal sealed class Received : INoSerializationVerificationNeeded, IDeadLetter
         Handled = false;
     }
 
-    /// <summary>Makes the bytes independent of the buffer they arrived in.</summary>
+    /// <summary>Copies the bytes out of the receive buffer.</summary>
     public void Detach()
     {
         var copy = Buffers.Rent(_length);

@@ -1,6 +1,6 @@
 namespace ClusterActors.Transport.Connections;
 
-/// <summary>The time limits of one connection, in timestamps of its loop's clock.</summary>
+/// <summary>The timeouts of one connection, in timestamps of its loop's clock.</summary>
 internal struct ConnectionClock(long now)
 {
     private const long Never = long.MaxValue;
@@ -13,7 +13,7 @@ internal struct ConnectionClock(long now)
     private long _sentAt = now;
     private long _quietLimit = Never;
 
-    /// <summary>When bytes arrived last, or when reading went on after a pause in which none could.</summary>
+    /// <summary>When bytes last arrived or reading last resumed.</summary>
     public readonly long QuietSince => _quietSince;
 
     public void SetDeadline(long at) => _deadline = at;
@@ -30,14 +30,14 @@ internal struct ConnectionClock(long now)
         _idleTold = false;
     }
 
-    /// <summary>Output waits and none of it leaves.</summary>
+    /// <summary>Records that output is blocked.</summary>
     public void Stuck(long now)
     {
         if (_stuckSince == Never)
             _stuckSince = now;
     }
 
-    /// <summary>Some output has left.</summary>
+    /// <summary>Records that some output was sent.</summary>
     public void Progressed(long now)
     {
         _stuckSince = Never;
@@ -46,7 +46,7 @@ internal struct ConnectionClock(long now)
 
     public void SetQuietLimit(long limit) => _quietLimit = limit;
 
-    /// <summary>Whether nothing has been sent for the quiet limit; says so again each time that it has passed.</summary>
+    /// <summary>Returns true each time the quiet limit passes without output.</summary>
     public bool TakeQuiet(long now)
     {
         if (_quietLimit == Never || now - _sentAt < _quietLimit)
@@ -55,12 +55,12 @@ internal struct ConnectionClock(long now)
         return true;
     }
 
-    /// <summary>Whether output waits for the far end to read.</summary>
+    /// <summary>Whether output is blocked because the peer is not reading.</summary>
     public readonly bool IsStuck => _stuckSince != Never;
 
     public readonly bool IsStuckLongerThan(long limit, long now) => _stuckSince != Never && now - _stuckSince > limit;
 
-    /// <summary>Whether the deadline has come; says so once.</summary>
+    /// <summary>Returns true once after the deadline has passed.</summary>
     public bool TakeDeadline(long now)
     {
         if (now < _deadline)
@@ -69,7 +69,7 @@ internal struct ConnectionClock(long now)
         return true;
     }
 
-    /// <summary>Whether nothing has arrived for the idle limit; says so once for each silence.</summary>
+    /// <summary>Returns true once for each period without input that reaches the idle limit.</summary>
     public bool TakeIdle(long now)
     {
         if (_idleTold || _idleLimit == Never || now - _quietSince < _idleLimit)

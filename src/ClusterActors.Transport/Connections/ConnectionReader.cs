@@ -8,13 +8,13 @@ using ClusterActors.Transport.Polling;
 namespace ClusterActors.Transport.Connections;
 
 /// <summary>
-/// The receiving half of a connection: one receive at a time, all of it to the actor, and nothing more while the actor has not
-/// taken it, has paused reading, or the far end does not read its output.
+/// The receiving half of a connection. It passes one receive at a time to the actor, and stops reading during delivery,
+/// while the actor has paused it, or while the peer is not reading its output.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The buffer is given back when the connection ends, in Release.")]
 internal sealed class ConnectionReader(Connection connection)
 {
-    /// <summary>Up to here a held part is copied in front of the next bytes, so that those can come in one large receive.</summary>
+    /// <summary>Buffered input up to this size is copied to the loop's read buffer, so that one large receive can append to it.</summary>
     private const int CopyAhead = 16 * 1024;
 
     private readonly InputBuffer _held = new();
@@ -32,16 +32,15 @@ internal sealed class ConnectionReader(Connection connection)
     private bool _queued;
     private int _needed;
 
-    /// <summary>Whether the far end is listened to at this time.</summary>
+    /// <summary>Whether reading is currently enabled.</summary>
     public bool IsListening => !_paused && !_choked && !_delivering;
 
-    /// <summary>Bytes that the actor has not taken yet.</summary>
+    /// <summary>The number of bytes that the actor has not consumed yet.</summary>
     public int HeldLength => _held.Length;
 
-    /// <summary>Whether the actor wants nothing now; bytes on their way to it come back untaken.</summary>
+    /// <summary>Whether the actor has paused reading. Bytes already in delivery come back unconsumed.</summary>
     public bool IsPaused => _paused;
 
-    /// <summary>Whether nothing is taken from the far end any more.</summary>
     public bool IsDiscarding => _discarding;
 
     public void Start(IChannel channel) => _channel = channel;
@@ -83,14 +82,14 @@ internal sealed class ConnectionReader(Connection connection)
         return true;
     }
 
-    /// <summary>What the loop has queued is out of date, for it is another one now.</summary>
+    /// <summary>Queues the connection on its new loop after a move.</summary>
     public void QueueAgain()
     {
         _queued = false;
         Queue();
     }
 
-    /// <summary>Throws away what is held and whatever still arrives.</summary>
+    /// <summary>Discards buffered and future input.</summary>
     public void Discard()
     {
         _discarding = true;
@@ -99,7 +98,7 @@ internal sealed class ConnectionReader(Connection connection)
         Queue();
     }
 
-    /// <summary>Reads once, if it may; the loop calls it again when more is at hand, so that one connection cannot hold up the others.</summary>
+    /// <summary>Reads once, if allowed. The loop calls again for more input, so that one connection cannot starve the others.</summary>
     public void Read()
     {
         _queued = false;
@@ -115,7 +114,7 @@ internal sealed class ConnectionReader(Connection connection)
             ReceiveOnce();
     }
 
-    /// <summary>The actor has taken bytes: keeps the rest.</summary>
+    /// <summary>Buffers the bytes that the actor did not consume.</summary>
     public void Delivered(Received received, int consumed, int needed)
     {
         _delivering = false;
@@ -134,11 +133,11 @@ internal sealed class ConnectionReader(Connection connection)
         Queue();
     }
 
-    /// <summary>Finds bytes that the actor is being given in the buffer they lie in; without an array when they lie elsewhere.</summary>
+    /// <summary>Locates bytes being delivered to the actor in their buffer. The segment has no array if they are elsewhere.</summary>
     public ArraySegment<byte> Locate(ReadOnlySpan<byte> bytes) =>
         LocateIn(connection.Loop.ReadBuffer, bytes) is { Array: not null } found ? found : LocateIn(_held.Array, bytes);
 
-    /// <summary>The connection is over.</summary>
+    /// <summary>Stops reading for good and releases the buffer.</summary>
     public void Release()
     {
         _ended = true;
@@ -179,7 +178,7 @@ internal sealed class ConnectionReader(Connection connection)
             Queue();
     }
 
-    /// <returns>Bytes received; 0 when there are none now or never again.</returns>
+    /// <returns>The number of bytes received; 0 if none are available or the stream has ended.</returns>
     private int Receive(Span<byte> target)
     {
         if (_atEnd)
@@ -239,12 +238,12 @@ internal sealed class ConnectionReader(Connection connection)
         }
         else if (_ended)
         {
-            // It waits in the mailbox of an actor that has stopped or will: nobody is to find the buffer in it.
+            // The message is in the mailbox of a stopping actor. It must no longer reference the buffer.
             received.Release();
         }
         else
         {
-            // The actor was already scheduled by somebody else's message and runs in a moment.
+            // Another message has already scheduled the actor, so it handles this one later.
             received.Detach();
         }
     }
@@ -259,13 +258,13 @@ internal sealed class ConnectionReader(Connection connection)
 
     private void ReleaseHeld()
     {
-        // The actor may be reading from it at this moment; then it is given back when the actor returns.
+        // The actor may be reading the buffer now. In that case it is released when the actor returns.
         if (!_delivering)
             _held.Dispose();
     }
 }
 
-/// <summary>The part of a message that a connection holds until the rest has arrived: how much it is, and since when.</summary>
+/// <summary>Tracks the size and age of a connection's incomplete message.</summary>
 internal struct ArrivingMessage
 {
     private const int MiB = 1024 * 1024;
@@ -276,11 +275,7 @@ internal struct ArrivingMessage
     private int _length;
     private int _counted;
 
-    /// <summary>So much is held now. Between messages that is nothing, and costs nothing.</summary>
-    /// <param name="length">Bytes.</param>
-    /// <param name="total">What all connections hold.</param>
-    /// <param name="counts">Whether this one counts towards it.</param>
-    /// <param name="now">The loop's clock.</param>
+    /// <summary>Updates the buffered length, and the total if the connection counts towards it. Costs nothing between messages.</summary>
     public void Hold(int length, MemoryTotal total, bool counts, long now)
     {
         if (length > 0 && !_hasBegun)
@@ -297,20 +292,19 @@ internal struct ArrivingMessage
     /// <summary>The message is complete.</summary>
     public void End() => _hasBegun = false;
 
-    /// <summary>Its time begins again.</summary>
+    /// <summary>Restarts the message timeout.</summary>
     public void BeginAgain(long now) => _since = now;
 
-    /// <summary>Whether it has had its time: as long as it may take, and as long again for each MiB of it.</summary>
+    /// <summary>Whether the message has timed out. Each MiB received extends the timeout by its original length.</summary>
     public readonly bool IsLate(TimeSpan? timeout, IoLoop loop, long now) =>
         _hasBegun && timeout is { } limit && loop.Seconds(now - _since) > limit.TotalSeconds * (1 + (_length / MiB));
 
-    /// <summary>How much it is in the way: a part that has lain here for long is less likely to become a whole.</summary>
-    /// <returns>Nothing weighs who is not counted, and who is to be closed anyway.</returns>
+    /// <summary>Computes the eviction weight. It grows with age, because an old partial message is less likely to complete.</summary>
+    /// <returns>Weight 0 if the connection is not counted or is about to close.</returns>
     public readonly EvictionActor.Holder Weigh(Connection connection, IoLoop loop) =>
         _isGivenUp ? default : new EvictionActor.Holder(connection, _counted, 0, _counted * (1 + loop.Seconds(loop.Now - _since)));
 
-    /// <summary>Nobody waits for the rest any longer.</summary>
-    /// <returns>Whether that is new.</returns>
+    /// <summary>Abandons the message. Returns true on the first call.</summary>
     public bool GiveUp()
     {
         var isNew = !_isGivenUp;
@@ -319,7 +313,7 @@ internal struct ArrivingMessage
     }
 }
 
-/// <summary>The part of a frame that has arrived before its rest. Empty, and then without memory, between frames.</summary>
+/// <summary>Buffers a partial frame. Holds no memory between frames.</summary>
 internal sealed class InputBuffer : IDisposable
 {
     private const int SmallestRent = 1024;
@@ -333,8 +327,8 @@ internal sealed class InputBuffer : IDisposable
 
     public ReadOnlySpan<byte> Bytes => _buffer.AsSpan(0, Length);
 
-    /// <summary>Room behind what is held, at least one byte; grows with what has arrived, never with what a header promises.</summary>
-    /// <param name="needed">Bytes the whole frame needs, when that is known: room is made early only when more than there is will come.</param>
+    /// <summary>Returns at least one byte of free space. Grows with the bytes received, never with the length in a header.</summary>
+    /// <param name="needed">The frame length, if known. The buffer grows early only if the frame will not fit.</param>
     public Span<byte> Room(int needed)
     {
         var free = Array.Length - Length;
@@ -345,7 +339,7 @@ internal sealed class InputBuffer : IDisposable
 
     public void Appended(int count) => Length += count;
 
-    /// <summary>Keeps <paramref name="rest"/>, which may be a part of this very buffer, as all that is held.</summary>
+    /// <summary>Replaces the content with <paramref name="rest"/>, which may point into this buffer.</summary>
     public void Keep(ReadOnlySpan<byte> rest)
     {
         if (rest.IsEmpty)
@@ -354,7 +348,7 @@ internal sealed class InputBuffer : IDisposable
             return;
         }
 
-        // The few bytes behind a large frame must not hold on to the memory of that frame.
+        // A few bytes after a large frame must not keep the large buffer alive.
         var wanted = Math.Max(SmallestRent, rest.Length);
         if (Array.Length < rest.Length || Array.Length / Spare > wanted)
             MoveTo(wanted, rest);

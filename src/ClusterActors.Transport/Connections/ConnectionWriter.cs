@@ -6,14 +6,14 @@ using ClusterActors.Transport.Polling;
 
 namespace ClusterActors.Transport.Connections;
 
-/// <summary>The sending half of a connection: sends what waits, and watches how much does.</summary>
+/// <summary>The sending half of a connection: sends pending output and enforces its limits.</summary>
 /// <remarks>
-/// What the actor writes is in a buffer of its own. Only where something waits that is shared with other connections is there a queue in front of it.
+/// The actor writes to a private buffer. A queue precedes that buffer only while shared output or a source is pending.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The buffers are given back when the connection ends, in Forget.")]
 internal sealed class ConnectionWriter(Connection connection)
 {
-    /// <summary>Bytes that wait in front of the buffer: a part of what is shared, or what the buffer held before that came.</summary>
+    /// <summary>Queued output that precedes the buffer: a range of shared output, or earlier content of the buffer.</summary>
     private sealed class Part(SharedOutput? shared, OutputBuffer? own, int start, int end)
     {
         public SharedOutput? Shared { get; } = shared;
@@ -46,13 +46,13 @@ internal sealed class ConnectionWriter(Connection connection)
         }
     }
 
-    /// <summary>From so much on output waits for its turn behind that of others: sending it takes the loop a while.</summary>
+    /// <summary>Output above this size is deferred until other connections have sent, because it occupies the loop for a while.</summary>
     private const int Large = 128 * 1024;
 
-    /// <summary>Up to so much is copied for who reads as fast as it is sent to: the copy is gone in a moment, and costs less than to keep count of who shares it.</summary>
+    /// <summary>Shared output up to this size is copied for fast readers. A short-lived copy is cheaper than reference counting.</summary>
     private const int CopyUpTo = 4 * 1024;
 
-    /// <summary>Up to so much waits for the end of the poller's batch: all of that together stays in the cache of the processor.</summary>
+    /// <summary>Output up to this size waits for the end of the poller's batch, so that the whole batch fits in the CPU cache.</summary>
     private const int ShortAnswers = 8 * 1024;
 
     private readonly OutputBuffer _waiting = new();
@@ -69,10 +69,10 @@ internal sealed class ConnectionWriter(Connection connection)
 
     public int Length => _partsLength + _waiting.Length;
 
-    /// <summary>What waits for this connection alone.</summary>
+    /// <summary>Pending bytes, excluding shared output.</summary>
     public int OwnLength => _ownParts + _waiting.Length;
 
-    /// <summary>Whether so little waits that the far end may be read again.</summary>
+    /// <summary>Whether pending output is low enough to resume reading.</summary>
     public bool IsBelowLowWater => Length <= connection.Settings.OutputHighWater / 2;
 
     private ReadOnlySpan<byte> Next => _parts?.First is { } first ? first.Value.Bytes : _waiting.Pending;
@@ -81,7 +81,7 @@ internal sealed class ConnectionWriter(Connection connection)
 
     public void Queue()
     {
-        // One message may be larger than the limit, such as a view of a large fleet; writing on behind so much may not.
+        // A single message, such as the view of a large fleet, may exceed the limit. A further write after it may not.
         _overflowing |= Length > connection.Settings.OutputLimit;
         if (_queued)
             return;
@@ -89,7 +89,7 @@ internal sealed class ConnectionWriter(Connection connection)
         connection.Loop.QueueFlush(connection);
     }
 
-    /// <summary>Adds bytes that are kept once for all who wait for them; they are sent after what others have waiting.</summary>
+    /// <summary>Adds shared output. It is deferred until other connections have sent.</summary>
     public void Write(SharedOutput shared, int start, int end)
     {
         _overflowing |= Length > connection.Settings.OutputLimit;
@@ -100,7 +100,7 @@ internal sealed class ConnectionWriter(Connection connection)
         else
             System.Buffers.BuffersExtensions.Write(_waiting, shared.Slice(start, end));
 
-        // Who has no room is heard of when there is some: to ask again for each message would hold up the others.
+        // A blocked socket reports when it is writable. Retrying it for each message would delay the others.
         if (connection.IsStuck)
             Stuck();
         else
@@ -117,7 +117,7 @@ internal sealed class ConnectionWriter(Connection connection)
         Queue();
     }
 
-    /// <summary>What the loop has queued is out of date, for it is another one now.</summary>
+    /// <summary>Queues the connection on its new loop after a move.</summary>
     public void QueueAgain()
     {
         if (_queued)
@@ -137,7 +137,7 @@ internal sealed class ConnectionWriter(Connection connection)
         Flush();
     }
 
-    /// <summary>Sends what the actor has written to one read: short answers with those of other connections, everything else now.</summary>
+    /// <summary>Sends the actor's replies to one read: short ones with the poller's batch, all others immediately.</summary>
     public void FlushAnswers()
     {
         if (Length <= ShortAnswers && _channel is not null && !connection.IsStuck && connection.Loop.TryFlushWithBatch(connection))
@@ -146,7 +146,7 @@ internal sealed class ConnectionWriter(Connection connection)
             Flush();
     }
 
-    /// <summary>Sends what the system takes now, or queues it behind what others send when that is much.</summary>
+    /// <summary>Sends as much as the socket accepts, or defers the output if it is large.</summary>
     public void Flush()
     {
         _queued = false;
@@ -164,8 +164,7 @@ internal sealed class ConnectionWriter(Connection connection)
             connection.Choke();
     }
 
-    /// <summary>Sends what the system takes now.</summary>
-    /// <returns>How many bytes that were.</returns>
+    /// <summary>Sends as much as the socket accepts and returns the number of bytes sent.</summary>
     public int FlushAll()
     {
         _queuedBehind = false;
@@ -176,7 +175,7 @@ internal sealed class ConnectionWriter(Connection connection)
         return Math.Max(0, before - Length);
     }
 
-    /// <summary>Drops what waits and stays without effect.</summary>
+    /// <summary>Drops pending output and stops sending for good.</summary>
     public void Forget()
     {
         _channel = null;
@@ -217,7 +216,7 @@ internal sealed class ConnectionWriter(Connection connection)
         _parts ??= [];
         if (_waiting.Length > 0)
         {
-            // It goes on in an empty buffer, also for who holds the buffer at this moment.
+            // Keep the same buffer object, now empty, because a caller may still reference it.
             var own = _waiting.MoveOut();
             _parts.AddLast(new Part(null, own, 0, 0));
             _partsLength += own.Length;
@@ -295,7 +294,7 @@ internal sealed class ConnectionWriter(Connection connection)
         connection.Stuck(Length > connection.Settings.OutputHighWater);
     }
 
-    // What leaves at once is never counted, so that an ordinary answer costs nothing here.
+    // Output that is sent immediately is never counted, so an ordinary reply costs nothing here.
     private void Count()
     {
         var now = connection.Settings.CountsInTotals ? OwnLength : 0;
@@ -313,7 +312,7 @@ internal interface IOutputSource
     void WriteNext(OutputBuffer output);
 }
 
-/// <summary>Bytes that wait to be sent. Holds pooled memory only while something waits, so that an idle connection holds none.</summary>
+/// <summary>Pending output. Holds pooled memory only while it is non-empty, so an idle connection holds none.</summary>
 public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
 {
     private const int SmallestRent = 1024;
@@ -325,13 +324,12 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     private int _firstRent = SmallestRent;
     private bool _isBorrowed;
 
-    /// <summary>Bytes that wait.</summary>
+    /// <summary>The number of pending bytes.</summary>
     public int Length => _end - _start;
 
-    /// <summary>The bytes that wait; valid until the next change.</summary>
+    /// <summary>The pending bytes; valid until the next change.</summary>
     public ReadOnlySpan<byte> Pending => _buffer.AsSpan(_start, Length);
 
-    /// <summary>The same as a part of their array.</summary>
     internal ArraySegment<byte> Segment => new(_buffer ?? [], _start, Length);
 
     /// <inheritdoc/>
@@ -351,7 +349,7 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
         return _buffer.AsSpan(_end);
     }
 
-    /// <summary>Forgets the first <paramref name="count"/> waiting bytes: they are sent.</summary>
+    /// <summary>Removes the first <paramref name="count"/> bytes after they have been sent.</summary>
     public void Consume(int count)
     {
         _start += count;
@@ -359,12 +357,12 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
             Dispose();
     }
 
-    /// <summary>Forgets everything and gives the memory back; the buffer can be written again.</summary>
+    /// <summary>Clears the buffer and returns its memory to the pool. The buffer remains usable.</summary>
     public void Dispose()
     {
         if (_buffer is not null && !_isBorrowed)
         {
-            // What comes next is likely as much as this was: memory of the right size at once saves growing to it.
+            // The next output probably has a similar size. Renting that size first avoids growing.
             _firstRent = Math.Clamp(_end, SmallestRent, LargestFirstRent);
             Buffers.Return(_buffer);
         }
@@ -374,7 +372,7 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
         _start = _end = 0;
     }
 
-    /// <summary>Has an empty buffer wait for bytes that others wait for too, and that nobody changes. They are copied when more is written.</summary>
+    /// <summary>Points an empty buffer at shared, immutable bytes. They are copied on the next write.</summary>
     internal void Borrow(byte[] bytes)
     {
         Dispose();
@@ -420,9 +418,7 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     }
 }
 
-/// <summary>
-/// Bytes that are to be sent to many connections and are kept once for all of them. Written by one thread; read, and let go of, by the threads of all loops.
-/// </summary>
+/// <summary>A reference-counted buffer that many connections send. One thread writes it; any event loop may read and release it.</summary>
 public sealed class SharedOutput
 {
     private readonly MemoryTotal _total;
@@ -430,9 +426,7 @@ public sealed class SharedOutput
     private int _users = 1;
     private byte[]? _snapshot;
 
-    /// <summary>Takes memory for them.</summary>
-    /// <param name="capacity">How many there may be.</param>
-    /// <param name="total">Where the memory is counted.</param>
+    /// <summary>Rents the buffer and adds its size to <paramref name="total"/>.</summary>
     internal SharedOutput(int capacity, MemoryTotal total)
     {
         _buffer = Buffers.Rent(capacity);
@@ -443,26 +437,26 @@ public sealed class SharedOutput
     /// <summary>Bytes written.</summary>
     public int Length { get; private set; }
 
-    /// <summary>Whether so many more fit.</summary>
+    /// <summary>Returns whether <paramref name="count"/> more bytes fit.</summary>
     public bool HasRoom(int count) => _buffer.Length - Length >= count;
 
-    /// <summary>Adds bytes behind the others; what was written before stays as it is.</summary>
+    /// <summary>Appends bytes. Earlier bytes do not change.</summary>
     public void Write(ReadOnlySpan<byte> bytes)
     {
         bytes.CopyTo(_buffer.AsSpan(Length));
         Length += bytes.Length;
     }
 
-    /// <summary>Some of the bytes.</summary>
+    /// <summary>Returns a range of the bytes.</summary>
     public ReadOnlySpan<byte> Slice(int start, int end) => _buffer.AsSpan(start, end - start);
 
-    /// <summary>A copy of the bytes that never changes and is never given back; one for all who ask.</summary>
+    /// <summary>Returns an immutable, unpooled copy that all callers share.</summary>
     internal byte[] Snapshot() => _snapshot is { } known && known.Length == Length ? known : _snapshot = Slice(0, Length).ToArray();
 
-    /// <summary>One more will use them. Called by who uses them himself.</summary>
+    /// <summary>Adds a reference. The caller must already hold one.</summary>
     public void Keep() => Interlocked.Increment(ref _users);
 
-    /// <summary>One who used them does so no more; the last one gives the memory back.</summary>
+    /// <summary>Releases a reference. The last release returns the memory to the pool.</summary>
     public void Release()
     {
         if (Interlocked.Decrement(ref _users) > 0)

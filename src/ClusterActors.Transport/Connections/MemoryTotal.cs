@@ -2,36 +2,32 @@ using Akka.Actor;
 
 namespace ClusterActors.Transport.Connections;
 
-/// <summary>
-/// Memory that all connections of the process use together for one purpose, and its bound. Counted from every loop, and only where a connection holds
-/// something back.
-/// </summary>
+/// <summary>Counts and limits the input or output bytes that all connections buffer. Updated from every event loop.</summary>
 internal sealed class MemoryTotal(int limit)
 {
-    /// <summary>There is too much. Told once for each call of <see cref="Watch"/>.</summary>
+    /// <summary>The limit is exceeded. Sent once for each call of <see cref="Watch"/>.</summary>
     public sealed record Exceeded : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
         public static Exceeded Instance { get; } = new();
     }
 
     private long _held;
     private IActorRef? _watcher;
 
-    /// <summary>How much there may be, in bytes.</summary>
+    /// <summary>The limit in bytes.</summary>
     public int Limit { get; } = limit;
 
-    /// <summary>How much there is, in bytes.</summary>
+    /// <summary>The current total in bytes.</summary>
     public long Held => Volatile.Read(ref _held);
 
-    /// <summary>Counts so many bytes more, or fewer.</summary>
+    /// <summary>Adds a number of bytes, which may be negative.</summary>
     public void Add(long count)
     {
         if (Interlocked.Add(ref _held, count) > Limit && count > 0)
             Tell();
     }
 
-    /// <summary>Has somebody told once that there is too much, at once if it is so now.</summary>
+    /// <summary>Notifies an actor once when the limit is exceeded, or immediately if it already is.</summary>
     public void Watch(IActorRef watcher)
     {
         Interlocked.Exchange(ref _watcher, watcher);

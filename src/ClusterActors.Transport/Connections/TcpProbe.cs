@@ -4,21 +4,21 @@ using System.Runtime.InteropServices;
 namespace ClusterActors.Transport.Connections;
 
 /// <summary>
-/// Asks the operating system at the far end whether it is still there, without a byte for the program there, and looks at what it has acknowledged. Linux tells
-/// it (<c>TCP_INFO</c>, tcp(7)); elsewhere nothing is known, and nobody is taken for lost.
+/// Probes the peer's host with TCP keep-alive, which the peer's application does not see, and checks its acknowledgements.
+/// This needs Linux (<c>TCP_INFO</c>, tcp(7)). On other systems, no peer is considered lost.
 /// </summary>
 public sealed class TcpProbe
 {
     private const int TcpLevel = 6;
     private const int TcpInfo = 11;
 
-    // Offsets in struct tcp_info of linux/tcp.h: packets on their way, time since the last acknowledgement in ms, bytes that wait for the window.
+    // Offsets in struct tcp_info (linux/tcp.h): packets in flight, ms since the last acknowledgement, unsent bytes.
     private const int Unacknowledged = 24;
     private const int SinceAcknowledgement = 56;
     private const int NotSent = 144;
     private const int InfoBytes = NotSent + sizeof(int);
 
-    // Once a second, and never so often without an answer that the system itself would end the connection.
+    // Probe once a second, with enough retries that the kernel does not close the connection itself.
     private static readonly (SocketOptionName Name, int Value)[] Often =
         [(SocketOptionName.TcpKeepAliveRetryCount, 100), (SocketOptionName.TcpKeepAliveInterval, 1), (SocketOptionName.TcpKeepAliveTime, 1)];
 
@@ -27,7 +27,7 @@ public sealed class TcpProbe
 
     internal TcpProbe(Socket socket) => _socket = socket;
 
-    /// <summary>Has the far end's system asked every second from now on, until <see cref="End"/>.</summary>
+    /// <summary>Probes every second until <see cref="End"/>.</summary>
     public void Begin()
     {
         if (_before is not null)
@@ -36,7 +36,7 @@ public sealed class TcpProbe
         Set(Often);
     }
 
-    /// <summary>Asks as seldom as before.</summary>
+    /// <summary>Restores the previous keep-alive settings.</summary>
     public void End()
     {
         if (_before is not null)
@@ -44,10 +44,10 @@ public sealed class TcpProbe
         _before = null;
     }
 
-    /// <summary>Whether nothing has been acknowledged for so long.</summary>
+    /// <summary>Returns whether nothing has been acknowledged for the given time.</summary>
     public bool IsSilentFor(TimeSpan time) => TryRead(out _, out var silence) && silence > time;
 
-    /// <summary>Whether the far end is still taking what was sent before, so that it cannot have seen what was written last.</summary>
+    /// <summary>Returns whether the peer is still receiving earlier output, so that it cannot have seen the last write.</summary>
     /// <param name="time">Time within which it must have acknowledged something.</param>
     public bool IsReceiving(TimeSpan time) => TryRead(out var waits, out var silence) && waits && silence <= time;
 

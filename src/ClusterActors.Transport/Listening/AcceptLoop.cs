@@ -8,8 +8,7 @@ using ClusterActors.Transport.Loops;
 namespace ClusterActors.Transport.Listening;
 
 /// <summary>
-/// An accept loop: one thread that takes the connections of one listening port and hands each to a reader-writer. Closing it
-/// leaves the connections it accepted alone.
+/// A thread that accepts connections on one port and passes each to an event loop. Disposing it leaves accepted connections open.
 /// </summary>
 public sealed class AcceptLoop : IDisposable
 {
@@ -37,15 +36,15 @@ public sealed class AcceptLoop : IDisposable
         Endpoint = (IPEndPoint)socket.LocalEndPoint!;
     }
 
-    /// <summary>Address and port it listens on; the port is the one the system chose where 0 was asked for.</summary>
+    /// <summary>The listening address and port. If port 0 was requested, this is the port that the system chose.</summary>
     public IPEndPoint Endpoint { get; }
 
     /// <summary>Opens a listening port and begins to accept.</summary>
-    /// <param name="endpoint">Address and port; <see cref="IPAddress.IPv6Any"/> also takes IPv4.</param>
+    /// <param name="endpoint">Address and port; <see cref="IPAddress.IPv6Any"/> also accepts IPv4.</param>
     /// <param name="settings">How the socket is set up.</param>
-    /// <param name="group">Who is to own the connections.</param>
-    /// <param name="factory">Which actor is to serve each.</param>
-    /// <param name="owner">Hears <see cref="AcceptEvents"/>.</param>
+    /// <param name="group">The event loops that serve the connections.</param>
+    /// <param name="factory">Creates the actor for each connection.</param>
+    /// <param name="owner">Receives <see cref="AcceptEvents"/>.</param>
     /// <exception cref="ListenFailureException">The port is in use, privileged, or not an address of this machine.</exception>
     public static AcceptLoop Open(IPEndPoint endpoint, ListenSettings settings, LoopGroup group, IConnectionFactory factory, IActorRef owner)
     {
@@ -70,7 +69,7 @@ public sealed class AcceptLoop : IDisposable
         return loop;
     }
 
-    /// <summary>Stops listening. Connections in the system's backlog are refused by it; accepted ones go on.</summary>
+    /// <summary>Stops listening. The system refuses connections in the backlog; accepted ones stay open.</summary>
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
@@ -108,7 +107,7 @@ public sealed class AcceptLoop : IDisposable
             }
         }
 
-        // Not in Dispose, which other threads call: this one may be about to wait with it.
+        // Not in Dispose, which other threads call while this thread may be about to wait on the token.
         _closing.Dispose();
     }
 
@@ -125,7 +124,7 @@ public sealed class AcceptLoop : IDisposable
         _scarce = DescriptorReserve.Includes(socket);
         try
         {
-            // Linux hands the listener's options down; elsewhere each connection needs its own.
+            // On Linux, accepted sockets inherit the listener's options.
             if (!OperatingSystem.IsLinux())
                 SocketOptions.Apply(socket, _settings.KeepAlive);
             _group.Adopt(socket, _factory, _admission);
@@ -167,29 +166,32 @@ public sealed class AcceptLoop : IDisposable
     }
 }
 
-/// <summary>What an accept loop tells its owner.</summary>
+/// <summary>The events that an accept loop reports.</summary>
 public static class AcceptEvents
 {
-    /// <summary>It does not accept now (file descriptors or memory run short) and tries again by and by; waiting connections stay in the backlog.</summary>
+    /// <summary>
+    /// Accepting is paused for lack of file descriptors or memory, and is retried periodically. Connections wait in the
+    /// backlog.
+    /// </summary>
     /// <param name="Port">The port.</param>
-    /// <param name="Reason">What is short, in words, or what the system said.</param>
+    /// <param name="Reason">The exhausted resource, or the system's error message.</param>
     public sealed record Paused(int Port, string Reason) : INoSerializationVerificationNeeded;
 
-    /// <summary>It accepts again.</summary>
+    /// <summary>Accepting has resumed.</summary>
     /// <param name="Port">The port.</param>
     public sealed record Resumed(int Port) : INoSerializationVerificationNeeded;
 }
 
 /// <summary>
-/// The last file descriptors of the process, which connections from outside may not use up: the process needs them for its
-/// logs, its stores and its own links, and .NET aborts when it has none left to load an assembly with.
+/// File descriptors that incoming connections may not use. The process needs them for logs, stores and its own links, and
+/// .NET aborts if it has none left to load an assembly.
 /// </summary>
 internal static partial class DescriptorReserve
 {
     private const int Reserve = 64;
     private const int SmallestPart = 8;
 
-    // RLIMIT_NOFILE of Linux; elsewhere the limit is not known here, and only running into it is noticed.
+    // RLIMIT_NOFILE on Linux. On other systems the limit is noticed only when it is hit.
     private const int LimitOfDescriptors = 7;
 
     [StructLayout(LayoutKind.Sequential)]
@@ -199,17 +201,16 @@ internal static partial class DescriptorReserve
         public nuint Hard;
     }
 
-    /// <summary>What an owner is told while the reserve is in use.</summary>
-    public static string Reason => $"few of the {Allowed()} file descriptors that the process may open are left";
+    public static string Reason => $"the process is close to its limit of {Allowed()} file descriptors";
 
-    /// <summary>Whether <paramref name="socket"/> lies in the reserve: systems give out the lowest free number.</summary>
+    /// <summary>Whether <paramref name="socket"/> uses a reserved descriptor. The system assigns the lowest free number.</summary>
     public static bool Includes(Socket socket)
     {
         var allowed = Allowed();
         return socket.SafeHandle.DangerousGetHandle() >= allowed - Math.Min(Reserve, allowed / SmallestPart);
     }
 
-    /// <summary>Whether the next descriptor to be opened would lie in the reserve.</summary>
+    /// <summary>Whether the next descriptor would come from the reserve.</summary>
     public static bool IsNext()
     {
         try
@@ -234,21 +235,21 @@ internal static partial class DescriptorReserve
     private static partial int GetLimit(int resource, out Limit limit);
 }
 
-/// <summary>A port cannot be listened on.</summary>
-/// <param name="message">What cannot be opened and why, in words.</param>
-/// <param name="inner">What the system said.</param>
+/// <summary>Thrown when a listening port cannot be opened.</summary>
+/// <param name="message">The endpoint and the reason.</param>
+/// <param name="inner">The underlying error.</param>
 public sealed class ListenFailureException(string message, Exception inner) : Exception(message, inner);
 
 /// <summary>How listening sockets and the connections they accept are set up.</summary>
 public sealed record ListenSettings
 {
-    /// <summary>Connections the system keeps for the accept loop.</summary>
+    /// <summary>The length of the listen backlog.</summary>
     public int Backlog { get; init; } = 4096;
 
-    /// <summary>Accepted connections that may wait for a reader-writer to take them; with more than these the accept loop waits.</summary>
+    /// <summary>The maximum number of accepted connections that wait for an event loop. At this limit, accepting blocks.</summary>
     public int AdmittedAtOnce { get; init; } = 1024;
 
-    /// <summary>Silence after which the system probes whether the far end still exists (TCP keep-alive).</summary>
+    /// <summary>The idle time before TCP keep-alive probes start.</summary>
     public TimeSpan KeepAlive { get; init; } = TimeSpan.FromSeconds(60);
 }
 
@@ -258,7 +259,7 @@ internal static class SocketOptions
     private const int ProbeSeconds = 10;
     private const int Probes = 3;
 
-    /// <summary>No delay for small writes, and probes of a silent far end.</summary>
+    /// <summary>Disables Nagle's algorithm and enables TCP keep-alive.</summary>
     public static void Apply(Socket socket, TimeSpan keepAlive)
     {
         socket.NoDelay = true;

@@ -7,23 +7,22 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Loops;
 
 /// <summary>
-/// Closes connections when all of them together hold more memory than they may: those that weigh the most, until an eighth of the bound is free again. States:
-/// Watching (left when the bound is passed) and Weighing (left when every lane has said what its connections hold, or after a moment).
+/// Closes the heaviest connections when a total memory limit is exceeded, until an eighth of the limit is free. States:
+/// Watching (until the limit is exceeded) and Weighing (until every lane has reported, or a timeout).
 /// </summary>
 internal sealed class EvictionActor : UntypedActor, IWithTimers
 {
-    /// <summary>Asks a lane what its connections hold; answered with <see cref="Weighed"/>.</summary>
-    /// <param name="IsOutput">Whether output is meant, or unfinished messages.</param>
+    /// <summary>Requests a lane's pending output or incomplete input. The reply is <see cref="Weighed"/>.</summary>
     public sealed record Weigh(bool IsOutput) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>The connections of a lane that hold something.</summary>
+    /// <summary>The connections of a lane that use memory.</summary>
     public sealed record Weighed(IReadOnlyList<Holder> Holders) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>A connection that holds something.</summary>
+    /// <summary>The memory use of one connection.</summary>
     /// <param name="Connection">The connection.</param>
-    /// <param name="Bytes">What is free when it is closed.</param>
-    /// <param name="Shared">What it waits for together with others: free when the last of them is closed.</param>
-    /// <param name="Weight">Who weighs the most is closed first.</param>
+    /// <param name="Bytes">The bytes that closing it frees.</param>
+    /// <param name="Shared">Its pending shared output, which is freed when the last connection that needs it closes.</param>
+    /// <param name="Weight">The connection with the highest weight is closed first.</param>
     public readonly record struct Holder(Connection? Connection, long Bytes, long Shared, double Weight);
 
     private sealed record WeighedEnough : INoSerializationVerificationNeeded
@@ -43,10 +42,10 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
 
     private const int PartFreed = 8;
 
-    // A loop that has not answered by then is held up by business code; the others go on without it.
+    // A loop that has not replied by then is blocked by a handler. Eviction proceeds without it.
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(1);
 
-    // What is held by connections that are served as fast as they can be needs no help, only a moment.
+    // Gives connections that are not blocked time to free their memory.
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -67,14 +66,9 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <param name="group">Whose connections.</param>
-    /// <param name="isOutput">Whether it is about their output, or about unfinished messages.</param>
     public static Props Props(LoopGroup group, bool isOutput) => Akka.Actor.Props.Create(() => new EvictionActor(group, isOutput));
 
-    /// <summary>Chooses who is to be closed.</summary>
-    /// <param name="holders">Who holds something.</param>
-    /// <param name="held">What all hold.</param>
-    /// <param name="limit">What they may.</param>
+    /// <summary>Chooses the connections to close, given the total bytes in use and their limit.</summary>
     public static ImmutableArray<Holder> Choose(IEnumerable<Holder> holders, long held, int limit)
     {
         var chosen = ImmutableArray.CreateBuilder<Holder>();
@@ -85,7 +79,7 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
         var tooMuch = held - (limit - (limit / PartFreed));
         foreach (var holder in ordered)
         {
-            // Of what is shared that is free which nobody waits for who is left, and who is left has read further.
+            // Shared output is freed once no remaining connection needs it, and the remaining ones have read further.
             if (tooMuch <= shared - holder.Shared)
                 break;
             chosen.Add(holder);
@@ -130,7 +124,7 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
 
     private void Evict()
     {
-        // Nobody is to go for what has come since the lanes were asked, nor for what is on its way out already.
+        // Do not evict for memory that was added since the lanes were queried, or that is already being freed.
         var held = _isOutput ? Math.Min(_heldWhenAsked, _total.Held) : _holders.Sum(holder => holder.Bytes);
         var chosen = Choose(_holders, held, _total.Limit);
         foreach (var (connection, _, _, _) in chosen)
@@ -144,7 +138,7 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
         Timers.StartSingleTimer(nameof(WatchAgain), WatchAgain.Instance, Pause);
     }
 
-    // The first are told of at once, and then what each minute brings: thousands may go together.
+    // Thousands may be evicted together, so log the first eviction immediately and then once a minute.
     private void Say()
     {
         if (_closed == 0)
@@ -152,13 +146,13 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
         if (_isOutput)
         {
             _log.Warning(
-                "Closed {Count} connections that read too slowly: more waited for all connections together than connection.totalOutputLimit allows, {Limit} bytes",
+                "Closed {Count} connections that read too slowly: total pending output exceeded connection.totalOutputLimit ({Limit} bytes)",
                 _closed, _total.Limit);
         }
         else
         {
             _log.Warning(
-                "Closed {Count} connections that had sent parts of messages: all connections together held more of these than connection.totalInputLimit allows, {Limit} bytes",
+                "Closed {Count} connections with incomplete messages: total buffered input exceeded connection.totalInputLimit ({Limit} bytes)",
                 _closed, _total.Limit);
         }
 

@@ -9,47 +9,43 @@ using ClusterActors.Transport.Polling;
 namespace ClusterActors.Transport.Loops;
 
 /// <summary>
-/// Owns the reader-writer loops and their lanes: starts them, publishes each lane in the <see cref="LoopGroup"/> once it is served,
-/// adds and removes loops while connections are served, and ends them all. States: Running (left by a resize) and Moving (left
-/// when every lane that had to move is served by its new loop, and every loop that had to go has ended; a resize that comes
-/// meanwhile waits).
+/// Manages the event loops and their lanes. It starts and stops them, publishes each running lane in the
+/// <see cref="LoopGroup"/>, and adds and removes loops under load. States: Running (until a resize) and Moving (until all
+/// moved lanes run on their new loops and all removed loops have exited). A resize during Moving is queued.
 /// </summary>
 internal sealed class IoActor : UntypedActor, IWithTimers
 {
-    /// <summary>Asks for <see cref="Ready"/>.</summary>
+    /// <summary>Requests <see cref="Ready"/>.</summary>
     public sealed record WhenReady : INoSerializationVerificationNeeded
     {
-        /// <summary>What to answer instead, for those who are not to know this actor.</summary>
+        /// <summary>An alternative reply, for callers that must not depend on this actor.</summary>
         public object Answer { get; init; } = Ready.Instance;
 
-        /// <summary>The only one.</summary>
         public static WhenReady Instance { get; } = new();
     }
 
     /// <summary>All loops run: sockets may be handed to the group.</summary>
     public sealed record Ready : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
         public static Ready Instance { get; } = new();
     }
 
-    /// <summary>Have so many loops. Connections go on meanwhile. Answered with <see cref="Resized"/> or <see cref="ResizeFailed"/>.</summary>
+    /// <summary>
+    /// Sets the number of loops without interrupting connections. The reply is <see cref="Resized"/> or
+    /// <see cref="ResizeFailed"/>.
+    /// </summary>
     /// <param name="Count">1 or more.</param>
     public sealed record Resize(int Count) : INoSerializationVerificationNeeded;
 
-    /// <summary>Every connection is served by one of the loops there are now; those that were removed have ended.</summary>
-    /// <param name="Before">Loops there were.</param>
-    /// <param name="After">Loops there are.</param>
+    /// <summary>All connections run on the new set of loops, and the removed loops have exited.</summary>
     public sealed record Resized(int Before, int After) : INoSerializationVerificationNeeded;
 
-    /// <summary>A resize could not be made, and changed nothing.</summary>
-    /// <param name="Count">Loops there are.</param>
-    /// <param name="Reason">Why, in words.</param>
+    /// <summary>A resize failed and changed nothing. <paramref name="Count"/> is the current number of loops.</summary>
     public sealed record ResizeFailed(int Count, string Reason) : INoSerializationVerificationNeeded;
 
     /// <summary>Calls back once no connection is left.</summary>
     /// <param name="Call">Called once, on the actor's thread; must not throw.</param>
-    /// <param name="ButForLast">Whether those that are to end after all others do not count.</param>
+    /// <param name="ButForLast">Whether to ignore connections with <see cref="Connections.Connection.IsLast"/>.</param>
     public sealed record WhenEmpty(Action Call, bool ButForLast = false) : INoSerializationVerificationNeeded;
 
     internal sealed record LaneStarted(Lane Lane, IActorRef Supervisor) : INoSerializationVerificationNeeded;
@@ -65,10 +61,10 @@ internal sealed class IoActor : UntypedActor, IWithTimers
 
     private sealed record LoopEnded(IoLoop Loop) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>Lanes for each loop: with more of them the connections of a loop that goes are spread more evenly.</summary>
+    /// <summary>More lanes spread the connections of a removed loop more evenly.</summary>
     public const int LanesPerLoop = 8;
 
-    /// <summary>Runs actors on the thread of the reserved loop; there once this actor is <see cref="Ready"/>.</summary>
+    /// <summary>Runs actors on the reserved loop. Available once this actor is <see cref="Ready"/>.</summary>
     public const string ReservedDispatcher = "io-reserved";
 
     private static readonly TimeSpan CountEvery = TimeSpan.FromMilliseconds(10);
@@ -94,7 +90,6 @@ internal sealed class IoActor : UntypedActor, IWithTimers
     private int _nextLoop;
     private int _nextLane;
 
-    /// <summary>Creates the actor; use <c>Props</c>.</summary>
     public IoActor(LoopGroup group, int count, Func<IPoller> newPoller, TimeProvider time, bool reserves)
     {
         _reserves = reserves;
@@ -107,19 +102,18 @@ internal sealed class IoActor : UntypedActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>How to start it.</summary>
+    /// <summary>Creates the actor's props.</summary>
     /// <param name="group">Where the lanes are published.</param>
     /// <param name="count">How many loops to start, 1 or more.</param>
     /// <param name="engine">How they wait for their sockets.</param>
     /// <param name="time">Clock of deadlines and idle limits.</param>
-    /// <param name="reserves">
-    /// Whether there is one loop more, for connections that ask for it and for actors on <see cref="ReservedDispatcher"/>. They may wait there, for a disk for one,
-    /// and nobody else waits with them.
-    /// </param>
+    /// <param name="reserves">Whether to add a reserved loop for connections that request it and actors on
+    /// <see cref="ReservedDispatcher"/>. They may block there, for example on disk, without delaying other
+    /// connections.</param>
     public static Props Props(LoopGroup group, int count, PollEngine engine, TimeProvider time, bool reserves = false) =>
         Props(group, count, () => engine.Create(), time, reserves);
 
-    /// <summary>How to start it with pollers of one's own.</summary>
+    /// <summary>Creates props with a custom poller factory.</summary>
     internal static Props Props(LoopGroup group, int count, Func<IPoller> newPoller, TimeProvider time, bool reserves = false) =>
         Akka.Actor.Props.Create(() => new IoActor(group, count, newPoller, time, reserves));
 
@@ -158,7 +152,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
                 GoOn();
                 break;
             case LaneEnded ended:
-                _log.Error("Lane {Lane} has ended unexpectedly; its connections are closed", ended.Lane.Number);
+                _log.Error("Lane {Lane} stopped unexpectedly; its connections are closed", ended.Lane.Number);
                 _group.Withdraw(ended.Lane);
                 _lanes = _lanes.Remove(ended.Lane);
                 _starting.Remove(ended.Lane);
@@ -194,8 +188,9 @@ internal sealed class IoActor : UntypedActor, IWithTimers
         }
     }
 
-    // Akka starts its timers when the first one is used, on a thread of the pool, and until then whoever uses one is blocked. When hundreds of actors use their first
-    // at once, as dialers do, they block each thread that the pool adds, and the system stands still for a minute. So timers run before there is a connection.
+    // Akka starts its scheduler on first use, on a pool thread, and blocks all callers until then. If hundreds of actors
+    // (such as dialers) do that concurrently, they block every thread that the pool adds and stall the system for a minute.
+    // So start the scheduler before the first connection.
     private static void StartTimers(IScheduler scheduler) => scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () => { });
 
     // Each step begins once the one before it is complete: lanes start, lanes move, loops end.
@@ -225,8 +220,8 @@ internal sealed class IoActor : UntypedActor, IWithTimers
         }
         catch (Win32Exception failure)
         {
-            _log.Warning("Reader-writers: no more than {Count}, another one cannot be made: {Reason}", _loops.Length, failure.Message);
-            asker.Tell(new ResizeFailed(_loops.Length, $"another reader-writer cannot be made: {failure.Message}"));
+            _log.Warning("Cannot add an event loop; the count stays at {Count}: {Reason}", _loops.Length, failure.Message);
+            asker.Tell(new ResizeFailed(_loops.Length, $"cannot create another event loop: {failure.Message}"));
             GoOn();
             return;
         }
@@ -240,7 +235,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
         GoOn();
     }
 
-    // All or none: what the system may have run out of is taken before anything is changed.
+    // All or nothing: acquire the system resources before changing any state.
     private ImmutableArray<IPoller> NewPollers(int count)
     {
         var pollers = ImmutableArray.CreateBuilder<IPoller>();
@@ -293,7 +288,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
         Context.WatchWith(supervisor, new LaneEnded(lane));
     }
 
-    /// <summary>Those with the fewest connections go: the least is moved.</summary>
+    /// <summary>Removes the loops with the fewest connections, to move as few as possible.</summary>
     private void Dismiss(int count)
     {
         var connections = _lanes.ToLookup(lane => lane.Loop, lane => lane.ConnectionCount);
@@ -331,7 +326,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
         _resize = null;
         _group.Count = _loops.Length;
         _group.Regroup();
-        _log.Info("Reader-writers: {Before} before, {After} now", resize.Before, _loops.Length);
+        _log.Info("Event loops resized from {Before} to {After}", resize.Before, _loops.Length);
         resize.Asker.Tell(new Resized(resize.Before, _loops.Length));
     }
 
@@ -348,13 +343,13 @@ internal sealed class IoActor : UntypedActor, IWithTimers
     }
 }
 
-/// <summary>A connected socket on its way to the loop that is to own it.</summary>
+/// <summary>A connected socket that is queued for an event loop.</summary>
 /// <param name="Socket">The socket.</param>
-/// <param name="Factory">Which actor is to serve it.</param>
-/// <param name="Admission">Released once the loop has taken the socket, or nobody will.</param>
+/// <param name="Factory">Creates its actor.</param>
+/// <param name="Admission">Released when the socket is accepted or rejected.</param>
 internal sealed record Arrival(Socket Socket, IConnectionFactory Factory, SemaphoreSlim? Admission)
 {
-    /// <summary>Closes a socket that no loop takes.</summary>
+    /// <summary>Closes a socket that no loop accepts.</summary>
     public void TurnAway()
     {
         Socket.Dispose();
@@ -362,14 +357,11 @@ internal sealed record Arrival(Socket Socket, IConnectionFactory Factory, Semaph
     }
 }
 
-/// <summary>
-/// Spreads lanes over loops so that each has about the same number of connections, and the empty lanes evenly too, moving no lane
-/// that can stay.
-/// </summary>
+/// <summary>Balances connections and empty lanes across loops, without moving a lane that can stay.</summary>
 internal static class LanePlan
 {
-    /// <summary>Which lanes have to move.</summary>
-    /// <param name="lanes">For each lane the index of its loop, -1 when that loop is to go, and how many connections it has.</param>
+    /// <summary>Returns the lanes that must move.</summary>
+    /// <param name="lanes">Each lane's loop index (-1 if that loop is being removed) and connection count.</param>
     /// <param name="loops">How many loops there are, 1 or more.</param>
     public static ImmutableArray<LaneMove> Balance(IReadOnlyList<(int Loop, int Connections)> lanes, int loops)
     {
@@ -379,7 +371,7 @@ internal static class LanePlan
         var counts = new int[loops];
         var moves = ImmutableArray.CreateBuilder<LaneMove>();
 
-        // Large ones first: small ones fill the gaps that are left, and empty ones only see to it that no loop goes without.
+        // Place large lanes first. Small ones fill the gaps, and empty ones ensure that every loop has a lane.
         var largestFirst = Enumerable.Range(0, lanes.Count).OrderByDescending(lane => lanes[lane].Connections).ThenBy(lane => lane).ToList();
         Place(largestFirst.Where(lane => lanes[lane].Connections > 0));
         Place(largestFirst.Where(lane => lanes[lane].Connections == 0));

@@ -7,14 +7,14 @@ using ClusterActors.Transport.Polling;
 namespace ClusterActors.Transport.Loops;
 
 /// <summary>
-/// A reader-writer: one thread that owns the sockets of its connections and runs their actors, so that a connection's state is
-/// touched by one thread only. The connections belong to lanes, which come from other loops and go to others while they are served.
+/// An event loop: one thread that owns the sockets of its connections and runs their actors, so only one thread touches a
+/// connection's state. Connections belong to lanes, which can move between loops under load.
 /// </summary>
 /// <remarks>
-/// A round of the loop runs what other threads have posted, reads connections that may read on, sends what was written, and
-/// then waits in the poller. Actors that are told something on the loop's own thread run at once, never recursively: a
-/// runnable that comes up while another runs waits for its end (a trampoline), and after a number of them the sockets get
-/// their turn. What still comes in for a lane that has gone is passed on to the loop it is on now, also after this one's end.
+/// A round runs posted work, reads ready connections, sends output and then waits in the poller. A message sent on the
+/// loop's own thread runs its actor immediately but never recursively: nested work is queued (a trampoline), and the sockets
+/// get a turn after a fixed number of items. Work for a lane that has moved is forwarded to its new loop, even after this
+/// loop has exited.
 /// </remarks>
 public sealed class IoLoop
 {
@@ -22,7 +22,7 @@ public sealed class IoLoop
     private const int SweepMilliseconds = 500;
     private const int RunsAtOnce = 256;
 
-    // What a round sends of large output and of what goes to everybody, about a millisecond's worth: a call of the system takes as long as some KiB do.
+    // The budget per round for large and broadcast output, about 1 ms. Each system call counts as several KiB.
     private const int SentBehind = 1024 * 1024;
     private const int CostOfCall = 8 * 1024;
 
@@ -52,10 +52,9 @@ public sealed class IoLoop
     private long _lastSweep;
     private long _rounds;
 
-    /// <param name="number">Its number.</param>
-    /// <param name="poller">How it waits for its sockets; it is the loop's to dispose of once the loop has started.</param>
-    /// <param name="time">Clock of deadlines and idle limits.</param>
-    /// <param name="whenEnded">Called on its thread at its end.</param>
+    /// <summary>
+    /// Creates a loop. Once started, it owns the poller, and calls <paramref name="whenEnded"/> on its thread when it exits.
+    /// </summary>
     internal IoLoop(int number, IPoller poller, TimeProvider time, Action<IoLoop> whenEnded)
     {
         Number = number;
@@ -78,12 +77,12 @@ public sealed class IoLoop
 
     internal long Now { get; private set; }
 
-    /// <summary>How often it has gone on after it had waited. May be read on any thread.</summary>
+    /// <summary>The number of completed waits. Thread-safe.</summary>
     internal long Rounds => Volatile.Read(ref _rounds);
 
     internal void Start() => _thread.Start();
 
-    /// <summary>Ends the loop after its present round; connections it still owns are closed.</summary>
+    /// <summary>Stops the loop after its current round and closes its remaining connections.</summary>
     internal void Stop()
     {
         _stopping = true;
@@ -91,7 +90,7 @@ public sealed class IoLoop
     }
 
     /// <summary>
-    /// Asks the loop on whose thread this is called to call at the end of its next round, which begins when something comes, or after a time.
+    /// Requests a callback at the end of the current thread's next round, which starts at the next event or after the timeout.
     /// </summary>
     /// <returns>Whether there is a loop on this thread.</returns>
     public static bool CallAfterNextRound(IRoundEnd gatherer, TimeSpan atMost)
@@ -104,7 +103,7 @@ public sealed class IoLoop
         return true;
     }
 
-    /// <summary>Asks the loop on whose thread this is called to call once what has been written so far is sent.</summary>
+    /// <summary>Requests a callback after the current thread's loop has sent the output written so far.</summary>
     /// <returns>Whether there is a loop on this thread.</returns>
     public static bool CallAfterSending(IRoundEnd gatherer)
     {
@@ -114,7 +113,7 @@ public sealed class IoLoop
         return true;
     }
 
-    /// <summary>Runs an actor's mailbox: at once on this loop's thread, otherwise as soon as the loop comes to it.</summary>
+    /// <summary>Runs an actor's mailbox: immediately on this loop's thread, otherwise by posting it.</summary>
     internal void Execute(Lane lane, IRunnable run)
     {
         if (_current != this)
@@ -125,8 +124,10 @@ public sealed class IoLoop
             RunAll(new LaneRun(lane, run));
     }
 
-    /// <summary>Has the actor of one of its connections handle a message past its mailbox, where that makes no difference to it. Called on this loop's thread.</summary>
-    /// <returns>Whether it did; if not, the message is to be told.</returns>
+    /// <summary>
+    /// Delivers a message directly to an actor if that is equivalent to using its mailbox. Call it on this loop's thread.
+    /// </summary>
+    /// <returns>False if the caller must use the mailbox.</returns>
     internal bool TryInvoke(ConnectionActor actor, object message)
     {
         var wasRunning = _running;
@@ -146,10 +147,10 @@ public sealed class IoLoop
         taken();
     }));
 
-    /// <summary>Gives a lane of its own to another loop, which calls back on its thread once it serves it.</summary>
+    /// <summary>Moves a lane to another loop, which calls back on its own thread once it serves the lane.</summary>
     internal void Give(Lane lane, IoLoop target, Action taken) => Post(new ActionRunnable(() =>
     {
-        // What the lane's actors have gathered here goes on before anything that they gather there.
+        // Flush what the lane's actors batched here, so that it precedes their batches on the new loop.
         EndRoundForGood();
         _lanes.Remove(lane);
         lane.Leave(target);
@@ -162,8 +163,7 @@ public sealed class IoLoop
 
     internal void QueueFlush(Connection connection) => _toFlush.Enqueue(connection);
 
-    /// <summary>Has a connection flushed together with the others of the poller's present batch.</summary>
-    /// <returns>Whether there is such a batch.</returns>
+    /// <summary>Schedules a flush at the end of the poller's current batch. Returns false outside a batch.</summary>
     internal bool TryFlushWithBatch(Connection connection)
     {
         if (_dispatching)
@@ -171,10 +171,10 @@ public sealed class IoLoop
         return _dispatching;
     }
 
-    /// <summary>Queues a connection whose output is much, or one of many that have the same to send: all the others come first.</summary>
+    /// <summary>Queues a low-priority flush, for large or broadcast output.</summary>
     internal void QueueFlushBehind(Connection connection) => _toFlushBehind.Enqueue((connection, null));
 
-    /// <summary>Calls back once all that are queued so now have had their turn.</summary>
+    /// <summary>Calls back after the currently queued low-priority flushes have run.</summary>
     internal void QueueBehind(Action call) => _toFlushBehind.Enqueue((null, call));
 
     internal Received TakeReceived()
@@ -199,14 +199,14 @@ public sealed class IoLoop
     internal TimeSpan Elapsed(long since) => _time.GetElapsedTime(since, Now);
 
     /// <summary>
-    /// Queues work for this loop's next round, but lets a loop that waits go on waiting until <see cref="WakeIfSleeping"/>. At a loop
-    /// that has ended it is run at once. Called on any thread; an exception in it would end the loop.
+    /// Queues work for the next round without waking the loop; see <see cref="WakeIfSleeping"/>. If the loop has exited, the
+    /// work runs immediately. Thread-safe. The work must not throw, or the loop terminates.
     /// </summary>
     internal void PostForNextRound(IRunnable run) => Enqueue(new LaneRun(null, run));
 
     internal void WakeIfSleeping()
     {
-        // What was queued stands in front of this look, by the fence behind each: most of the time the loop is awake, and nothing has to be taken from it.
+        // The fence in Enqueue orders queued work before this read. The loop is usually awake, so read before exchanging.
         if (Volatile.Read(ref _sleeping) == 1 && Interlocked.Exchange(ref _sleeping, 0) == 1)
             Poller.Wake();
     }
@@ -227,7 +227,7 @@ public sealed class IoLoop
             PassOnPosted();
     }
 
-    // Lanes that have gone run elsewhere; what belongs to none may run anywhere now.
+    // Forward work for lanes that have moved. Other work may run on any thread now.
     private void PassOnPosted()
     {
         while (_posted.TryDequeue(out var left))
@@ -262,8 +262,8 @@ public sealed class IoLoop
         }
     }
 
-    // Actors and factories are caught where they run. An exception that gets here is a fault of the loop itself: the process
-    // ends with it rather than go on with sockets that nobody serves.
+    // Exceptions from actors and factories are caught where they run. One that gets here is a bug in the loop, and crashing
+    // the process is better than leaving sockets unserved.
     private void Run()
     {
         _current = this;
@@ -273,14 +273,14 @@ public sealed class IoLoop
         End();
     }
 
-    // A method of its own: one that never returns is optimized only once, for whatever the loop did first.
+    // A separate method, because the JIT optimizes a method that never returns only once, for its initial workload.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void RunRound()
     {
         RunPosted();
         ReadQueued();
 
-        // Other threads begin with what has come while this one sends; sending may bring something for them as well.
+        // Pass batches to other threads before sending, so that they work in parallel. Sending may produce more batches.
         do
         {
             EndRound();
@@ -292,7 +292,7 @@ public sealed class IoLoop
 
         Volatile.Write(ref _rounds, _rounds + 1);
 
-        // Before the sockets are looked at: what they bring has come now, not before the wait.
+        // Update the clock before dispatching, so that input is not dated before the wait.
         Now = _time.GetTimestamp();
         Dispatch();
         SweepWhenDue();
@@ -396,14 +396,14 @@ public sealed class IoLoop
 
     private void WaitFor(TimeSpan? patience)
     {
-        // What is called behind the output of others may have written something itself.
+        // A callback that ran after deferred output may have written more output.
         if (_toRead.Count > 0 || _toFlush.Count > 0 || _toFlushBehind.Count > 0 || _local.Count > 0 || !_posted.IsEmpty)
         {
             Poller.Wait(0);
             return;
         }
 
-        // A full fence: whoever posts after this line sees the flag and wakes the poller; what was posted before is seen below.
+        // Full fence: a thread that posts after this line sees the flag and wakes the poller. Earlier posts are seen below.
         Interlocked.Exchange(ref _sleeping, 1);
         if (!_posted.IsEmpty)
             Poller.Wait(0);
@@ -424,9 +424,9 @@ public sealed class IoLoop
     }
 }
 
-/// <summary>Something that gathers what one round of a loop brings, to hand it on in one piece.</summary>
+/// <summary>Batches work during one round of an event loop and submits it at the end.</summary>
 public interface IRoundEnd
 {
-    /// <summary>The loop has run everything that was at hand and is about to wait. Called on the loop's thread; must not throw.</summary>
+    /// <summary>Called on the loop's thread when it has run all available work and is about to wait. Must not throw.</summary>
     void RoundEnded();
 }

@@ -8,14 +8,11 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Loops;
 
 /// <summary>
-/// A group of connections that is always served by one loop and moves to another one as a whole: its connections' actors and
-/// their supervisor share one dispatcher, which runs them on the thread of whatever loop the lane is on. Loops can so come and
-/// go while no actor ever changes its dispatcher, and no connection is ever touched by two threads.
+/// A group of connections that runs on one loop and moves between loops as a unit. Its actors and their supervisor share a
+/// dispatcher that follows the lane. So loops can be added and removed without changing an actor's dispatcher, and two
+/// threads never touch a connection concurrently.
 /// </summary>
-/// <remarks>There are some lanes for each loop that ever ran at the same time. None ends before the node does.</remarks>
-/// <param name="number">Its number, from 0.</param>
-/// <param name="loop">Where it is served first.</param>
-/// <param name="isReserved">Whether it takes only connections that ask for it, and stays on a loop of its own.</param>
+/// <remarks>The number of lanes follows the peak number of loops. Lanes live until the node stops.</remarks>
 internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
 {
     private readonly ConcurrentQueue<Arrival> _arrivals = new();
@@ -28,24 +25,24 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
     /// <summary>Number of the lane, from 0.</summary>
     public int Number { get; } = number;
 
-    /// <summary>Whether it takes only connections that ask for it, and stays on a loop of its own.</summary>
+    /// <summary>Whether it accepts only connections that request it, and stays on its own loop.</summary>
     public bool IsReserved { get; } = isReserved;
 
-    /// <summary>Where it is served now. Certain only on that loop's own thread.</summary>
+    /// <summary>The current loop. Reliable only on that loop's thread.</summary>
     public IoLoop Loop => _loop;
 
-    /// <summary>Connections it has now and sockets on their way to it. May be read on any thread.</summary>
+    /// <summary>The number of connections, including queued sockets. Thread-safe.</summary>
     public int ConnectionCount => Volatile.Read(ref _connectionCount);
 
-    /// <summary>How many of them are to end after all others. May be read on any thread.</summary>
+    /// <summary>The number of connections that must close after all others. Thread-safe.</summary>
     public int LastCount => Volatile.Read(ref _lastCount);
 
     public string DispatcherId => IsReserved ? IoActor.ReservedDispatcher : $"io-lane-{Number}";
 
-    /// <summary>Runs an actor's mailbox: at once on the loop's own thread, otherwise as soon as the loop comes to it.</summary>
+    /// <summary>Runs an actor's mailbox: immediately on the loop's thread, otherwise by posting it.</summary>
     public void Execute(IRunnable run) => _loop.Execute(this, run);
 
-    /// <summary>Puts a socket on its way to this lane. Called on any thread; at a lane that has ended the socket is closed.</summary>
+    /// <summary>Queues a socket for this lane, or closes it if the lane has stopped. Thread-safe.</summary>
     public void Offer(Arrival arrival)
     {
         Interlocked.Increment(ref _connectionCount);
@@ -63,8 +60,8 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
         return arrival;
     }
 
-    /// <summary>Makes a connection of a socket that has arrived.</summary>
-    /// <exception cref="SocketException">It is connected no more. It is closed.</exception>
+    /// <summary>Creates a connection for a queued socket.</summary>
+    /// <exception cref="SocketException">The socket is no longer connected. It has been closed.</exception>
     public Connection Own(Socket socket, LoopGroup group)
     {
         try
@@ -85,7 +82,7 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
 
     public void Remove(Connection connection)
     {
-        // First, so that nobody ever counts too few of the others.
+        // Decrement this first, so that the other connections are never undercounted.
         if (connection.IsLast)
             Interlocked.Decrement(ref _lastCount);
         var last = _connections[^1];
@@ -95,17 +92,16 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
         Interlocked.Decrement(ref _connectionCount);
     }
 
-    /// <summary>Closes the connection of an actor that cannot do so; looks through all, which is for failures only.</summary>
+    /// <summary>Closes the connection of a failed actor. This is a linear search, so use it only for failures.</summary>
     public void AbortConnectionOf(IActorRef actor) => _connections.Find(connection => connection.Actor.Equals(actor))?.Abort();
 
-    /// <summary>Closes all that is left.</summary>
     public void AbortAll()
     {
         while (_connections.Count > 0)
             _connections[^1].Abort();
     }
 
-    /// <summary>Takes no socket any more.</summary>
+    /// <summary>Stops accepting sockets.</summary>
     public void End()
     {
         _ended = true;
@@ -113,7 +109,7 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
         TurnAwayArrivals();
     }
 
-    /// <summary>Looks at the time limits of its connections.</summary>
+    /// <summary>Checks the timeouts of its connections.</summary>
     public void Sweep(long now)
     {
         for (var i = _connections.Count - 1; i >= 0; i--)
@@ -123,14 +119,13 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
         }
     }
 
-    /// <summary>Its connections that hold memory which counts towards that of all together.</summary>
-    /// <param name="isOutput">Whether output is meant, or unfinished messages.</param>
+    /// <summary>Returns the connections that count towards the total output or input limit.</summary>
     public IReadOnlyList<EvictionActor.Holder> Weigh(bool isOutput) =>
         [.. _connections.Select(connection => connection.Weigh(isOutput)).Where(holder => holder.Weight > 0)];
 
     /// <summary>
-    /// Leaves its loop for another one. Called on the thread of the loop it leaves, which must not touch it afterwards; the other
-    /// one calls <see cref="Arrive"/>. Actors of the lane may run there before that: their sockets are only not watched yet.
+    /// Moves the lane to another loop. Call it on the old loop's thread, which must not touch the lane afterwards. The new
+    /// loop calls <see cref="Arrive"/>. Actors may run there earlier, but their sockets are not polled until then.
     /// </summary>
     public void Leave(IoLoop target)
     {
@@ -139,7 +134,7 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
         _loop = target;
     }
 
-    /// <summary>Is served by the loop on whose thread this is called.</summary>
+    /// <summary>Attaches the lane's sockets to the calling loop.</summary>
     public void Arrive()
     {
         // Backwards, since a connection that turns out to be broken leaves the list.
@@ -157,7 +152,7 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
     }
 }
 
-/// <summary>Runs its actors on the thread of the loop that their lane is on, the one that also owns their sockets.</summary>
+/// <summary>Runs actors on their lane's current loop, which also owns their sockets.</summary>
 internal sealed class LaneDispatcher(MessageDispatcherConfigurator configurator, Lane lane) : MessageDispatcher(configurator)
 {
     /// <inheritdoc/>
@@ -166,11 +161,11 @@ internal sealed class LaneDispatcher(MessageDispatcherConfigurator configurator,
     /// <inheritdoc/>
     protected override void Shutdown()
     {
-        // Lanes and loops outlive their actors for a moment; whoever owns them ends them.
+        // Lanes and loops briefly outlive their actors. IoActor stops them.
     }
 }
 
-/// <summary>Makes a lane known to an actor system as a dispatcher while the system runs.</summary>
+/// <summary>Registers a lane as a dispatcher in a running actor system.</summary>
 internal sealed class LaneDispatcherConfigurator : MessageDispatcherConfigurator
 {
     private readonly LaneDispatcher _dispatcher;
@@ -179,9 +174,8 @@ internal sealed class LaneDispatcherConfigurator : MessageDispatcherConfigurator
         : base(config, prerequisites) => _dispatcher = new LaneDispatcher(this, lane);
 
     /// <summary>Registers <paramref name="lane"/> under its dispatcher id.</summary>
-    /// <exception cref="InvalidOperationException">
-    /// The id is taken: actors would run on the thread of another loop than the one that owns their sockets.
-    /// </exception>
+    /// <exception cref="InvalidOperationException">The id is in use, so actors would run on a loop that does not own their
+    /// sockets.</exception>
     public static void Register(ActorSystem system, Lane lane)
     {
         var config = ConfigurationFactory.ParseString($"id = {lane.DispatcherId}")
@@ -195,12 +189,12 @@ internal sealed class LaneDispatcherConfigurator : MessageDispatcherConfigurator
     public override MessageDispatcher Dispatcher() => _dispatcher;
 }
 
-/// <summary>A lane that is to change its loop.</summary>
+/// <summary>A planned move of a lane to another loop.</summary>
 /// <param name="Lane">Index of the lane in the list that was planned with.</param>
 /// <param name="Loop">Index of the loop that it moves to.</param>
 internal readonly record struct LaneMove(int Lane, int Loop);
 
-/// <summary>Something that waits for a loop's thread.</summary>
-/// <param name="Lane">Whose mailbox it is; <see langword="null"/> for work of the loop itself.</param>
+/// <summary>Work that is queued for a loop's thread.</summary>
+/// <param name="Lane">The lane of the mailbox; <see langword="null"/> for the loop's own work.</param>
 /// <param name="Run">What to run.</param>
 internal readonly record struct LaneRun(Lane? Lane, IRunnable Run);

@@ -8,18 +8,19 @@ namespace ClusterActors.Transport.Loops;
 /// <summary>Runs on its lane and creates the actors of the lane's connections; one that fails is stopped, which closes its connection.</summary>
 internal sealed class LaneSupervisor : UntypedActor
 {
-    /// <summary>A socket has come to the lane; told once for each.</summary>
+    /// <summary>Sent once for each socket that is queued for the lane.</summary>
     internal sealed record Arrived : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static Arrived Instance { get; } = new();
     }
 
-    /// <summary>Something to tell every connection's actor of this lane.</summary>
-    /// <param name="Message">What to tell.</param>
-    /// <param name="AndLaterOnes">Whether connections that come later are told as well, as the first thing they hear.</param>
+    /// <summary>
+    /// Broadcasts a message to the lane's actors. With <paramref name="AndLaterOnes"/>, new actors also get it as their
+    /// first message.
+    /// </summary>
     internal sealed record TellAll(object Message, bool AndLaterOnes) : INoSerializationVerificationNeeded;
 
-    /// <summary>Something to run on the lane's thread; must not throw.</summary>
+    /// <summary>A callback to run on the lane's thread; must not throw.</summary>
     internal sealed record Visit(Action<int> Call) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -38,7 +39,7 @@ internal sealed class LaneSupervisor : UntypedActor
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(reason =>
     {
-        // An actor that could not start never hears that it stops, so it cannot close its connection itself.
+        // An actor that failed to start gets no PostStop, so it cannot close its own connection.
         if (reason is ActorInitializationException failure)
             _lane.AbortConnectionOf(failure.Actor);
         return Directive.Stop;
@@ -74,7 +75,7 @@ internal sealed class LaneSupervisor : UntypedActor
         }
     }
 
-    // Whatever goes wrong here costs this connection, not the lane and all its others.
+    // A failure here must close only this connection, not the whole lane.
     private void Serve(Arrival arrival)
     {
         Connection? connection = null;
@@ -87,13 +88,13 @@ internal sealed class LaneSupervisor : UntypedActor
         }
         catch (SocketException gone)
         {
-            // The far end closed between accept and here: the socket has no address any more.
-            _log.Debug("Connection was gone before it was served: {Reason}", gone.Message);
+            // The peer closed after accept, so the socket no longer has an address.
+            _log.Debug("Connection closed before it was served: {Reason}", gone.Message);
             connection?.Abort();
         }
         catch (Exception failure)
         {
-            _log.Error(failure, "Connection {Connection} from {Remote} gets no actor and is closed", connection?.Id, connection?.Remote);
+            _log.Error(failure, "Cannot create an actor for connection {Connection} from {Remote}; closing it", connection?.Id, connection?.Remote);
             connection?.Abort();
         }
     }

@@ -6,8 +6,8 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Loops;
 
 /// <summary>
-/// The reader-writer loops of a node as the accept loops and dialers see them. The <see cref="IoActor"/> publishes a lane here
-/// once its supervisor runs, and takes it out before it ends.
+/// The event loops of a node, as accept loops and dialers see them. <see cref="IoActor"/> publishes a lane here once its
+/// supervisor runs, and withdraws it before it stops.
 /// </summary>
 public sealed class LoopGroup(ConnectionSettings settings)
 {
@@ -20,49 +20,47 @@ public sealed class LoopGroup(ConnectionSettings settings)
     private long _lastId;
     private uint _turn;
 
-    /// <summary>Bounds of every connection.</summary>
+    /// <summary>The default limits of every connection.</summary>
     public ConnectionSettings Settings { get; } = settings;
 
-    /// <summary>What waits to be sent by all connections.</summary>
     internal MemoryTotal Output { get; } = new(settings.TotalOutputLimit);
 
-    /// <summary>What all connections hold of messages that have not arrived as a whole.</summary>
     internal MemoryTotal Input { get; } = new(settings.TotalInputLimit);
 
-    /// <summary>Bytes that wait to be sent by all connections; what leaves at once does not count.</summary>
+    /// <summary>The pending output of all connections in bytes, excluding output that is sent immediately.</summary>
     public long HeldOutput => Output.Held;
 
-    /// <summary>Bytes that all connections hold of messages that have not arrived as a whole.</summary>
+    /// <summary>The bytes of incomplete messages that all connections buffer.</summary>
     public long HeldInput => Input.Held;
 
-    /// <summary>Loops that run now.</summary>
+    /// <summary>The number of running loops.</summary>
     public int Count
     {
         get => Volatile.Read(ref _count);
         internal set => Volatile.Write(ref _count, value);
     }
 
-    /// <summary>Connections that the loops own now, and those on their way to them.</summary>
+    /// <summary>The number of connections, including sockets queued for a loop.</summary>
     public int ConnectionCount => _members.Sum(member => member.Lane.ConnectionCount);
 
-    /// <summary>Those of them that are not to end after all others (<see cref="Connection.IsLast"/>).</summary>
+    /// <summary>The number of connections without <see cref="Connection.IsLast"/>.</summary>
     public int OtherCount => _members.Sum(member => member.Lane.ConnectionCount - member.Lane.LastCount);
 
-    /// <summary>How often its loops have gone on after they had waited, all in all: fewer than before when one has ended.</summary>
+    /// <summary>The total number of rounds of the running loops. It decreases when a loop is removed.</summary>
     public long Rounds => _members.Select(member => member.Lane.Loop).Distinct().Sum(loop => loop.Rounds);
 
     /// <summary>Hands a connected socket to the loop with the fewest connections. May be called on any thread.</summary>
     /// <param name="socket">The socket; its loop owns and closes it from now on.</param>
-    /// <param name="factory">Which actor is to serve it.</param>
-    /// <param name="admission">Released once the loop has taken the socket: bounds how many wait for it.</param>
+    /// <param name="factory">Creates the connection's actor.</param>
+    /// <param name="admission">Released when the loop accepts the socket, to limit the number of queued sockets.</param>
     /// <exception cref="InvalidOperationException">No loop runs: the node is starting or stopping.</exception>
     public void Adopt(Socket socket, IConnectionFactory factory, SemaphoreSlim? admission = null)
     {
         var loops = _byLoop;
         if (loops.IsEmpty)
-            throw new InvalidOperationException("no reader-writer loop runs, so no connection can be served");
+            throw new InvalidOperationException("cannot serve the connection: no event loop is running");
 
-        // Equals take turns: short connections would otherwise all be served by the first loop.
+        // Break ties round-robin. Otherwise the first loop would serve all short-lived connections.
         var best = factory.WantsReserved && Volatile.Read(ref _reserved) is { } reserved
             ? reserved
             : Emptiest(Emptiest(loops, (int)(Interlocked.Increment(ref _turn) % (uint)loops.Length)));
@@ -70,9 +68,9 @@ public sealed class LoopGroup(ConnectionSettings settings)
         best.Supervisor.Tell(LaneSupervisor.Arrived.Instance, ActorRefs.NoSender);
     }
 
-    /// <summary>Runs something on the thread of every lane; what one thread gives a lane to run is run in that order.</summary>
+    /// <summary>Runs a callback on every lane's thread. Callbacks from one thread run in order on each lane.</summary>
     /// <param name="call">Gets the number of the lane; must not throw.</param>
-    /// <returns>On how many lanes it is going to run.</returns>
+    /// <returns>The number of lanes that will run it.</returns>
     public int RunOnEachLane(Action<int> call)
     {
         var members = _members;
@@ -82,10 +80,10 @@ public sealed class LoopGroup(ConnectionSettings settings)
         return members.Length;
     }
 
-    /// <summary>Runs something on the thread of one lane, in one order with what is run on each.</summary>
+    /// <summary>Runs a callback on one lane's thread, in order with those of <see cref="RunOnEachLane"/>.</summary>
     /// <param name="lane">Number of the lane.</param>
     /// <param name="call">Gets that number; must not throw.</param>
-    /// <returns>Whether it is going to run; otherwise there is no such lane any more, since the node ends.</returns>
+    /// <returns>False if the lane no longer exists because the node is stopping.</returns>
     public bool RunOnLane(int lane, Action<int> call)
     {
         foreach (var member in _members)
@@ -99,17 +97,16 @@ public sealed class LoopGroup(ConnectionSettings settings)
         return false;
     }
 
-    /// <summary>Tells every connection's actor something.</summary>
-    /// <param name="message">What to tell.</param>
-    /// <param name="andLaterOnes">Whether connections that come later are told as well, as the first thing they hear.</param>
+    /// <summary>Sends a message to every connection's actor.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="andLaterOnes">Whether future connections also receive it, as their first message.</param>
     public void TellConnections(object message, bool andLaterOnes = false)
     {
         foreach (var member in _members)
             member.Supervisor.Tell(new LaneSupervisor.TellAll(message, andLaterOnes), ActorRefs.NoSender);
     }
 
-    /// <summary>Tells the supervisor of every lane something that it answers.</summary>
-    /// <returns>How many answers will come.</returns>
+    /// <summary>Sends a request to every lane supervisor and returns the number of replies to expect.</summary>
     internal int AskLanes(object question, IActorRef asker)
     {
         var members = _members;
@@ -118,8 +115,8 @@ public sealed class LoopGroup(ConnectionSettings settings)
         return members.Length;
     }
 
-    /// <summary>Memory for bytes that many connections are to send.</summary>
-    /// <param name="capacity">How many bytes at least.</param>
+    /// <summary>Creates a buffer that many connections can send.</summary>
+    /// <param name="capacity">The minimum capacity in bytes.</param>
     public SharedOutput Share(int capacity) => new(capacity, Output);
 
     internal ImmutableArray<Lane> Lanes => [.. _members.Select(member => member.Lane)];
@@ -145,7 +142,7 @@ public sealed class LoopGroup(ConnectionSettings settings)
         Count = 0;
     }
 
-    /// <summary>Lanes have moved. Until it is told so, a new connection may go where it would not have to; it is served all the same.</summary>
+    /// <summary>Regroups the lanes after a move. Until then, new connections may be placed unevenly but are still served.</summary>
     internal void Regroup()
     {
         Volatile.Write(ref _reserved, _members.FirstOrDefault(member => member.Lane.IsReserved));

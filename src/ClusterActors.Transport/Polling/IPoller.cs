@@ -5,7 +5,7 @@ using ClusterActors.Transport.Polling.Sockets;
 namespace ClusterActors.Transport.Polling;
 
 /// <summary>
-/// Waits for the sockets of one reader-writer loop. All members but <see cref="Wake"/> are called on the loop's thread.
+/// Waits for the sockets of one event loop. All members but <see cref="Wake"/> are called on the loop's thread.
 /// Implementations differ in how they wait; the tests run every one through the same <c>TransportContract</c>.
 /// </summary>
 public interface IPoller : IDisposable
@@ -19,21 +19,23 @@ public interface IPoller : IDisposable
     /// </summary>
     void Detach(IChannel channel);
 
-    /// <summary>Watches a channel that was detached from another poller. What happened to it in between is told.</summary>
+    /// <summary>Watches a channel that was detached from another poller, and reports events that occurred in between.</summary>
     void Attach(IChannel channel);
 
     /// <summary>Waits for the first channel that is ready, for <see cref="Wake"/>, or for the time limit.</summary>
     /// <param name="milliseconds">How long to wait at most; 0 does not wait.</param>
     void Wait(int milliseconds);
 
-    /// <summary>The same for a time that is shorter than a millisecond, or not a whole number of them, as exactly as the system can.</summary>
+    /// <summary>Like <see cref="Wait"/>, with sub-millisecond precision where the system supports it.</summary>
     void WaitFor(TimeSpan atMost) => Wait((int)Math.Ceiling(atMost.TotalMilliseconds));
 
     /// <summary>Calls the handlers of the next channels that were ready at the end of <see cref="Wait"/>: one batch.</summary>
     /// <returns>Whether there are more. The caller sends what the batch has written, and calls again.</returns>
     bool Dispatch();
 
-    /// <summary>Ends the present or the next wait of <see cref="Wait"/> early. May be called on any thread, also after the poller is disposed.</summary>
+    /// <summary>
+    /// Interrupts the current or next <see cref="Wait"/>. May be called on any thread, even after the poller is disposed.
+    /// </summary>
     void Wake();
 }
 
@@ -43,53 +45,53 @@ public interface IPoller : IDisposable
 /// </summary>
 public interface IChannel
 {
-    /// <summary>What the poller knows: this channel, unless it only stands in front of another one.</summary>
+    /// <summary>The channel that the poller watches: this one, or the one that it wraps.</summary>
     IChannel Watched => this;
 
-    /// <summary>Bytes that have arrived and that the channel itself holds back, because they cannot be used before others have.</summary>
+    /// <summary>The number of received bytes that the channel buffers until it can process them.</summary>
     int HeldInput => 0;
 
-    /// <summary>Moves what has arrived into <paramref name="buffer"/>; never waits.</summary>
+    /// <summary>Receives available bytes into <paramref name="buffer"/> without blocking.</summary>
     IoResult Receive(Span<byte> buffer);
 
-    /// <summary>Does what <see cref="Send"/> has to compute for these bytes, without a system call. The next send begins with the same bytes.</summary>
+    /// <summary>
+    /// Does the computation for <see cref="Send"/> in advance, without a system call. The next send must start with these
+    /// bytes.
+    /// </summary>
     void Prepare(ReadOnlySpan<byte> bytes)
     {
     }
 
-    /// <summary>Moves as much of <paramref name="bytes"/> as the system takes now; never waits.</summary>
+    /// <summary>Sends as much of <paramref name="bytes"/> as the socket accepts without blocking.</summary>
     IoResult Send(ReadOnlySpan<byte> bytes);
 
     /// <summary>
-    /// Asks for <see cref="IChannelHandler.OnReadable"/> once bytes have arrived that a receive has not yet seen.
-    /// Called after a receive that took everything.
+    /// Requests <see cref="IChannelHandler.OnReadable"/> when new bytes arrive. Called after a receive drained the socket.
     /// </summary>
     void AwaitReadable();
 
-    /// <summary>
-    /// Asks for <see cref="IChannelHandler.OnWritable"/>. Called after a send that could not move everything.
-    /// </summary>
-    /// <param name="pending">
-    /// The bytes that wait. A completion-based channel copies and sends a first part of them itself and reports how many went out.
-    /// </param>
+    /// <summary>Requests <see cref="IChannelHandler.OnWritable"/>. Called after an incomplete send.</summary>
+    /// <param name="pending">The unsent bytes. A completion-based channel copies and sends the first part itself, and
+    /// reports how many it sent.</param>
     void AwaitWritable(ReadOnlySpan<byte> pending);
 
-    /// <summary>Tells the far end that nothing more will be sent (FIN); receiving goes on.</summary>
+    /// <summary>Shuts down the sending side (FIN). Receiving continues.</summary>
     void ShutdownSend();
 
     /// <summary>Closes the socket; no handler is called any more.</summary>
-    /// <param name="reset">Whether the far end is to see a reset and unsent bytes are to be dropped.</param>
+    /// <param name="reset">Whether to reset the connection and drop unsent bytes.</param>
     void Close(bool reset);
 }
 
-/// <summary>Hears from a poller, on the loop's thread and only during <see cref="IPoller.Dispatch"/>, what its channel can do now.</summary>
+/// <summary>Receives a channel's readiness events, on the loop's thread and only during <see cref="IPoller.Dispatch"/>.</summary>
 public interface IChannelHandler
 {
-    /// <summary>Whether <see cref="OnReadable"/> would receive at once, so that the poller may do that ahead of the call.</summary>
+    /// <summary>Whether <see cref="OnReadable"/> would receive immediately, so that the poller may read ahead.</summary>
     bool WantsInput => false;
 
     /// <summary>Bytes, the end of the stream or an error can be received.</summary>
-    /// <param name="ending">The far end has closed or broken the connection: receive until that is seen, even after a short read.</param>
+    /// <param name="ending">The peer has closed or reset the connection. Keep receiving until you see that, even after a
+    /// short read.</param>
     void OnReadable(bool ending);
 
     /// <summary>More can be sent.</summary>
@@ -98,12 +100,13 @@ public interface IChannelHandler
 }
 
 /// <summary>Outcome of one non-blocking receive or send.</summary>
-/// <param name="Count">Bytes moved. A receive that succeeds with 0 is the end of the stream.</param>
+/// <param name="Count">The number of bytes transferred. A successful receive of 0 bytes is the end of the stream.</param>
 /// <param name="Error"><see cref="SocketError.Success"/>, <see cref="SocketError.WouldBlock"/>, or why the connection is broken.</param>
-/// <param name="HasMore">Whether to receive again without being told, although the buffer was not filled: the channel itself holds something back, so that others get their turn.</param>
+/// <param name="HasMore">Whether to receive again without waiting for an event, even after a short read. The channel held
+/// input back for fairness.</param>
 public readonly record struct IoResult(int Count, SocketError Error, bool HasMore = false)
 {
-    /// <summary>Nothing could be moved now.</summary>
+    /// <summary>The operation would block.</summary>
     public static IoResult WouldBlock => new(0, SocketError.WouldBlock);
 }
 
@@ -123,8 +126,8 @@ public enum PollEngine
 /// <summary>Creates pollers.</summary>
 public static class PollEngines
 {
-    /// <summary>A poller for one loop.</summary>
-    /// <exception cref="PlatformNotSupportedException">Epoll was asked for on a system that is not Linux.</exception>
+    /// <summary>Creates a poller for one loop.</summary>
+    /// <exception cref="PlatformNotSupportedException">Epoll was requested on a system other than Linux.</exception>
     public static IPoller Create(this PollEngine engine) => engine switch
     {
         PollEngine.Sockets => new SocketPoller(),

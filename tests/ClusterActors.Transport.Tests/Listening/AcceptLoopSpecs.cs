@@ -92,7 +92,7 @@ public abstract class AcceptLoopSpecs(PollEngine engine) : TransportContract(eng
         Assert.True(await peer.IsEndedAsync());
         var paused = await Host.AcceptNews.NextAsync<AcceptEvents.Paused>();
         Assert.Equal(port.Endpoint.Port, paused.Port);
-        Assert.Contains("no reader-writer loop runs", paused.Reason, StringComparison.Ordinal);
+        Assert.Contains("no event loop is running", paused.Reason, StringComparison.Ordinal);
     }
 
     private static string ThreadOf(AcceptLoop port) => $"accept-{port.Endpoint.Port}";

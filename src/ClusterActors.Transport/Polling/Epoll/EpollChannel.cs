@@ -6,12 +6,12 @@ namespace ClusterActors.Transport.Polling.Epoll;
 /// <summary>A socket watched by an <see cref="EpollPoller"/>.</summary>
 internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler) : IChannel
 {
-    /// <summary>Most bytes that are received ahead. For more the copy would cost what the batch saves.</summary>
+    /// <summary>The maximum read-ahead in bytes. Beyond it, the copy costs as much as batching saves.</summary>
     public const int MostAhead = 8 * 1024;
 
     private EpollPoller? _poller;
 
-    // Received ahead and not taken yet; whether the socket had no more then; and an error, which the system tells only once.
+    // Unconsumed read-ahead, whether it drained the socket, and any error, which the kernel reports only once.
     private ReadOnlyMemory<byte> _ahead;
     private bool _aheadIsAll;
     private SocketError _receiveError;
@@ -21,7 +21,7 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
 
     public IChannelHandler Handler { get; } = handler;
 
-    /// <summary>Under which the present poller knows it.</summary>
+    /// <summary>Identifies the channel in its current poller.</summary>
     public ulong Token { get; private set; }
 
     public bool IsOpen { get; private set; } = true;
@@ -29,7 +29,7 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
     /// <summary>Whether a poller watches it.</summary>
     public bool IsWatched => _poller is not null;
 
-    /// <summary>Whether output waits for room. Epoll reports room with every event of a socket.</summary>
+    /// <summary>Whether output is waiting for buffer space. Epoll reports writability with every event of a socket.</summary>
     public bool AwaitsRoom { get; set; }
 
     public void WatchedBy(EpollPoller? poller, ulong token)
@@ -38,9 +38,9 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
         Token = token;
     }
 
-    /// <summary>Receives for the handler before it is called. <see cref="EndAhead"/> follows that call.</summary>
-    /// <param name="room">Memory of the poller, <see cref="MostAhead"/> bytes.</param>
-    /// <returns>How many bytes of the room are in use.</returns>
+    /// <summary>Reads ahead before the handler is called. Call <see cref="EndAhead"/> after the handler.</summary>
+    /// <param name="room">A buffer of the poller, <see cref="MostAhead"/> bytes.</param>
+    /// <returns>The number of bytes used.</returns>
     public int ReceiveAhead(Memory<byte> room)
     {
         if (_receivesMuch || !_ahead.IsEmpty || !Handler.WantsInput)
@@ -51,7 +51,7 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
         return count;
     }
 
-    /// <summary>The poller wants its memory back: keeps what the handler has left, because it was paused in between.</summary>
+    /// <summary>Releases the poller's buffer, copying any bytes that a paused handler did not read.</summary>
     public void EndAhead()
     {
         _aheadIsAll = false;
@@ -82,7 +82,7 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
 
     public void AwaitReadable()
     {
-        // The registration is edge-triggered: the next bytes bring the next event by themselves.
+        // The registration is edge-triggered, so new bytes raise the next event automatically.
     }
 
     // As above: the kernel reports the moment at which a full send buffer has room again.
@@ -96,7 +96,7 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
         }
         catch (SocketException)
         {
-            // The far end was faster: there is nothing left to tell it.
+            // The peer has already closed.
         }
     }
 
@@ -117,7 +117,7 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
         _ahead.Span[..count].CopyTo(buffer);
         _ahead = _ahead[count..];
 
-        // A short result means that the socket is empty. An end or an error is told again at the next call.
+        // A short result means that the socket is empty. The next call reports an end of stream or error again.
         if (count < buffer.Length && !_aheadIsAll)
             count += ReceiveNow(buffer[count..]).Count;
         return new IoResult(count, SocketError.Success);

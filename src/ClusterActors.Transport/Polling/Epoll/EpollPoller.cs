@@ -11,8 +11,8 @@ namespace ClusterActors.Transport.Polling.Epoll;
 /// resuming a connection costs no system call.
 /// </summary>
 /// <remarks>
-/// Ready sockets are served in batches: all of a batch are received from, then all handled, and then the loop sends for all. A system call displaces the
-/// program's code and branches from the caches of the processor; this way they are fetched once for a batch and not once for each message.
+/// Ready sockets are served in batches: receive from all, handle all, then send for all. A system call evicts code and
+/// branch history from the CPU caches, so batching reloads them once per batch instead of once per message.
 /// </remarks>
 internal sealed unsafe class EpollPoller : IPoller
 {
@@ -60,7 +60,7 @@ internal sealed unsafe class EpollPoller : IPoller
 
     public void Detach(IChannel channel) => Forget((EpollChannel)channel);
 
-    // Edges from before are told again: a new registration begins with all that is the case.
+    // No edges are lost: a new registration reports the socket's current state.
     public void Attach(IChannel channel)
     {
         if (channel is EpollChannel { IsOpen: true, IsWatched: false } detached)
@@ -77,7 +77,7 @@ internal sealed unsafe class EpollPoller : IPoller
 
     public void WaitFor(TimeSpan atMost)
     {
-        // epoll_wait(2) counts in milliseconds, and what counts in less is not in every libc. The descriptor itself can be waited for like any other.
+        // epoll_wait(2) has millisecond resolution, and not every libc has a finer variant. Use ppoll on the epoll descriptor.
         var readable = new NativeMethods.Polled { Descriptor = (int)_epoll.DangerousGetHandle(), Events = NativeMethods.Readable };
         var time = new NativeMethods.Time { Seconds = (nint)atMost.TotalSeconds, Nanoseconds = (nint)(atMost.Ticks % TimeSpan.TicksPerSecond * 100) };
         Wait(0);
@@ -110,7 +110,7 @@ internal sealed unsafe class EpollPoller : IPoller
         }
         catch (ObjectDisposedException)
         {
-            // Nobody waits any more. The handle, unlike a bare number, makes sure that no other file is written to instead.
+            // The poller is disposed. Unlike a raw descriptor, the safe handle prevents a write to an unrelated file.
         }
     }
 
@@ -190,7 +190,7 @@ internal sealed unsafe class EpollPoller : IPoller
 
     private ulong TokenOf(int index) => Unsafe.ReadUnaligned<ulong>(_events + (index * NativeMethods.EventSize) + NativeMethods.EventDataOffset);
 
-    // A handler earlier in this round may have closed the channel, and its slot may serve another one by now.
+    // An earlier handler in this round may have closed the channel, and its slot may have been reused.
     private EpollChannel? ChannelOf(int index) =>
         TokenOf(index) is not WakeToken and var token && _channels[(int)(uint)token] is { } channel && channel.Token == token ? channel : null;
 
@@ -282,7 +282,7 @@ internal static partial class NativeMethods
     [LibraryImport("libc", EntryPoint = "eventfd", SetLastError = true)]
     public static partial int EventDescriptor(uint initial, int flags);
 
-    // These two are made for every message, and errno is looked at only when they fail, by the caller and at once.
+    // No SetLastError: these two run for every message, so the caller reads errno directly, and only on failure.
     [LibraryImport("libc", EntryPoint = "recv")]
     public static unsafe partial nint Receive(int descriptor, byte* buffer, nuint length, int flags);
 
@@ -295,10 +295,10 @@ internal static partial class NativeMethods
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
     public static unsafe partial nint Write(SafeFileHandle descriptor, byte* buffer, nuint length);
 
-    /// <summary>Whether the last call was only interrupted by a signal and is to be made again.</summary>
+    /// <summary>Whether a signal interrupted the last call, so that it should be retried.</summary>
     public static bool LastWasInterrupted => Marshal.GetLastPInvokeError() == Interrupted;
 
-    /// <summary>An errno as the portable code of the same meaning.</summary>
+    /// <summary>Maps an errno to the equivalent portable code.</summary>
     public static SocketError ToSocketError(int errno) => errno switch
     {
         Interrupted => SocketError.Interrupted,

@@ -5,8 +5,8 @@ using System.Net.Sockets;
 namespace ClusterActors.Transport.Polling.Sockets;
 
 /// <summary>
-/// A socket watched by a <see cref="SocketPoller"/>: a receive of zero bytes tells when there is something to read, and output
-/// that does not fit now goes out in an asynchronous send of a copy.
+/// A socket watched by a <see cref="SocketPoller"/>. A zero-byte receive signals readability. Output that would block is
+/// copied and sent asynchronously.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "Close gives both back, once their operations have ended.")]
 internal sealed class SocketChannel : IChannel
@@ -36,7 +36,7 @@ internal sealed class SocketChannel : IChannel
         _receive.Completed += (_, args) => Received(args);
     }
 
-    /// <summary>Who watches it; <see langword="null"/> on the way from one to another.</summary>
+    /// <summary>The current poller; <see langword="null"/> while the channel moves between pollers.</summary>
     public SocketPoller? Poller
     {
         get => _poller;
@@ -51,7 +51,7 @@ internal sealed class SocketChannel : IChannel
 
     public IoResult Send(ReadOnlySpan<byte> bytes)
     {
-        // What waits behind an asynchronous send must not overtake it.
+        // Later output must not overtake a pending asynchronous send.
         if (_sending is not null)
             return IoResult.WouldBlock;
         var count = _socket.Send(bytes, SocketFlags.None, out var error);
@@ -93,7 +93,7 @@ internal sealed class SocketChannel : IChannel
         }
         catch (SocketException)
         {
-            // The far end was faster: there is nothing left to tell it.
+            // The peer has already closed.
         }
     }
 
@@ -115,7 +115,7 @@ internal sealed class SocketChannel : IChannel
             _send?.Dispose();
     }
 
-    /// <summary>Takes the results that have come in. Runs on the loop's thread.</summary>
+    /// <summary>Processes completed operations on the loop's thread.</summary>
     internal void Apply()
     {
         var received = Interlocked.Exchange(ref _receiveResult, Nothing);
@@ -150,7 +150,7 @@ internal sealed class SocketChannel : IChannel
 
     private void Sent(SocketAsyncEventArgs args) => Note(ref _sendResult, args);
 
-    // On any thread. Noted first: whoever attaches this channel after the poller was looked up finds the result by himself.
+    // Runs on any thread. Store the result first, so that a poller that attaches after the lookup below still finds it.
     private void Note(ref int result, SocketAsyncEventArgs args)
     {
         Interlocked.Exchange(ref result, args.SocketError == SocketError.Success ? Succeeded : Failed);

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace ClusterActors.Transport.Polling.Sockets;
 
 /// <summary>
-/// The portable poller: asynchronous .NET sockets complete on pool threads, which only note the result and queue the channel for
-/// the loop's thread. At most one completion per direction and channel is noted.
+/// The portable poller. Asynchronous .NET socket operations complete on pool threads, which only record the result and queue
+/// the channel for the loop. At most one completion is pending per channel and direction.
 /// </summary>
 internal sealed class SocketPoller : IPoller
 {
@@ -28,7 +28,7 @@ internal sealed class SocketPoller : IPoller
         if (detached.Poller is not null)
             return;
 
-        // An operation that completes from here on finds this poller; one that did before is found by this poller.
+        // Later completions see this poller. Queue the channel once to pick up earlier ones.
         detached.Poller = this;
         Interlocked.MemoryBarrier();
         Complete(detached);
@@ -42,10 +42,10 @@ internal sealed class SocketPoller : IPoller
 
     public bool Dispatch()
     {
-        // Only what is here now, so that a busy channel cannot keep the loop from its other work.
+        // Process only what is queued now, so that a busy channel cannot starve the loop's other work.
         for (var left = _completed.Count; left > 0 && _completed.TryDequeue(out var channel); left--)
         {
-            // One that has been detached in the meantime is looked at by the poller that it is attached to.
+            // A channel that has been detached is handled by its new poller.
             if (channel.Poller == this)
                 channel.Apply();
         }
@@ -61,7 +61,7 @@ internal sealed class SocketPoller : IPoller
         }
         catch (ObjectDisposedException)
         {
-            // Nobody waits any more: the loop has ended while an operation of a closed socket was still on its way here.
+            // The loop exited while an operation on a closed socket was still in flight.
         }
     }
 
