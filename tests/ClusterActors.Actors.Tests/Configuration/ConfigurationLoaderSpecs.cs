@@ -227,7 +227,7 @@ public class ConfigurationLoaderSpecs
             System.IO.File.WriteAllBytes(file, [.. "clusterActors {\n  dataDirectory = "u8, 0xCA, 0xFD, (byte)'\n', (byte)'}']);
 
             Assert.Equal(
-                $"{file} line 2: byte 0xCA is no text in UTF-8; save the file as UTF-8.",
+                $"{file} line 2: byte 0xCA is not valid UTF-8; save the file as UTF-8.",
                 Assert.Single(Loading.Errors(() => Loading.File(file, []))).Sentence);
 
             System.IO.File.WriteAllBytes(file, [.. "clusterActors {\n  node = w1 # "u8, 0xCA, 0xFD, (byte)'\n', (byte)'}']);

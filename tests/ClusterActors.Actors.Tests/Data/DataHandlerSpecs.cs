@@ -49,8 +49,8 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     [Fact]
     public async Task A_write_on_a_condition_is_done_only_if_that_holds()
     {
-        const string there = "&msg=what if asks for is not there; this version is";
-        const string nothing = "&msg=what if asks for is not there; there is no such entry";
+        const string there = "&msg=the if condition failed; see version for the current version";
+        const string nothing = "&msg=the if condition failed; the entry does not exist";
         Assert.Equal($"ok=0&code=conflict&version=none{nothing}", await AskAsync("op=put&key=k&value=a&if=1.1.1"));
         Assert.Equal("ok=1&version=1.1.1&acks=one", await AskAsync("op=put&key=k&value=a&if=none"));
         Assert.Equal($"ok=0&code=conflict&version=1.1.1{there}", await AskAsync("op=put&key=k&value=b&if=none"));

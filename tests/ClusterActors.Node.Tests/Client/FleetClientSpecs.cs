@@ -73,7 +73,7 @@ public class FleetClientSpecs
 
         var failure = await Assert.ThrowsAsync<WorkerUnreachableException>(() => new FleetClient(managers).ConnectAsync());
 
-        Assert.EndsWith("did not accept the handshake: refused by the far end: the server is full.", failure.Message, StringComparison.Ordinal);
+        Assert.EndsWith("did not accept the handshake: refused by the peer: the server is full.", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -10,11 +10,11 @@ public class HostilePeerSpecs
     {
         [Theory]
         [InlineData("CshBBrain\r\nHost:x\r\nAccept:AAAAAAAAAAAAAAAAAAAAAAAAAAA=\r\nProtocol:Clusters\r\n",
-            "did not accept the handshake: Accept 'AAAAAAAAAAAAAAAAAAAAAAAAAAA=' does not answer the key that was sent")]
+            "did not accept the handshake: Accept 'AAAAAAAAAAAAAAAAAAAAAAAAAAA=' does not match the key that was sent")]
         [InlineData("CshBBrain\r\nHost:x\r\nProtocol:Clusters\r\n",
-            "did not accept the handshake: there is no Accept line; it must stand before Protocol")]
+            "did not accept the handshake: there is no Accept line; it must precede Protocol")]
         [InlineData("CshBBrain\r\nError:go away\r\n",
-            "did not accept the handshake: refused by the far end: go away")]
+            "did not accept the handshake: refused by the peer: go away")]
         [InlineData("HTTP/1.1 400 Bad Request\r\n\r\n",
             "did not accept the handshake: the first line is 'HTTP/1.1 400 Bad Request'; it must be CshBBrain")]
         [InlineData("CshBBrain\r\nHo", "broke off in the middle of the handshake")]

@@ -125,7 +125,7 @@ public class ManagerClientSpecs
             var failure = await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.ViewAsync());
             await server.PlayedAsync();
 
-            Assert.Contains("broke the protocol: a message may have 1000 bytes, this one has 1001", failure.Message, StringComparison.Ordinal);
+            Assert.Contains("broke the protocol: the message exceeds 1000 bytes: a frame of 1001 bytes", failure.Message, StringComparison.Ordinal);
             Assert.Equal([0x88, 0x02, 0x03, 0xf1], rest); // close 1009
         }
     }

@@ -103,9 +103,9 @@ public class ExchangeCommandSpecs
     }
 
     [Theory]
-    [InlineData("a,,b", "--keys holds ''; a key must have 1-1024 bytes of UTF-8.")]
-    [InlineData("", "--keys holds ''; a key must have 1-1024 bytes of UTF-8.")]
-    [InlineData("100%", "--keys holds '100%'; in a key % must be written %25, and a comma %2C.")]
+    [InlineData("a,,b", "--keys contains ''; a key must have 1-1024 bytes of UTF-8.")]
+    [InlineData("", "--keys contains ''; a key must have 1-1024 bytes of UTF-8.")]
+    [InlineData("100%", "--keys contains '100%'; in a key % must be written %25, and a comma %2C.")]
     public async Task What_is_no_key_is_refused(string keys, string words)
     {
         var console = new CapturedConsole();

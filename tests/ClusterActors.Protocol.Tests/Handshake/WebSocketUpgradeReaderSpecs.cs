@@ -42,7 +42,7 @@ public class WebSocketUpgradeReaderSpecs
     [InlineData("Sec-WebSocket-Protocol: json\r\n", "json")]
     [InlineData("sec-websocket-protocol:  v2.json ,json\r\n", "v2.json")]                       // the first is what the client likes best
     [InlineData("Sec-WebSocket-Protocol: json\r\nSec-WebSocket-Protocol: xml\r\n", "json")]     // a list over two lines
-    [InlineData("Sec-WebSocket-Protocol: , a/b, json\r\n", "json")]                             // a/b is no token, and must not stand in an answer
+    [InlineData("Sec-WebSocket-Protocol: , a/b, json\r\n", "json")]                             // a/b is invalid, and must not stand in an answer
     [InlineData("Sec-WebSocket-Protocol: TOKEN, json\r\n", "json")]
     [InlineData("Sec-WebSocket-Protocol: access_token, TOKEN\r\n", "access_token")]
     [InlineData("Sec-WebSocket-Protocol: TOKEN\r\n", "TOKEN")]                                  // a browser fails a connection without an answer
@@ -118,11 +118,11 @@ public class WebSocketUpgradeReaderSpecs
         { Change("Version: 13", "Version: 8"), 426, "version 13" },
         { Change("Sec-WebSocket-Version: 13\r\n", ""), 426, "version 13" },
         { Change("Version: 13", "Version: 013"), 426, "version 13" },
-        { Change("GET", "POST"), 405, "POST is not served here" },
+        { Change("GET", "POST"), 405, "POST is not supported" },
         { "HEAD / HTTP/1.1\r\nHost: h\r\n\r\n", 426, "This port speaks WebSocket" },
         { "OPTIONS * HTTP/1.1\r\nHost: h\r\n\r\n", 426, "This port speaks WebSocket" },
         { "GET / HTTP/1.1\r\n\r\n", 400, "There is no Host header" },
-        { Change("HTTP/1.1", "HTTP/2.0"), 505, "HTTP/2.0 is not spoken here" },
+        { Change("HTTP/1.1", "HTTP/2.0"), 505, "HTTP/2.0 is not supported" },
         { Change("HTTP/1.1", "HTTP/1.12"), 400, "The request line must be" },
         { Change("HTTP/1.1", "http/1.1"), 400, "The request line must be" },
         { Change(" HTTP/1.1", ""), 400, "The request line must be" },
@@ -133,8 +133,8 @@ public class WebSocketUpgradeReaderSpecs
         { "\r\n\r\n\r\n", 400, "The request line must be" },
         { Change("Host: server.example.com\r\n", ""), 400, "There is no Host header" },
         { Change("Host: server.example.com", "Host:"), 400, "There is no Host header" },
-        { Change("Host: server.example.com", "Host: a\r\nhost: b"), 400, "The header Host comes twice" },
-        { Change("Sec-WebSocket-Version: 13", "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Version: 13"), 400, "comes twice" },
+        { Change("Host: server.example.com", "Host: a\r\nhost: b"), 400, "The header Host appears twice" },
+        { Change("Sec-WebSocket-Version: 13", "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Version: 13"), 400, "appears twice" },
         { Change("keep-alive, Upgrade", "keep-alive"), 400, "The Connection header must name Upgrade" },
         { Change("dGhlIHNhbXBsZSBub25jZQ==", "dGhlIHNhbXBsZQ=="), 400, "16 bytes in base64" },                   // 10 bytes
         { Change("dGhlIHNhbXBsZSBub25jZQ==", "dGhlIHNhbXBsZSBub25jZQ"), 400, "16 bytes in base64" },             // no padding
@@ -146,10 +146,10 @@ public class WebSocketUpgradeReaderSpecs
         { Change("Origin: http://example.com", "\tfolded"), 400, "is folded" },
         { Change("Origin: http", "Origin : http"), 400, "is not Name: value" },                                  // space ahead of the colon
         { Change("Origin: http", "no colon here"), 400, "is not Name: value" },
-        { Change("Origin: http", "Origin: \0http"), 400, "The header Origin holds a control character" },
+        { Change("Origin: http", "Origin: \0http"), 400, "The header Origin contains a control character" },
         { Change("Origin: http", "Origin: a\rb"), 400, "must end in CR LF" },                                    // bare CR
-        { Change("tok_EN-9", "no%20token"), 400, "lease 'no%20token' is no token" },
-        { Change("tok_EN-9", ""), 400, "lease '' is no token" },
+        { Change("tok_EN-9", "no%20token"), 400, "lease 'no%20token' is invalid" },
+        { Change("tok_EN-9", ""), 400, "lease '' is invalid" },
         { Change("x=1", "lease=a"), 400, "lease twice" },
     };
 

@@ -37,7 +37,7 @@ public sealed class UnfinishedMessageSpecs
             await senders[i].SendAsync(half);
         }
 
-        await node.HasLoggedAsync("all connections together held more of these than connection.totalInputLimit allows, 262144 bytes");
+        await node.HasLoggedAsync("total buffered input exceeded connection.totalInputLimit (262144 bytes)");
         var closed = await Task.WhenAny(senders.Select(sender => sender.ReadCloseAsync()));
         Assert.Equal((1013, "this server waits for the rest of too many messages; come back later"), ((await closed).CloseCode, (await closed).CloseReason));
         using var honest = await FramePeer.OpenAsync(node.BusinessPort);

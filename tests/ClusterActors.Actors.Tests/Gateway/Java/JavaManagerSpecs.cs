@@ -172,7 +172,7 @@ public sealed class JavaManagerSpecs
         using var next = await manager.AcceptAsync();
 
         Assert.Equal("Clusters", ManagerStub.Header(await ManagerStub.ReadRequestAsync(next), "Protocol"));
-        await node.HasLoggedAsync("refused by the far end: this server is full");
+        await node.HasLoggedAsync("refused by the peer: this server is full");
     }
 
     [Property]

@@ -142,7 +142,7 @@ public sealed class DialSpecs
         await liar.SendAsync(Wire.Response());
 
         Assert.True(await liar.IsEndedAsync());
-        await node.HasLoggedAsync("does not answer the key");
+        await node.HasLoggedAsync("does not match the key");
     }
 
     [Fact]
