@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 namespace ClusterActors.Actors.Leadership;
 
 /// <summary>
-/// The time since the machine was started, with the time it was suspended: a holder that wakes from a suspended machine must see that its
-/// lease is over. Not moved by setting the time of day.
+/// The time since boot, including time spent suspended, so that a leader sees after a resume that its lease has expired.
+/// Changes to the time of day do not affect it.
 /// </summary>
-/// <remarks>Where the system has no such clock for us (other than Linux, macOS and Windows) it is the one that stands while suspended.</remarks>
+/// <remarks>On systems other than Linux, macOS and Windows it falls back to a clock that stops during suspend.</remarks>
 internal sealed partial class BootClock : TimeProvider
 {
     // <time.h>: CLOCK_BOOTTIME on Linux; CLOCK_MONOTONIC counts through sleep on macOS.
@@ -25,7 +25,6 @@ internal sealed partial class BootClock : TimeProvider
     {
     }
 
-    /// <summary>The only one.</summary>
     public static BootClock Instance { get; } = new();
 
     /// <inheritdoc/>

@@ -13,9 +13,8 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Actors.Leadership;
 
 /// <summary>
-/// Management authority of this node: voter, candidate and holder, and the fence of its worker. What happens is decided by
-/// <see cref="LeadershipDecisions"/>; this actor brings it messages, files and time, and carries out what was decided. States: Waiting
-/// (left when the cluster port is open) and Taking part.
+/// Runs this node's voter, candidate, leader and worker fence. It feeds messages, file results and time to
+/// <see cref="LeadershipDecisions"/> and executes the effects. It stashes messages until the cluster port is open.
 /// </summary>
 internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnboundedStash
 {
@@ -65,7 +64,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
 
     public static Props Props(LeadershipPlan plan) => Akka.Actor.Props.Create(() => new LeadershipActor(plan));
 
-    // A child that fails at a message goes on with the state it had: what it was told is lost, as a message may be, and asked again.
+    // A failed child resumes with its state. The message is lost, which the protocol allows, and is sent again.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Resume));
 
     protected override void PreStart()
@@ -162,7 +161,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
             Carry(effect);
         if (_plan.Manager.Current is not null && open.Rank is null)
         {
-            _log.Warning("{Name} is not in clustersServer ({Voters}): this manager does not vote, and commands only when authority is handed over to it. Is its clustersHost or host written there in another way?",
+            _log.Warning("{Name} is not in clustersServer ({Voters}): this manager does not vote and becomes leader only by a handover. Check whether its clustersHost or host is spelled differently there",
                 open.Name, string.Join(", ", open.Voters));
         }
 
@@ -171,7 +170,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         Give(LeadershipInput.Tick.Instance);
     }
 
-    /// <summary>One input after the other: what one leads to at this very node comes behind it.</summary>
+    /// <summary>Processes inputs in order. An input that another one produces on this node is queued after it.</summary>
     private void Give(LeadershipInput input)
     {
         _inputs.Enqueue(input);
@@ -279,7 +278,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         if (!came.Accepted && _routes.NameOf(came.Link) is { } dialed && dialed != standing.Address)
             _notices.CallsItselfOtherwise(dialed, standing.Address, Now);
 
-        // Whoever goes by another name than before is not two servers.
+        // A server that changes its name must not be counted twice.
         if (_routes.NameOf(came.Link) is { } before && before != standing.Address)
             Forget(came.Link);
         var isNew = _routes.Add(standing.Address, came.Link, came.Accepted);
@@ -343,10 +342,9 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
     }
 }
 
-/// <summary>What the authority of a node is made of.</summary>
+/// <summary>The settings and dependencies of the <see cref="LeadershipActor"/>.</summary>
 internal sealed record LeadershipPlan
 {
-    /// <summary>Node id.</summary>
     public required string Node { get; init; }
 
     /// <summary>The configured lease.</summary>
@@ -355,38 +353,37 @@ internal sealed record LeadershipPlan
     /// <summary>Whether this node is a worker, and so has a fence.</summary>
     public required bool IsWorker { get; init; }
 
-    /// <summary>The manager of this node, or the way to become one.</summary>
+    /// <summary>This node's manager, which can be started on demand.</summary>
     public required ManagerOnDemand Manager { get; init; }
 
-    /// <summary>Executes the commands that the fence lets in; null when this node is no worker.</summary>
+    /// <summary>Executes the commands that pass the fence; null if this node is not a worker.</summary>
     public IActorRef? Commands { get; init; }
 
-    /// <summary>Where the newest state is made known.</summary>
+    /// <summary>Receives the newest state.</summary>
     public required LeadershipGate Gate { get; init; }
 
-    /// <summary>The ballot.</summary>
     public required BallotFile Ballots { get; init; }
 
-    /// <summary>The fence.</summary>
     public required FenceFile Fences { get; init; }
 
-    /// <summary>The registers that this node keeps as a voter.</summary>
     public required RegisterFile Registers { get; init; }
 
-    /// <summary>Draws run ids and delays; safe to share.</summary>
+    /// <summary>Generates run ids and delays. Must be thread-safe.</summary>
     public required Random Random { get; init; }
 }
 
-/// <summary>What a node begins with: its files, and names that were never used before.</summary>
+/// <summary>Builds a node's <see cref="LeadershipStart"/> from its files and new random ids.</summary>
 internal static class LeadershipBeginning
 {
-    /// <summary>Reads the files. One that is damaged is put aside and said so; it is never guessed what it said.</summary>
+    /// <summary>
+    /// Reads the files. A damaged file is logged, and its content is never guessed. A damaged ballot is set aside.
+    /// </summary>
     public static LeadershipStart Of(LeadershipPlan plan, LeadershipCommands.Open open, ILoggingAdapter log)
     {
         var ballot = plan.Ballots.Load();
         if (ballot is Stored<Ballot>.Damaged damagedBallot)
         {
-            log.Error("The ballot {File} cannot be used: {Reason}. This server does not vote until the operator readmits it (readmit {Node}; force-authority, where fewer than two others vote); the file is kept beside it.",
+            log.Error("The ballot {File} cannot be used: {Reason}. This server does not vote until you run 'readmit {Node}' (or force-authority, if there are fewer than two other voters). The damaged file is kept in the same directory.",
                 plan.Ballots.FilePath, damagedBallot.Reason, plan.Node);
             if (!damagedBallot.IsUnreadable)
                 SetAside(plan.Ballots, log);
@@ -395,7 +392,7 @@ internal static class LeadershipBeginning
         var fence = plan.IsWorker ? plan.Fences.Load() : null;
         if (fence is Stored<Fence>.Damaged damagedFence)
         {
-            log.Error("The fence {File} cannot be used: {Reason}. This worker takes no command until a majority of the voters has told it the newest epoch.",
+            log.Error("The fence {File} cannot be used: {Reason}. This worker rejects commands until a majority of the voters has reported the newest epoch.",
                 plan.Fences.FilePath, damagedFence.Reason);
         }
 

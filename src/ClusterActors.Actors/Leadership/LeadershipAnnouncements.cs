@@ -5,10 +5,9 @@ using ClusterActors.Actors.Leadership.Rules;
 
 namespace ClusterActors.Actors.Leadership;
 
-/// <summary>Tells other servers, and the gateway and the manager of this node, what they have to know of authority. Used by one actor alone.</summary>
-/// <param name="plan">What the authority is made of; what is told is the newest state of its gate.</param>
-/// <param name="routes">The links.</param>
-/// <param name="log">Where changes of the holder are written.</param>
+/// <summary>
+/// Announces the gate's newest state to other servers and to this node's gateway and manager. Used by one actor only.
+/// </summary>
 internal sealed class LeadershipAnnouncements(LeadershipPlan plan, LeadershipRoutes routes, ILoggingAdapter log)
 {
     /// <summary>Dials other servers.</summary>
@@ -18,17 +17,18 @@ internal sealed class LeadershipAnnouncements(LeadershipPlan plan, LeadershipRou
 
     private LeadershipState State => Newest.State;
 
-    /// <summary>Every voter is linked.</summary>
     public void DialVoters()
     {
         foreach (var voter in State.Voters.Voters.Where(voter => voter != State.Self.Node))
             Gateway.Tell(new LeadershipEvents.Dial(voter, Reports: false));
     }
 
-    /// <summary>A manager that was not known is linked and reported to.</summary>
+    /// <summary>Connects and reports to a manager that was not known before.</summary>
     public void Dial(string manager) => Gateway.Tell(new LeadershipEvents.Dial(manager, Reports: true));
 
-    /// <summary>Everyone is told of a server that is to take over and was no manager, so that it is linked before it does.</summary>
+    /// <summary>
+    /// Announces a handover target that was not a manager, so that all servers connect to it before it takes over.
+    /// </summary>
     public void Prepare(string target)
     {
         foreach (var link in routes.Accepted.Append(routes.Find(target)!).Distinct())
@@ -36,22 +36,24 @@ internal sealed class LeadershipAnnouncements(LeadershipPlan plan, LeadershipRou
         Dial(target);
     }
 
-    /// <summary>This node manages others from now on.</summary>
+    /// <summary>Promotes this node to manager.</summary>
     public void BecomeManager()
     {
         if (plan.Manager.Current is not null)
             return;
         plan.Manager.Begin();
-        log.Info("{Node} manages servers from now on, because management authority is handed over to it; after a restart it does what its configuration says", plan.Node);
+        log.Info("{Node} is now a manager, because leadership is being handed over to it. After a restart it returns to its configured role", plan.Node);
         Dial(State.Self.Node);
         TellStanding();
     }
 
-    /// <summary>Authority has another holder: the log, the manager and every server that links to a manager are told.</summary>
+    /// <summary>
+    /// Logs a new leader. On a manager, also notifies the manager actor and every server that dialed this node.
+    /// </summary>
     public void TellHolder(KnownLeader holder)
     {
         var isSelf = holder.Node == State.Self.Node;
-        log.Info("Management authority: {Holder} ({Address}) holds it at epoch {Epoch}{Self}",
+        log.Info("The leader is {Holder} ({Address}) at epoch {Epoch}{Self}",
             Newest.NodeOf(holder.Node), holder.Node, holder.Epoch, isSelf ? ", which is this server" : "");
         if (plan.Manager.Current is not { } manager)
             return;
@@ -60,14 +62,17 @@ internal sealed class LeadershipAnnouncements(LeadershipPlan plan, LeadershipRou
         manager.Tell(new LeadershipEvents.LeaderChanged(holder.Node, holder.Epoch, isSelf));
     }
 
-    /// <summary>A server that links now has missed the news. To one that is named itself, as after its restart, they would be an order to manage.</summary>
+    /// <summary>
+    /// Announces the leader to a newly connected server. Skipped if that server is the named leader, as after its restart,
+    /// because it would take the announcement as an order to become a manager.
+    /// </summary>
     public void TellHolder(IActorRef link, string name)
     {
         if (plan.Manager.Current is not null && State.HearsOfHolder(plan.Gate.Now) && State.Holder!.Node != name)
             link.Tell(new LinkCommands.Announce(State.Holder.Node, State.Holder.Epoch));
     }
 
-    /// <summary>Voters and managers are told how this node stands; managers that do not vote hear of the holder in no other way.</summary>
+    /// <summary>Sends this node's status to voters and managers. It is how non-voting managers learn of the leader.</summary>
     public void TellStanding()
     {
         var standing = new LinkCommands.Introduce(OwnStanding.Of(State, plan, plan.Gate.Now));
@@ -76,11 +81,13 @@ internal sealed class LeadershipAnnouncements(LeadershipPlan plan, LeadershipRou
             routes.Find(name)?.Tell(standing);
     }
 
-    /// <summary>The far end of a new link is told who this node is.</summary>
+    /// <summary>Sends this node's status to the peer of a new link.</summary>
     public void Introduce(IActorRef link) => link.Tell(new LinkCommands.Introduce(OwnStanding.Of(State, plan, plan.Gate.Now)));
 }
 
-/// <summary>The links to other servers, by their names. A server may have several for a while; the newest is used. Used by one actor alone.</summary>
+/// <summary>
+/// The links to other servers, by name. A server may briefly have several, and the newest is used. Used by one actor only.
+/// </summary>
 internal sealed class LeadershipRoutes
 {
     private sealed record Route(IActorRef Link, bool Accepted);
@@ -92,8 +99,7 @@ internal sealed class LeadershipRoutes
     public IEnumerable<IActorRef> Accepted =>
         _routes.Values.SelectMany(routes => routes).Where(route => route.Accepted).Select(route => route.Link);
 
-    /// <summary>A link leads to a server.</summary>
-    /// <returns>Whether that is new.</returns>
+    /// <summary>Records the server of a link. Returns false if that was already known.</summary>
     public bool Add(string name, IActorRef link, bool accepted)
     {
         if (_names.TryGetValue(link, out var known))
@@ -110,8 +116,7 @@ internal sealed class LeadershipRoutes
         return true;
     }
 
-    /// <summary>A link is over.</summary>
-    /// <returns>The name of the server it led to; null when it is not known.</returns>
+    /// <summary>Removes a closed link. Returns the name of its server, or null if the link is unknown.</summary>
     public string? Remove(IActorRef link)
     {
         if (!_names.Remove(link, out var name))
@@ -126,17 +131,16 @@ internal sealed class LeadershipRoutes
     /// <summary>The newest link to a server; null when there is none.</summary>
     public IActorRef? Find(string name) => _routes.TryGetValue(name, out var routes) ? routes[^1].Link : null;
 
-    /// <summary>Whether a server has a link of its own to this one.</summary>
+    /// <summary>Whether the server has dialed a link to this one.</summary>
     public bool HasAccepted(string name) => _routes.TryGetValue(name, out var routes) && routes.Exists(route => route.Accepted);
 
-    /// <summary>The server behind a link; null when it has not said.</summary>
+    /// <summary>Returns the name of a link's server, or null if the server has not sent it.</summary>
     public string? NameOf(IActorRef link) => _names.GetValueOrDefault(link);
 }
 
-/// <summary>What this node tells others of itself.</summary>
+/// <summary>Builds the status that this node sends to other servers.</summary>
 internal static class OwnStanding
 {
-    /// <summary>As it is now.</summary>
     public static VoterStanding Of(LeadershipState state, LeadershipPlan plan, TimeSpan now) => new(
         state.Self.Node,
         state.Self.Run,
@@ -148,7 +152,7 @@ internal static class OwnStanding
 
     private static VoterReport Of(LeadershipState state, VoterState voter, TimeSpan now)
     {
-        // The epoch is told only together with its own holder: the voter may be bound to a candidate by a vote.
+        // Report the epoch only together with its leader, because a vote may have bound the voter to a candidate.
         var bound = voter.LeaseHolder?.Node;
         var epoch = state.Holder is { } holder && holder.Node == bound ? holder.Epoch : 0;
         return new VoterReport(voter.Ballot.Promised, voter.Ballot.Admitted, Left(voter.SilentUntil, now), Left(voter.LeaseUntil, now), bound, epoch);

@@ -6,62 +6,64 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Leadership;
 
 /// <summary>
-/// What every part of a node may ask about authority at any moment, without waiting for anybody: whether it may act now, whether a command
-/// may still be executed, and who holds authority. It is asked right before a command or an allocation leaves, in the step that writes it.
+/// Lets any thread check, without blocking, whether this node may act as leader, whether a command may still run, and which
+/// node is the leader. Check it in the step that writes a command or an allocation to the socket (A4).
 /// </summary>
-/// <remarks>Safe to share. It keeps the newest immutable state and judges it by the clock when it is asked, so a process that slept sees that its time is over.</remarks>
+/// <remarks>
+/// Thread-safe. Each call compares the newest immutable state with the clock, so a process that was paused sees that its
+/// lease has expired.
+/// </remarks>
 /// <param name="clock">Counts through suspend, see <see cref="BootClock"/>.</param>
 internal sealed class LeadershipGate(TimeProvider clock)
 {
     private LeadershipSnapshot? _newest;
 
-    /// <summary>The clock of every authority decision of this node.</summary>
+    /// <summary>The clock for all leadership decisions of this node.</summary>
     public TimeSpan Now => clock.GetElapsedTime(0);
 
-    /// <summary>The newest state; null before the node takes part.</summary>
+    /// <summary>The newest state; null until the cluster port is open.</summary>
     public LeadershipSnapshot? Newest => Volatile.Read(ref _newest);
 
     /// <summary>The epoch at which this node may act now; null when it may not.</summary>
     public long? Epoch => Newest?.State is { } state && state.MayAct(Now) ? state.LeaderState!.Epoch : null;
 
-    /// <summary>Random id of this start of the server, by which others know it; null before it is open to them.</summary>
+    /// <summary>The random id by which other servers know this run; null until the cluster port is open.</summary>
     public string? Run => Newest?.State.Self.Run;
 
-    /// <summary>The newest holder heard of, by whoever may ask; null when none is known.</summary>
+    /// <summary>The newest known leader; null if none is known.</summary>
     public KnownLeader? Holder => Newest?.State.Holder;
 
     /// <summary>The newest epoch that this worker accepted; 0 before the first.</summary>
     public long FenceEpoch => Newest?.State.Fencing?.Fence?.Epoch ?? 0;
 
-    /// <summary>Makes a state the newest.</summary>
     public void Publish(LeadershipSnapshot newest) => Volatile.Write(ref _newest, newest);
 
     /// <summary>Whether this node may act now, at that epoch.</summary>
     public bool MayAct(long? epoch) => Epoch is { } held && held == epoch;
 
     /// <summary>
-    /// Whether a command that was let in may be executed now: no newer holder took this worker since. One without an epoch comes from an
-    /// existing CshBBrain manager, which commands as long as nobody holds authority.
+    /// Whether an accepted command may still run, which requires that no newer leader has claimed this worker. A command
+    /// without an epoch comes from a CshBBrain manager and may run only while the fence has no epoch.
     /// </summary>
     public bool MayRun(CommandRequest request) => request is { Epoch: { } epoch, From: { } from, Run: { } run }
         ? Newest?.State.MayRun(new ManagerRun(from, run), epoch) == true
         : FenceEpoch == 0;
 }
 
-/// <summary>What a node knows about authority at one moment, for the other parts of the node.</summary>
-/// <param name="State">Its own authority.</param>
-/// <param name="Node">Its node id.</param>
-/// <param name="Servers">What others told of themselves, by name.</param>
+/// <summary>A snapshot of the leadership state for the other components of the node.</summary>
+/// <param name="State">This node's state.</param>
+/// <param name="Node">This node's id.</param>
+/// <param name="Servers">The status that other servers reported, by cluster address.</param>
 internal sealed record LeadershipSnapshot(LeadershipState State, string Node, ImmutableDictionary<string, KnownServer> Servers)
 {
-    /// <summary>The node id behind a name; the name itself as long as that server has not said.</summary>
+    /// <summary>Returns the node id for a cluster address, or the address if that server has not reported its id.</summary>
     public string NodeOf(string name) => name == State.Self.Node ? Node : Servers.GetValueOrDefault(name)?.Standing.Node ?? name;
 }
 
-/// <summary>Says in words why nobody may command at the moment, as far as one node can tell.</summary>
+/// <summary>Explains why there is no leader, as far as this node knows.</summary>
 internal static class NoLeader
 {
-    /// <summary>The reason, in a sentence without its full stop.</summary>
+    /// <summary>Returns a human-readable reason without a final period.</summary>
     public static string Why(LeadershipSnapshot newest, TimeSpan now)
     {
         var state = newest.State;
@@ -71,18 +73,18 @@ internal static class NoLeader
         {
             var missing = string.Join(", ", voters.Voters.Except(reached).Select(newest.NodeOf));
             return Invariant(
-                $"{reached.Length} of {voters.Voters.Length} voters can be reached and {voters.Majority} are needed; {missing} cannot be reached (force-authority, if gone for good)");
+                $"{reached.Length} of {voters.Voters.Length} voters can be reached and {voters.Majority} are needed; {missing} cannot be reached (if they are permanently lost, use force-authority)");
         }
 
         var outside = reached.Where(name => !IsAdmitted(newest, name)).Select(newest.NodeOf).ToArray();
         if (reached.Length - outside.Length < voters.Majority)
-            return $"{string.Join(", ", outside)} may not vote: its ballot is new and not known to every other voter yet, or was lost (readmit)";
+            return $"{string.Join(", ", outside)} may not vote: its ballot is new and not yet known to all other voters, or it was lost (use readmit)";
         if (state.CandidateState is { } candidacy)
-            return Invariant($"{newest.Node} is standing for election at epoch {candidacy.Epoch}");
+            return Invariant($"{newest.Node} is a candidate at epoch {candidacy.Epoch}");
         if (state.Voter is { } voter && voter.SilentUntil > now)
-            return Invariant($"the voters started lately and wait for leases granted before, {(voter.SilentUntil - now).TotalSeconds:0.#} s more");
+            return Invariant($"the voters started recently and wait another {(voter.SilentUntil - now).TotalSeconds:0.#} s for earlier leases to expire");
         if (state.Voter is { LeaseHolder: { } holder } bound && bound.LeaseUntil > now)
-            return Invariant($"the lease of {newest.NodeOf(holder.Node)} has {(bound.LeaseUntil - now).TotalSeconds:0.#} s to go");
+            return Invariant($"the lease of {newest.NodeOf(holder.Node)} expires in {(bound.LeaseUntil - now).TotalSeconds:0.#} s");
         return "an election is due";
     }
 

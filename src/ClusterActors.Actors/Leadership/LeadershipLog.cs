@@ -3,7 +3,7 @@ using ClusterActors.Actors.Leadership.Rules;
 
 namespace ClusterActors.Actors.Leadership;
 
-/// <summary>Puts what happens to authority into the log, a line for each, the same complaint once in a minute. Used by one actor alone.</summary>
+/// <summary>Logs leadership events. A recurring problem is logged at most once a minute. Used by one actor only.</summary>
 internal sealed class LeadershipLog(ILoggingAdapter log, string node)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
@@ -12,13 +12,12 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
 
     private readonly Dictionary<string, TimeSpan> _complaints = [];
 
-    /// <summary>Writes one notice.</summary>
     public void Write(LeadershipNotice notice, LeadershipSnapshot newest, TimeSpan now)
     {
         switch (notice)
         {
             case LeadershipNotice.Stood stood:
-                log.Debug("{Node} stands for election at epoch {Epoch}", node, stood.Epoch);
+                log.Debug("{Node} starts an election at epoch {Epoch}", node, stood.Epoch);
                 break;
             case LeadershipNotice.GaveUp gaveUp:
                 log.Debug("{Node} was not elected at epoch {Epoch}", node, gaveUp.Epoch);
@@ -27,30 +26,30 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                 log.Debug("{Node} won the election at epoch {Epoch}; it may act once a majority has acknowledged it", node, won.Epoch);
                 break;
             case LeadershipNotice.Holds holds:
-                log.Info("{Node} holds management authority at epoch {Epoch}: it may command and allocate", node, holds.Epoch);
+                log.Info("{Node} is the leader: it holds management authority at epoch {Epoch}", node, holds.Epoch);
                 break;
             case LeadershipNotice.Lapsed lapsed:
-                log.Warning("{Node} lost management authority at epoch {Epoch}: no majority of the voters acknowledged it in time", node, lapsed.Epoch);
+                log.Warning("{Node} is no longer the leader: it lost management authority at epoch {Epoch} because no majority of the voters acknowledged it in time", node, lapsed.Epoch);
                 break;
             case LeadershipNotice.Released released:
-                log.Info("{Node} hands management authority over to {Target}; it commands no more at epoch {Epoch}", node, newest.NodeOf(released.Target), released.Epoch);
+                log.Info("{Node} hands leadership over to {Target} and sends no more commands at epoch {Epoch}", node, newest.NodeOf(released.Target), released.Epoch);
                 break;
             case LeadershipNotice.SuccessorMissing missing:
-                log.Warning("{Target} was handed authority and was not heard of as its holder", newest.NodeOf(missing.Target));
+                log.Warning("{Target} did not become leader after the handover", newest.NodeOf(missing.Target));
                 break;
             case LeadershipNotice.Outdated outdated:
-                log.Warning("{Informant} knows of epoch {Newer}, newer than {Epoch} that {Node} holds: it stands for election above it",
+                log.Warning("{Informant} reported epoch {Newer}, which is newer than the leader's epoch {Epoch}. {Node} starts an election for a higher epoch",
                     newest.NodeOf(outdated.Node), outdated.Newer, outdated.Epoch, node);
                 break;
             case LeadershipNotice.ConfigurationOverruled overruled:
-                log.Warning("The voters are {Used}, as the ballot says, not {Configured} as configured: voters change only by force-authority, or where there was one only",
+                log.Warning("Using the voters from the ballot ({Used}) instead of the configured ones ({Configured}). To change a set of more than one voter, use force-authority",
                     Name(overruled.Used), Name(overruled.Configured));
                 break;
             case LeadershipNotice.VotersChanged changed:
-                log.Warning("The voters are {Used} from now on", Name(changed.Voters));
+                log.Warning("The voters are now {Used}", Name(changed.Voters));
                 break;
             case LeadershipNotice.Admitted admitted:
-                log.Info("{Node} votes on management authority from now on (ballot {Incarnation})", node, admitted.Incarnation);
+                log.Info("{Node} can now vote in leader elections (ballot {Incarnation})", node, admitted.Incarnation);
                 break;
             default:
                 Complain(notice, newest, now);
@@ -58,12 +57,14 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
         }
     }
 
-    /// <summary>A server was dialed under another name than its own: as a voter it would not be found.</summary>
+    /// <summary>
+    /// Logs that a server was dialed under a name other than its own, so that it would not be recognized as a voter.
+    /// </summary>
     public void CallsItselfOtherwise(string dialed, string name, TimeSpan now)
     {
         if (IsDue($"{dialed} {name}", now))
         {
-            log.Error("The server dialed as {Address} calls itself {Name}: as a voter it is known by one of the two only. Write its clustersHost (or host) and clustersPort in clustersServer and clustersWitness as it has them",
+            log.Error("The server dialed as {Address} calls itself {Name}, but a voter must have one address. In clustersServer and clustersWitness, use exactly that server's clustersHost (or host) and clustersPort",
                 dialed, name);
         }
     }
@@ -77,24 +78,24 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
         switch (notice)
         {
             case LeadershipNotice.OtherVoters other:
-                log.Error("{Informant} is configured with other voters or another lease than {Node}: clustersServer, clustersWitness and authority.lease must be the same on every server",
+                log.Error("{Informant} is configured with different voters or a different lease than {Node}. clustersServer, clustersWitness and authority.lease must be the same on every server",
                     newest.NodeOf(other.Node), node);
                 break;
             case LeadershipNotice.NeedsReadmission needs:
-                log.Error("{Node} does not vote: {Informant} knows it by an earlier ballot, which is lost. If its disk was replaced, readmit it (readmit {Node})",
+                log.Error("{Node} does not vote: {Informant} knows an earlier ballot of it, which was lost. If its disk was replaced, run 'readmit {Node}'",
                     node, newest.NodeOf(needs.Node), node);
                 break;
             case LeadershipNotice.BallotNotWritten ballot:
-                log.Error("The ballot cannot be written, so {Node} does not vote{Readable}", node, ballot.Readable ? " on this" : " at all");
+                log.Error("The ballot cannot be written, so {Node} does not vote{Readable}", node, ballot.Readable ? " on this request" : " at all");
                 break;
             case LeadershipNotice.FenceNotWritten fence:
-                log.Error("The fence cannot be written, so {Node} obeys no new holder of authority{Readable}", node, fence.Readable ? "" : " and no old one");
+                log.Error("The fence cannot be written, so {Node} rejects commands from a new leader{Readable}", node, fence.Readable ? "" : " and from the old one");
                 break;
             case LeadershipNotice.FenceFound found:
-                log.Info("The newest epoch this worker may have accepted is {Epoch}, as a majority of the voters says", found.Epoch);
+                log.Info("This worker's fence is set to epoch {Epoch}, the highest that a majority of the voters reported", found.Epoch);
                 break;
             case LeadershipNotice.Dropped:
-                log.Warning("More about authority waits for the disk than is kept; a message was dropped and will be sent again");
+                log.Warning("Too many leadership messages are waiting for the disk. One was dropped and will be sent again");
                 break;
         }
     }

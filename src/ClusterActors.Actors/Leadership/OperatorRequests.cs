@@ -9,21 +9,21 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Leadership;
 
 /// <summary>
-/// What operators asked of authority and is not answered yet: one handover and one takeover at a time; another one is refused meanwhile.
-/// Used by one actor alone.
+/// Tracks the operators' pending leadership requests. One handover and one takeover may run at a time, and further ones are
+/// refused. Used by one actor only.
 /// </summary>
-/// <param name="log">For the audit trail.</param>
-/// <param name="throttle">Counts refusals that repeat.</param>
-/// <param name="give">Gives an input to the decisions.</param>
-/// <param name="prepare">Has a server that is no manager become one.</param>
+/// <param name="log">The audit log.</param>
+/// <param name="throttle">Throttles repeated refusals.</param>
+/// <param name="give">Submits an input to the state machine.</param>
+/// <param name="prepare">Promotes a server to manager.</param>
 internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle, Action<LeadershipInput> give, Action<string> prepare)
 {
     private sealed record TakeOver(IActorRef Asker, TimeSpan Since);
 
-    /// <summary>Something that a voter writes down: its outcome, given the newest state and the time, or null as long as there is none.</summary>
+    /// <summary>A request that changes the ballot. <c>Outcome</c> returns its reply, or null while it is pending.</summary>
     private sealed record Deed(IActorRef Asker, TimeSpan Until, Func<LeadershipSnapshot, TimeSpan, Reply?> Outcome);
 
-    // Less than a link waits for an answer; a voter may have to be silent for longer than that.
+    // Shorter than a link's reply timeout. A voter's silent period may be longer than that.
     private static readonly TimeSpan DeedLimit = TimeSpan.FromSeconds(10);
 
     private (IActorRef Asker, Handover Handover)? _handover;
@@ -31,13 +31,12 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
     private Deed? _deed;
     private string? _refusal;
 
-    // The request that is looked at right now: one that is refused at once has one line for both, which is counted where it repeats.
+    // The request being handled. An immediate refusal shares one throttled audit line with its request.
     private (string Kind, string What, string By, string From)? _asked;
 
-    /// <summary>When time alone changes something.</summary>
+    /// <summary>The earliest deadline of a pending request.</summary>
     public TimeSpan? DueAt => _deed is { } deed && !(_handover?.Handover.Until < deed.Until) ? deed.Until : _handover?.Handover.Until;
 
-    /// <summary>An operator asks.</summary>
     public void Handle(object request, IActorRef asker, LeadershipSnapshot newest, LeadershipGate gate)
     {
         switch (request)
@@ -59,7 +58,9 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         WriteAsked();
     }
 
-    /// <summary>The decisions refuse what was given: a handover or a takeover at once, what is for the voter when its turn comes.</summary>
+    /// <summary>
+    /// Handles a refusal by the state machine. A handover or takeover is refused immediately, a voter request in its turn.
+    /// </summary>
     public void Refused(LeadershipEffect.RefuseRequest refused)
     {
         if (refused.Request is LeadershipInput.HandOver or LeadershipInput.TakeOver)
@@ -73,7 +74,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         }
     }
 
-    /// <summary>Something happened that may be the outcome of a request.</summary>
+    /// <summary>Completes a request if the notice is its outcome.</summary>
     public void Heard(LeadershipNotice notice, LeadershipSnapshot newest, TimeSpan now)
     {
         if (_takeOver is { } takeOver && notice is LeadershipNotice.Holds or LeadershipNotice.GaveUp)
@@ -91,7 +92,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         }
     }
 
-    /// <summary>Brings to an end what has its outcome, and the next step to what has not.</summary>
+    /// <summary>Replies to the requests that have finished and advances the others.</summary>
     public void AnswerSettled(LeadershipSnapshot newest, TimeSpan now)
     {
         if (_deed is { } deed && Outcome(deed, newest, now) is { } done)
@@ -100,7 +101,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
             Answer(deed.Asker, done);
         }
 
-        // Its election may also end without a word, when the voters change.
+        // An election also ends without a notice when the voter set changes.
         if (_takeOver is { } takeOver && newest.State is { CandidateState: null, LeaderState: null })
         {
             _takeOver = null;
@@ -132,7 +133,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         }
         else if (_handover is { } open)
         {
-            Answer(asker, Reply.Failed(FailureCode.Internal, $"authority is being handed over to {open.Handover.Node} already; wait for its outcome"));
+            Answer(asker, Reply.Failed(FailureCode.Internal, $"a handover to {open.Handover.Node} is already in progress; wait for its result"));
         }
         else if (Find(node, newest) is { } target)
         {
@@ -144,7 +145,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         }
     }
 
-    // The voters that manage have every worker's reports already.
+    // A manager that votes already receives the reports of every worker.
     private void StartHandover(IActorRef asker, string node, KnownServer target, LeadershipState state, TimeSpan now)
     {
         var name = target.Standing.Address;
@@ -158,15 +159,15 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
     {
         if (newest.State.Voter?.Pending is null && deed.Outcome(newest, now) is { } done)
             return done;
-        return now < deed.Until ? null : Reply.Failed(FailureCode.Timeout, "the ballot is not written yet; look at the voters (status) before you ask again");
+        return now < deed.Until ? null : Reply.Failed(FailureCode.Timeout, "the ballot has not been written yet; check the voters with status before you try again");
     }
 
-    // The release is given to the decisions: they may refuse it still.
+    // The state machine may still refuse the release.
     private void Release(IActorRef asker, Handover handover, LeadershipState state, TimeSpan now)
     {
         if (state.LeaderState is not { } holding)
         {
-            End(Reply.Failed(FailureCode.Internal, $"this server lost management authority before it could hand it over to {handover.Node}"));
+            End(Reply.Failed(FailureCode.Internal, $"this server lost leadership before it could hand over to {handover.Node}"));
             return;
         }
 
@@ -181,7 +182,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
     {
         if (_takeOver is not null)
         {
-            Answer(asker, Reply.Failed(FailureCode.Internal, $"{newest.Node} is taking over already; wait for its outcome"));
+            Answer(asker, Reply.Failed(FailureCode.Internal, $"{newest.Node} is already taking over; wait for the result"));
             return;
         }
 
@@ -213,9 +214,9 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
                 new Parameter("epoch", ballot.Promised.ToString(CultureInfo.InvariantCulture)),
                 new Parameter("took", Milliseconds(now - since))),
             { Readmission.AdmittedAt: { } at } when now - since >= DeedLimit => Reply.Failed(
-                FailureCode.Timeout, $"the other voters have told {newest.Node} what they know; it votes in {Milliseconds(at - now)} ms"),
+                FailureCode.Timeout, $"the other voters have replied; {newest.Node} can vote in {Milliseconds(at - now)} ms"),
             _ when now - since >= DeedLimit => Reply.Failed(
-                FailureCode.Timeout, $"{newest.Node} goes on asking, and is readmitted once a majority of the voters, made of others, has answered: {NoLeader.Why(after, now)}"),
+                FailureCode.Timeout, $"{newest.Node} keeps trying and will be readmitted once a majority of the voters, not counting itself, has replied: {NoLeader.Why(after, now)}"),
             _ => null,
         });
 
@@ -223,7 +224,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
     {
         if (_deed is not null)
         {
-            Answer(asker, Reply.Failed(FailureCode.Internal, "another request to this voter is under way; wait for its outcome"));
+            Answer(asker, Reply.Failed(FailureCode.Internal, "another request to this voter is in progress; wait for its result"));
             return;
         }
 
@@ -265,7 +266,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         log.Info("audit: {Request} by {By} from {From}", asked.What, asked.By, asked.From);
     }
 
-    /// <summary>Whether a holder was heard of so lately that it must be asked first.</summary>
+    /// <summary>Whether another leader was seen so recently that the request must go to it.</summary>
     private static bool IsHeld(LeadershipState state, TimeSpan now) =>
         state.Holder is { } holder && holder.Node != state.Self.Node && now - holder.HeardAt < state.Settings.Validity;
 
@@ -276,8 +277,8 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
     {
         const int shown = 5;
         var known = newest.Servers.Values.Where(server => server.IsLinked).Select(server => server.Standing.Node).Order(StringComparer.Ordinal).ToArray();
-        var list = known.Length == 0 ? "no other server is linked" : $"linked are {string.Join(", ", known.Take(shown))}";
-        return $"no server '{node}' that could hold authority is linked to this one; {list}" + (known.Length > shown ? $" and {known.Length - shown} more" : "");
+        var list = known.Length == 0 ? "no other server is connected" : $"connected servers: {string.Join(", ", known.Take(shown))}";
+        return $"no server '{node}' that could become leader is connected to this one; {list}" + (known.Length > shown ? $" and {known.Length - shown} more" : "");
     }
 
     private static Reply NotElected(LeadershipSnapshot newest, TimeSpan now) =>
@@ -287,18 +288,18 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
 }
 
 /// <summary>
-/// A handover that an operator ordered, from its order to its outcome. States: preparing (a server that was no manager becomes one and
-/// the others link to it; left when enough have, or after a time) and released (left when a newer holder is heard of, or after a time).
+/// A handover that an operator requested. It has two states, each with a timeout. While preparing, the target becomes a
+/// manager and enough workers connect to it. After the release, the handover waits for a newer leader.
 /// </summary>
-/// <param name="Node">Node id of the target.</param>
-/// <param name="Target">Its name.</param>
-/// <param name="Since">When it was ordered.</param>
-/// <param name="Until">When the state it is in is given up.</param>
-/// <param name="Workers">How many workers the target is to know before it takes over.</param>
-/// <param name="Released">The epoch that was released; null while preparing.</param>
+/// <param name="Node">The target's node id.</param>
+/// <param name="Target">The target's cluster address.</param>
+/// <param name="Since">When the handover was requested.</param>
+/// <param name="Until">The deadline of the current state.</param>
+/// <param name="Workers">How many workers should report to the target before it takes over.</param>
+/// <param name="Released">The released epoch; null while preparing.</param>
 internal sealed record Handover(string Node, string Target, TimeSpan Since, TimeSpan Until, int Workers, long? Released = null)
 {
-    /// <summary>How long a new manager has until the workers have linked to it; it takes over after that all the same.</summary>
+    /// <summary>How long a new manager waits for the workers to connect. After that it takes over anyway.</summary>
     public static readonly TimeSpan PreparationLimit = TimeSpan.FromSeconds(3);
 
     /// <summary>Whether the target can take over now.</summary>
@@ -309,7 +310,7 @@ internal sealed record Handover(string Node, string Target, TimeSpan Since, Time
     public Handover Release(long epoch, LeadershipSettings settings, TimeSpan now) =>
         this with { Released = epoch, Until = now + settings.SuccessorWithin + settings.VoteTimeout };
 
-    /// <summary>The outcome, when there is one.</summary>
+    /// <summary>Returns the reply, or null while the handover is pending.</summary>
     public Reply? Outcome(LeadershipSnapshot newest, TimeSpan now)
     {
         if (Released is not { } released)
@@ -323,10 +324,10 @@ internal sealed record Handover(string Node, string Target, TimeSpan Since, Time
 
         return now < Until
             ? null
-            : Reply.Failed(FailureCode.Timeout, $"{Node} was handed authority and was not heard of as its holder; the managers elect one of them");
+            : Reply.Failed(FailureCode.Timeout, $"{Node} did not become leader after the handover; the managers will elect a new leader");
     }
 
-    /// <summary>The reply that names the new holder.</summary>
+    /// <summary>Builds the reply that names the new leader.</summary>
     public static Reply Done(string node, string name, long epoch, TimeSpan took)
     {
         var (host, port) = Configuration.HostAndPort.TryParse(name, out var address) ? (address.Host, address.Port) : (name, 0);

@@ -11,23 +11,23 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Leadership;
 
 /// <summary>
-/// The manager's commands between the decision of whether they may leave and their link. One for a worker that this holder has only just
-/// met waits a moment for its acknowledgement. Used by one actor alone; the manager sends a worker one command at a time.
+/// Tracks the manager's commands from the leadership check until they reach their link. A command for a newly connected
+/// worker waits briefly for that worker to acknowledge the claim. Used by one actor only. The manager sends a worker one
+/// command at a time.
 /// </summary>
 internal sealed class WorkerOrders
 {
-    // An acknowledgement takes one round trip and one write to the worker's disk; the manager gives a command 5 s by default.
+    // An acknowledgement takes one round trip and one disk write on the worker. The manager's default command timeout is 5 s.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<string, Open> _open = [];
     private readonly List<LeadershipInput.Order> _waiting = [];
     private long _last;
 
-    /// <summary>The manager wants a command sent.</summary>
-    /// <param name="order">What is to be sent.</param>
-    /// <param name="manager">Who hears if it is not.</param>
-    /// <param name="worker">The worker's name; null when it has not told one.</param>
-    /// <param name="now">When.</param>
+    /// <summary>
+    /// Adds a command. <paramref name="manager"/> is notified if it is not sent. <paramref name="worker"/> is null if the
+    /// worker has not sent its name.
+    /// </summary>
     public LeadershipInput Add(LeadershipCommands.Order order, IActorRef manager, string? worker, TimeSpan now)
     {
         var token = (++_last).ToString(CultureInfo.InvariantCulture);
@@ -35,8 +35,10 @@ internal sealed class WorkerOrders
         return Question(order, worker, token);
     }
 
-    /// <summary>What waited and is to be decided again; asked for whenever an acknowledgement may have come, and when time passes.</summary>
-    /// <param name="nameOf">The name of the worker at the far end of a link; null when it has not told one.</param>
+    /// <summary>
+    /// Returns the waiting commands for another check. Called on each tick and after a possible acknowledgement.
+    /// </summary>
+    /// <param name="nameOf">Returns the name of a link's worker, or null if the worker has not sent it.</param>
     public IReadOnlyList<LeadershipInput> Again(Func<IActorRef, string?> nameOf)
     {
         if (_waiting.Count == 0)
@@ -46,14 +48,14 @@ internal sealed class WorkerOrders
         return again;
     }
 
-    /// <summary>It may leave.</summary>
+    /// <summary>Sends a command that passed the check.</summary>
     public void Send(WorkerRequest.Command command)
     {
         if (_open.Remove(command.Token, out var open))
             open.Order.Link.Tell(new LinkCommands.Send(open.Order.Request with { Epoch = command.Epoch, From = command.From.Node, Run = command.From.Run }));
     }
 
-    /// <summary>It may not, or not yet.</summary>
+    /// <summary>Fails a command that did not pass the check, or keeps it for a retry.</summary>
     public void Refuse(LeadershipEffect.RefuseOrder refused, LeadershipGate gate)
     {
         if (!_open.TryGetValue(refused.Order.Token, out var open))
@@ -67,7 +69,7 @@ internal sealed class WorkerOrders
         _open.Remove(refused.Order.Token);
         var reply = refused.Reason == OrderRefusal.NotHolder
             ? LeadershipReplies.NotAuthority(gate)
-            : Reply.Failed(FailureCode.Unreachable, "the worker has not acknowledged this holder of management authority yet; it was not sent, try again");
+            : Reply.Failed(FailureCode.Unreachable, "the worker has not acknowledged this leader yet, so the command was not sent; try again");
         open.Manager.Tell(new ManagerEvents.CommandAnswered(open.Order.Id, reply with { Seq = open.Order.Request.Seq }));
     }
 
@@ -78,29 +80,28 @@ internal sealed class WorkerOrders
 }
 
 /// <summary>
-/// The commands that managers send to this worker, while its fence judges them. One that is let in goes to the executor; any other is
-/// answered. Used by one actor alone; what waits is bounded by <see cref="LeadershipSettings.MaxWaiting"/>.
+/// Tracks the commands that this worker has received while its fence checks them. Accepted commands go to the executor, and
+/// the others get an error reply. Used by one actor only. <see cref="LeadershipSettings.MaxWaiting"/> bounds the queue.
 /// </summary>
-/// <param name="executor">Executes commands; null when this node is no worker.</param>
-/// <param name="log">The audit trail: the executor writes what it is given, this the rest.</param>
-/// <param name="throttle">Counts refusals that repeat.</param>
-/// <param name="node">Node id.</param>
+/// <param name="executor">Executes commands; null if this node is not a worker.</param>
+/// <param name="log">The audit log for rejected commands. The executor audits the others.</param>
+/// <param name="throttle">Throttles repeated refusals.</param>
+/// <param name="node">The node id.</param>
 internal sealed class AdmittedCommands(IActorRef? executor, ILoggingAdapter log, LogThrottle throttle, string node)
 {
     private readonly Dictionary<long, (CommandEvents.Received Received, IActorRef Link)> _open = [];
     private long _last;
 
-    /// <summary>A command came.</summary>
-    /// <returns>What the fence has to judge; null when that is not needed.</returns>
+    /// <summary>Handles a received command. Returns the request for the fence to check, or null if no check is needed.</summary>
     public WorkerRequest.Command? Admit(CommandEvents.Received received, IActorRef link, LeadershipState state)
     {
         var request = received.Request;
         if (state.Fencing is null || executor is null)
-            Answer(received, link, Reply.Failed(FailureCode.BadRequest, "this server is a manager only and does no business work"));
+            Answer(received, link, Reply.Failed(FailureCode.BadRequest, "this server is only a manager, not a worker"));
         else if (request is { Epoch: { } epoch, From: { } from, Run: { } run })
             return Keep(received, link, new ManagerRun(from, run), epoch, state);
         else if (!received.IsCshBBrain)
-            Answer(received, link, Reply.Failed(FailureCode.BadRequest, "epoch, from and run must be there: this worker obeys the holder of management authority only"));
+            Answer(received, link, Reply.Failed(FailureCode.BadRequest, "epoch, from and run are required: this worker accepts commands only from the leader"));
         else if (state.Fencing.Fence is { Epoch: > 0 })
             Answer(received, link, LeadershipReplies.Stale(state, FenceVerdict.Stale, 0));
         else
@@ -108,15 +109,14 @@ internal sealed class AdmittedCommands(IActorRef? executor, ILoggingAdapter log,
         return null;
     }
 
-    /// <summary>The fence lets a command in.</summary>
+    /// <summary>Passes a command that the fence accepted to the executor.</summary>
     public void Admit(WorkerRequest.Command command)
     {
         if (_open.Remove(command.Seq, out var open))
             executor!.Tell(open.Received, open.Link);
     }
 
-    /// <summary>The fence does not let a command in.</summary>
-    /// <returns>Whether the verdict was about a command.</returns>
+    /// <summary>Replies to a command that the fence rejected. Returns false if the verdict was not about a command.</summary>
     public bool Refuse(WorkerReply reply, LeadershipState state)
     {
         if (!_open.Remove(reply.Seq, out var open))
@@ -125,10 +125,10 @@ internal sealed class AdmittedCommands(IActorRef? executor, ILoggingAdapter log,
         return true;
     }
 
-    /// <summary>What is neither judged nor waits to be is no more: the fence could not be written, or too many wait.</summary>
+    /// <summary>Fails the commands that the fence dropped because its write failed or its queue was full.</summary>
     public void Drop(LeadershipState state)
     {
-        // A voter that is no worker drops something too, and has no commands.
+        // A voter that is not a worker also drops messages, but it has no commands.
         if (state.Fencing is not { } fencing)
             return;
         var waiting = fencing.Waiting.OfType<WorkerRequest.Command>().Select(command => command.Seq)
@@ -137,11 +137,11 @@ internal sealed class AdmittedCommands(IActorRef? executor, ILoggingAdapter log,
         foreach (var (seq, open) in _open.Where(open => !waiting.Contains(open.Key)).ToArray())
         {
             _open.Remove(seq);
-            Answer(open.Received, open.Link, Reply.Failed(FailureCode.Internal, "the newest epoch could not be written to disk, or too many commands wait for that; it was not executed"));
+            Answer(open.Received, open.Link, Reply.Failed(FailureCode.Internal, "the command was not executed: the newest epoch could not be written to disk, or too many commands are waiting for that write"));
         }
     }
 
-    // Negative, so that no other request has it.
+    // The sequence number is negative so that it cannot collide with that of another request.
     private WorkerRequest.Command Keep(CommandEvents.Received received, IActorRef link, ManagerRun from, long epoch, LeadershipState state)
     {
         _open.Add(--_last, (received, link));

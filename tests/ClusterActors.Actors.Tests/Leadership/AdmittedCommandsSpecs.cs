@@ -72,7 +72,7 @@ public sealed class AdmittedCommandsSpecs : IAsyncLifetime
         var refusal = await RefusalAsync(Worker(new Fence(3, M1)), Command(M2, 2));
 
         Assert.Equal(("stale-epoch", "3"), (refusal.Code, refusal.Find("epoch")));
-        Assert.Equal("epoch 2 is over; this server obeys m:1 of epoch 3", refusal.Msg);
+        Assert.Equal("epoch 2 is stale; this server accepts commands from m:1 at epoch 3", refusal.Msg);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class AdmittedCommandsSpecs : IAsyncLifetime
     {
         var refusal = await RefusalAsync(Worker(new Fence(3, M1)), Command(M1 with { Run = "r9" }, 3));
 
-        Assert.Equal(("stale-epoch", "epoch 3 is held by m:1 in another run"), (refusal.Code, refusal.Msg));
+        Assert.Equal(("stale-epoch", "epoch 3 belongs to m:1 in another run"), (refusal.Code, refusal.Msg));
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class AdmittedCommandsSpecs : IAsyncLifetime
         var refusal = await RefusalAsync(Worker(null), Command(M1, 9));
 
         Assert.Equal("stale-epoch", refusal.Code);
-        Assert.Contains("lost the newest epoch it accepted", refusal.Msg, StringComparison.Ordinal);
+        Assert.Contains("lost its fence", refusal.Msg, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class AdmittedCommandsSpecs : IAsyncLifetime
     {
         var refusal = await RefusalAsync(Worker(null, role: 2), Command(M1, 3));
 
-        Assert.Equal(("bad-request", "this server is a manager only and does no business work"), (refusal.Code, refusal.Msg));
+        Assert.Equal(("bad-request", "this server is only a manager, not a worker"), (refusal.Code, refusal.Msg));
     }
 
     [Fact]

@@ -160,7 +160,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
         var reply = await managers[0].MoveAsync("nobody");
 
         Assert.Equal("unknown-node", reply.Code);
-        Assert.EndsWith($"linked are {string.Join(", ", managers[1..].Select(manager => manager.Id).Order())}", reply.Msg, StringComparison.Ordinal);
+        Assert.EndsWith($"connected servers: {string.Join(", ", managers[1..].Select(manager => manager.Id).Order())}", reply.Msg, StringComparison.Ordinal);
         Assert.NotNull(managers[0].Gate.Epoch);
     }
 
@@ -196,7 +196,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
 
         Assert.Equal("not-authority", reply.Code);
         Assert.Equal(
-            "nm-1 was not elected: 1 of 3 voters can be reached and 2 are needed; m:2, m:3 cannot be reached (force-authority, if gone for good)", reply.Msg);
+            "nm-1 was not elected: 1 of 3 voters can be reached and 2 are needed; m:2, m:3 cannot be reached (if they are permanently lost, use force-authority)", reply.Msg);
     }
 
     [Fact]
@@ -207,7 +207,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
         var first = node.MoveAsync(node);
         var second = await node.MoveAsync(node);
 
-        Assert.Contains("wait for its outcome", second.Msg, StringComparison.Ordinal);
+        Assert.Contains("is already taking over; wait for the result", second.Msg, StringComparison.Ordinal);
         Assert.Contains("was not elected", (await OutcomeAsync(first)).Msg, StringComparison.Ordinal);
         Assert.Contains("was not elected", (await OutcomeAsync(node.MoveAsync(node))).Msg, StringComparison.Ordinal);
     }
@@ -251,14 +251,14 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
         back.Link(managers[0].Name);
         back.Link(managers[1].Name);
         await Eventually.HoldsAsync(() => back.Gate.Newest?.State.Voter!.NeedsReadmission == true, "it is known by its earlier ballot");
-        await _fleet.HasLoggedAsync($"readmit it (readmit {back.Id})");
+        await _fleet.HasLoggedAsync($"run 'readmit {back.Id}'");
 
         var asked = back.AskAsync(new LeadershipQueries.Readmit(new ReadmitRequest { By = "ann" }, "10.0.0.9"));
         await Eventually.HoldsAsync(() => back.Gate.Newest!.State.Voter!.Readmission?.AdmittedAt is not null, "the others have answered");
 
         var reply = await OutcomeAsync(asked); // the lease is longer than an operator is kept waiting
         Assert.Equal("timeout", reply.Code);
-        Assert.StartsWith($"the other voters have told {back.Id} what they know; it votes in ", reply.Msg, StringComparison.Ordinal);
+        Assert.StartsWith($"the other voters have replied; {back.Id} can vote in ", reply.Msg, StringComparison.Ordinal);
         await _fleet.PassUntilAsync(() => back.Gate.Newest!.State.Voter!.Ballot.Admitted, "it votes again");
         Assert.Equal("bad-request", (await back.AskAsync(new LeadershipQueries.Readmit(new ReadmitRequest(), "10.0.0.9"))).Code);
     }

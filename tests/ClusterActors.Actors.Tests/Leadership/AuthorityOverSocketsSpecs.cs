@@ -57,7 +57,7 @@ public sealed class AuthorityOverSocketsSpecs : IAsyncLifetime
         var moved = await AskAsync(first, "action=6&node=w-1");
 
         Assert.True(moved["action"] == "1000", moved.Text);
-        await _worker!.HasLoggedAsync("w-1 manages servers from now on");
+        await _worker!.HasLoggedAsync("w-1 is now a manager");
         await UntilAsync(async () => (await AskAsync(_worker, "action=0")).Find("node") == "w-1", "it allocates itself");
 
         // A browser knows the business port of a manager alone: that asks the holder for it.

@@ -90,7 +90,7 @@ public class FewVotersSpecs
             node.Written();
 
             node.Give(LeadershipInput.Readmit.Instance);
-            Assert.Contains("that takes 1 other voters and there are 0; use force-authority", Refusal(node), StringComparison.Ordinal);
+            Assert.Contains("that needs 1 other voters and there are 0; use force-authority", Refusal(node), StringComparison.Ordinal);
             node.Give(new LeadershipInput.Force(["m0"]));
             node.Written();
 
@@ -148,7 +148,7 @@ public class FewVotersSpecs
 
             node.Give(LeadershipInput.Readmit.Instance);
 
-            Assert.Contains("that takes 2 other voters and there are 1; use force-authority", Refusal(node), StringComparison.Ordinal);
+            Assert.Contains("that needs 2 other voters and there are 1; use force-authority", Refusal(node), StringComparison.Ordinal);
         }
 
         private static AuthorityDriver Standing()

@@ -61,9 +61,9 @@ public class ForcedAuthoritySpecs
     }
 
     [Theory]
-    [InlineData("m0,m1,m2,m3,m4,m5,m6,m7", "there must be 1 to 7 different ones")]
-    [InlineData("m0,m1,m1", "there must be 1 to 7 different ones")]
-    [InlineData("m1", "m0 must be one of them")]
+    [InlineData("m0,m1,m2,m3,m4,m5,m6,m7", "specify 1 to 7 different ones")]
+    [InlineData("m0,m1,m1", "specify 1 to 7 different ones")]
+    [InlineData("m1", "m0 is not one of the new voters")]
     public void Voters_that_cannot_be_are_refused(string voters, string reason)
     {
         var voter = Voter();

@@ -25,7 +25,7 @@ public class HandoverSpecs
     [Fact]
     public void It_is_refused_by_who_does_not_hold_or_is_being_elected_and_for_oneself()
     {
-        Assert.Contains("does not hold", Refusal(Voter(rank: 0), "m1"), StringComparison.Ordinal);
+        Assert.Contains("is not the leader", Refusal(Voter(rank: 0), "m1"), StringComparison.Ordinal);
         Assert.Contains("must be another server", Refusal(Holder(), "m0"), StringComparison.Ordinal);
         var outdated = Holder();
         outdated.Acknowledge("m0", VoterRefusal.Promised, promised: 5);

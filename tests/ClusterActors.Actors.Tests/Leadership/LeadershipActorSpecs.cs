@@ -164,7 +164,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
         for (var epoch = 100; epoch < 100 + (30 * LeadershipSettings.MaxWaiting); epoch++)
             holder.Authority.Tell(new LeadershipEvents.MessageCame(link.Ref, new VoterRequest.Renew(new ManagerRun("m:8", "r"), set, epoch, epoch)));
 
-        await _fleet.HasLoggedAsync("More about authority waits for the disk than is kept");
+        await _fleet.HasLoggedAsync("Too many leadership messages are waiting for the disk");
 
         Assert.NotNull((await holder.MoveAsync("nobody")).Code);
         Assert.DoesNotContain(_fleet.Log, line => line.Contains("NullReference", StringComparison.Ordinal));
@@ -178,7 +178,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
         var forced = await node.AskAsync(new LeadershipQueries.Force(new ForceAuthorityRequest(["w:1"]), "10.0.0.9"));
         var readmitted = await node.AskAsync(new LeadershipQueries.Readmit(new ReadmitRequest { By = "ann" }, "10.0.0.9"));
 
-        Assert.Equal(("bad-request", "w:1 is not a voter; ask one of m:1"), (forced.Code, forced.Msg));
+        Assert.Equal(("bad-request", "w:1 is not a voter; send the request to one of m:1"), (forced.Code, forced.Msg));
         Assert.Equal("bad-request", readmitted.Code);
         await _fleet.HasLoggedAsync("audit: readmit this voter by ann from 10.0.0.9");
     }
@@ -196,7 +196,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
             var forced = await holder.AskAsync(new LeadershipQueries.Force(new ForceAuthorityRequest(["m:9"]), "10.0.0.9"));
 
             Assert.Equal("bad-request", forced.Code);
-            Assert.Contains("m:1 must be one of them", forced.Msg, StringComparison.Ordinal);
+            Assert.Contains("m:1 is not one of the new voters", forced.Msg, StringComparison.Ordinal);
         }
     }
 

@@ -18,7 +18,7 @@ public class NoLeaderSpecs
     [Fact]
     public void Voters_that_cannot_be_reached_are_named_as_far_as_their_ids_are_known() =>
         Assert.Equal(
-            "1 of 3 voters can be reached and 2 are needed; n1, m2 cannot be reached (force-authority, if gone for good)",
+            "1 of 3 voters can be reached and 2 are needed; n1, m2 cannot be reached (if they are permanently lost, use force-authority)",
             Why(Voter(rank: 0), Server("m1", linked: false)));
 
     [Fact]
@@ -28,7 +28,7 @@ public class NoLeaderSpecs
     [Fact]
     public void Voters_that_may_not_vote_are_named_with_what_to_do() =>
         Assert.Equal(
-            "n1, n2 may not vote: its ballot is new and not known to every other voter yet, or was lost (readmit)",
+            "n1, n2 may not vote: its ballot is new and not yet known to all other voters, or it was lost (use readmit)",
             Why(Voter(rank: 0), Server("m1", admitted: false), Server("m2", admitted: null)));
 
     [Fact]
@@ -49,7 +49,7 @@ public class NoLeaderSpecs
         var node = Voter(promised: 4, rank: 0);
         node.Give(LeadershipInput.TakeOver.Instance);
 
-        Assert.Equal("n0 is standing for election at epoch 5", Why(node, Server("m1")));
+        Assert.Equal("n0 is a candidate at epoch 5", Why(node, Server("m1")));
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public class NoLeaderSpecs
         var node = new AuthorityDriver(ballot: BallotOf("m0"), rank: null);
         node.Advance(3.5);
 
-        Assert.Equal("the voters started lately and wait for leases granted before, 1.5 s more", Why(node, Server("m1")));
+        Assert.Equal("the voters started recently and wait another 1.5 s for earlier leases to expire", Why(node, Server("m1")));
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public class NoLeaderSpecs
         node.Renew(M1, 3);
         node.Advance(1);
 
-        Assert.Equal("the lease of n1 has 4 s to go", Why(node, Server("m1")));
+        Assert.Equal("the lease of n1 expires in 4 s", Why(node, Server("m1")));
         node.Advance(4);
         Assert.Equal("an election is due", Why(node, Server("m1")));
     }

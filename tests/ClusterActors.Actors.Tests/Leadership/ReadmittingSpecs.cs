@@ -113,11 +113,11 @@ public class ReadmittingSpecs
     {
         var voter = Voter();
         voter.Give(LeadershipInput.Readmit.Instance);
-        Assert.Contains("votes already", Assert.Single(voter.Effects.OfType<LeadershipEffect.RefuseRequest>()).Reason, StringComparison.Ordinal);
+        Assert.Contains("can already vote", Assert.Single(voter.Effects.OfType<LeadershipEffect.RefuseRequest>()).Reason, StringComparison.Ordinal);
 
         var other = new AuthorityDriver(new ManagerRun("m9", "m9#1"), rank: null);
         other.Give(LeadershipInput.Readmit.Instance);
-        Assert.Contains("is not a voter; ask one of m0, m1, m2", Assert.Single(other.Effects.OfType<LeadershipEffect.RefuseRequest>()).Reason, StringComparison.Ordinal);
+        Assert.Contains("is not a voter; send the request to one of m0, m1, m2", Assert.Single(other.Effects.OfType<LeadershipEffect.RefuseRequest>()).Reason, StringComparison.Ordinal);
     }
 
     private static AuthorityDriver Wiped()

@@ -45,13 +45,13 @@ public class TakeOverSpecs
     [Fact]
     public void It_is_refused_by_one_that_holds_or_stands_or_leaves()
     {
-        Assert.Contains("holds management authority already", Refusal(Holder()), StringComparison.Ordinal);
+        Assert.Contains("is already the leader", Refusal(Holder()), StringComparison.Ordinal);
         var standing = Voter(rank: 0);
         standing.Give(LeadershipInput.TakeOver.Instance);
-        Assert.Contains("standing for election already", Refusal(standing), StringComparison.Ordinal);
+        Assert.Contains("already a candidate", Refusal(standing), StringComparison.Ordinal);
         var leaving = Voter(rank: 0);
         leaving.Give(LeadershipInput.Leave.Instance);
-        Assert.Contains("about to stop", Refusal(leaving), StringComparison.Ordinal);
+        Assert.Contains("shutting down", Refusal(leaving), StringComparison.Ordinal);
     }
 
     [Fact]

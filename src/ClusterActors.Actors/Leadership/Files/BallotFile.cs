@@ -7,39 +7,34 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Actors.Leadership.Files;
 
 /// <summary>
-/// Where a voter keeps its ballot: <c>&lt;dataDirectory&gt;/&lt;node&gt;/ballot.json</c>. A crash at any moment leaves the old file or the new one,
-/// never a part; every method blocks on the disk.
+/// Stores a voter's ballot in <c>&lt;dataDirectory&gt;/&lt;node&gt;/ballot.json</c>. A crash leaves the old file or the new
+/// one, never a partial one. Every method blocks on disk I/O.
 /// </summary>
-/// <param name="dataDirectory">Setting <c>dataDirectory</c>.</param>
-/// <param name="node">Node id.</param>
 internal sealed class BallotFile(string dataDirectory, string node)
 {
     private const string Name = "ballot.json";
 
-    // A table of every voter there can be takes a few of them.
+    // The largest possible table takes a few kilobytes.
     private const int MaxBytes = 64 * 1024;
 
     private readonly DurableFile _file = new(NodeFolder.PathOf(dataDirectory, node, Name), MaxBytes);
 
-    /// <summary>The file.</summary>
     public string FilePath => _file.FilePath;
 
-    /// <summary>Looks what is in it.</summary>
     public Stored<Ballot> Load() => SealedJson.Load(_file, BallotJson.Read, BallotJson.Write);
 
-    /// <summary>Writes the ballot, and returns when it is on the disk.</summary>
-    /// <exception cref="IOException">It could not be written; <see cref="Load"/> says what holds now.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be written there.</exception>
+    /// <summary>Writes the ballot and returns when it is durable.</summary>
+    /// <exception cref="IOException">The write failed. <see cref="Load"/> returns what the file contains now.</exception>
+    /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
     public void Save(Ballot ballot) => _file.Write(BallotJson.Write(ballot));
 
-    /// <summary>Keeps a damaged file for whoever wants to look at it, as <c>ballot.json.damaged-1</c>, <c>-2</c>, ...</summary>
-    /// <returns>Where it is now.</returns>
-    /// <exception cref="IOException">It could not be moved, or there is none.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be moved.</exception>
+    /// <summary>Renames a damaged file to <c>ballot.json.damaged-N</c> for inspection and returns the new path.</summary>
+    /// <exception cref="IOException">The file is missing or could not be moved.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public string SetAside() => _file.SetAside();
 }
 
-/// <summary>What <c>ballot.json</c> says: every field of a <see cref="Ballot"/>, times in milliseconds.</summary>
+/// <summary>The format of <c>ballot.json</c>: every field of a <see cref="Ballot"/>, with times in milliseconds.</summary>
 internal static class BallotJson
 {
     private const string Promised = "promised";
@@ -55,7 +50,6 @@ internal static class BallotJson
     private const string Number = "number";
     private const string Id = "id";
 
-    /// <summary>Writes a ballot.</summary>
     public static byte[] Write(Ballot ballot) => SealedJson.Write(json =>
     {
         json.WriteNumber(Promised, ballot.Promised);
@@ -83,7 +77,7 @@ internal static class BallotJson
     });
 
     /// <summary>Reads a ballot.</summary>
-    /// <exception cref="FormatException">It is none; the message says what is wrong.</exception>
+    /// <exception cref="FormatException">The JSON is not a valid ballot.</exception>
     public static Ballot Read(JsonElement root) => new()
     {
         Promised = root.Whole(Promised, 0, long.MaxValue),
@@ -112,21 +106,21 @@ internal static class BallotJson
     }
 }
 
-/// <summary>Reads and writes what ballots and fences have in common; what is missing or wrong is a <see cref="FormatException"/> that names it.</summary>
+/// <summary>
+/// JSON members shared by ballots and fences. A missing or invalid one throws a <see cref="FormatException"/> that names it.
+/// </summary>
 internal static class LeadershipMembers
 {
     private const string Node = "node";
     private const string Run = "run";
 
-    /// <summary>A time in milliseconds that a lease may have.</summary>
+    /// <summary>Reads a lease in milliseconds and checks its range.</summary>
     public static TimeSpan Lease(this JsonElement element, string name) => TimeSpan.FromMilliseconds(
         element.Whole(name, (long)LeadershipSettings.MinLease.TotalMilliseconds, (long)LeadershipSettings.MaxLease.TotalMilliseconds));
 
-    /// <summary>A run of a manager, or <see langword="null"/>.</summary>
     public static ManagerRun? RunOrNull(this JsonElement element, string name) =>
         element.OrNull(name) is { } run ? new ManagerRun(run.Text(Node), run.Text(Run)) : null;
 
-    /// <summary>Writes a run of a manager, or <see langword="null"/>.</summary>
     public static void WriteRun(this Utf8JsonWriter json, string name, ManagerRun? run)
     {
         if (run is not { } present)
@@ -143,11 +137,9 @@ internal static class LeadershipMembers
 }
 
 /// <summary>
-/// Where a worker keeps its fence: <c>&lt;dataDirectory&gt;/&lt;node&gt;/fence.json</c>. A crash at any moment leaves the old file or the new one,
-/// never a part; every method blocks on the disk.
+/// Stores a worker's fence in <c>&lt;dataDirectory&gt;/&lt;node&gt;/fence.json</c>. A crash leaves the old file or the new
+/// one, never a partial one. Every method blocks on disk I/O.
 /// </summary>
-/// <param name="dataDirectory">Setting <c>dataDirectory</c>.</param>
-/// <param name="node">Node id.</param>
 internal sealed class FenceFile(string dataDirectory, string node)
 {
     private const string Name = "fence.json";
@@ -156,25 +148,22 @@ internal sealed class FenceFile(string dataDirectory, string node)
 
     private readonly DurableFile _file = new(NodeFolder.PathOf(dataDirectory, node, Name), MaxBytes);
 
-    /// <summary>The file.</summary>
     public string FilePath => _file.FilePath;
 
-    /// <summary>Looks what is in it.</summary>
     public Stored<Fence> Load() => SealedJson.Load(_file, FenceJson.Read, FenceJson.Write);
 
-    /// <summary>Writes the fence, and returns when it is on the disk.</summary>
-    /// <exception cref="IOException">It could not be written; <see cref="Load"/> says what holds now.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be written there.</exception>
+    /// <summary>Writes the fence and returns when it is durable.</summary>
+    /// <exception cref="IOException">The write failed. <see cref="Load"/> returns what the file contains now.</exception>
+    /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
     public void Save(Fence fence) => _file.Write(FenceJson.Write(fence));
 }
 
-/// <summary>What <c>fence.json</c> says: the two fields of a <see cref="Fence"/>.</summary>
+/// <summary>The format of <c>fence.json</c>: the two fields of a <see cref="Fence"/>.</summary>
 internal static class FenceJson
 {
     private const string Epoch = "epoch";
     private const string Holder = "holder";
 
-    /// <summary>Writes a fence.</summary>
     public static byte[] Write(Fence fence) => SealedJson.Write(json =>
     {
         json.WriteNumber(Epoch, fence.Epoch);
@@ -182,6 +171,6 @@ internal static class FenceJson
     });
 
     /// <summary>Reads a fence.</summary>
-    /// <exception cref="FormatException">It is none; the message says what is wrong.</exception>
+    /// <exception cref="FormatException">The JSON is not a valid fence.</exception>
     public static Fence Read(JsonElement root) => new(root.Whole(Epoch, 0, long.MaxValue), root.RunOrNull(Holder));
 }

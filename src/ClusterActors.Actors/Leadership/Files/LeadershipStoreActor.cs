@@ -7,19 +7,19 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Actors.Leadership.Files;
 
 /// <summary>
-/// Writes the ballot and the fence of a node, one after the other, and answers when they are on the disk. It waits for the disk on a
-/// thread of its own, so that nobody else does.
+/// Writes a node's ballot and fence, one write at a time, and replies when the write is durable. It has its own thread so
+/// that disk I/O blocks no other actor.
 /// </summary>
 internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
 {
-    /// <summary>A write failed and it is not known yet what the file says.</summary>
+    /// <summary>Rereads the file after a failed write.</summary>
     private sealed record LookAgain(StoreCommands.IStoreCommand Command, IActorRef Asker, int Looks) : INoSerializationVerificationNeeded;
 
-    /// <summary>Its dispatcher, in reference-akka.hocon.</summary>
+    /// <summary>Defined in reference-akka.hocon.</summary>
     public const string Dispatcher = "cluster-actors.store-dispatcher";
 
-    // A voter that gives its ballot up needs a person to come back: a file that cannot be read for some seconds, because the process
-    // has no descriptor left for it, is worth waiting for.
+    // A voter that abandons its ballot needs an operator to readmit it. So keep retrying if the file is unreadable for some
+    // seconds, for example because the process has run out of file descriptors.
     private const int MostLooks = 30;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -36,8 +36,6 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <param name="ballot">The ballot of the node.</param>
-    /// <param name="fence">The fence of the node.</param>
     public static Props Props(BallotFile ballot, FenceFile fence) =>
         Akka.Actor.Props.Create(() => new LeadershipStoreActor(ballot, fence)).WithDispatcher(Dispatcher);
 
@@ -75,7 +73,7 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
         }
         catch (Exception failure)
         {
-            // Whatever it was: who asked waits for an answer, and what the file says is the answer.
+            // After any failure the sender still needs a reply, and that reply is the file's current content.
             _log.Warning("{File} cannot be written: {Reason}", PathOf(command), failure.Message);
             Look(new LookAgain(command, Sender, 0));
         }
@@ -95,8 +93,8 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
     }
 
     /// <summary>
-    /// Says what the file says. That there is nothing is said after a pause, since the answer to that is the next attempt to write; that
-    /// there is something that cannot be read, after many.
+    /// Replies with the file's content. A missing file is reported after one pause, because the reply triggers the next
+    /// write attempt. An unreadable file is reported only after many retries.
     /// </summary>
     private void Answer<T>(LookAgain failed, Stored<T> stored, Func<T?, LeadershipInput> answer)
         where T : class
@@ -122,23 +120,14 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
         command is StoreCommands.WriteBallot ? _ballot.FilePath : _fence.FilePath;
 }
 
-/// <summary>What the <see cref="LeadershipStoreActor"/> is told to do.</summary>
+/// <summary>Commands for the <see cref="LeadershipStoreActor"/>.</summary>
 internal static class StoreCommands
 {
-    /// <summary>Any of them.</summary>
     public interface IStoreCommand;
 
-    /// <summary>
-    /// Make the ballot durable. The sender hears <see cref="LeadershipInput.BallotWritten"/> or <see cref="LeadershipInput.BallotFailed"/>.
-    /// </summary>
-    /// <param name="Ticket">Which write.</param>
-    /// <param name="Ballot">What to write.</param>
+    /// <summary>The reply is <see cref="LeadershipInput.BallotWritten"/> or <see cref="LeadershipInput.BallotFailed"/>.</summary>
     public sealed record WriteBallot(long Ticket, Ballot Ballot) : IStoreCommand;
 
-    /// <summary>
-    /// Make the fence durable. The sender hears <see cref="LeadershipInput.FenceWritten"/> or <see cref="LeadershipInput.FenceFailed"/>.
-    /// </summary>
-    /// <param name="Ticket">Which write.</param>
-    /// <param name="Fence">What to write.</param>
+    /// <summary>The reply is <see cref="LeadershipInput.FenceWritten"/> or <see cref="LeadershipInput.FenceFailed"/>.</summary>
     public sealed record WriteFence(long Ticket, Fence Fence) : IStoreCommand;
 }

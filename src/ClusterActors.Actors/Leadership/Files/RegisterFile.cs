@@ -7,39 +7,35 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Actors.Leadership.Files;
 
 /// <summary>
-/// Where a voter keeps its registers: <c>&lt;dataDirectory&gt;/&lt;node&gt;/registers.json</c>, all of them in one file, since they are small and change
-/// rarely. A crash at any moment leaves the old file or the new one, never a part; every method blocks on the disk.
+/// Stores a voter's registers in <c>&lt;dataDirectory&gt;/&lt;node&gt;/registers.json</c>. One file is enough because they
+/// are small and rarely change. A crash leaves the old file or the new one, never a partial one. Every method blocks on disk
+/// I/O.
 /// </summary>
-/// <param name="dataDirectory">Setting <c>dataDirectory</c>.</param>
-/// <param name="node">Node id.</param>
 internal sealed class RegisterFile(string dataDirectory, string node)
 {
     private const string Name = "registers.json";
 
-    // As many registers as there may be, each as long as it may be, with every character escaped.
+    // Fits the maximum number of registers at their maximum length, with every character escaped.
     private const int MaxBytes = 256 * 1024 * 1024;
 
     private readonly DurableFile _file = new(NodeFolder.PathOf(dataDirectory, node, Name), MaxBytes);
 
-    /// <summary>The file.</summary>
     public string FilePath => _file.FilePath;
 
-    /// <summary>Looks what is in it.</summary>
     public Stored<RegisterReplica> Load() => SealedJson.Load(_file, RegisterJson.Read, RegisterJson.Write);
 
-    /// <summary>Writes the registers, and returns when they are on the disk.</summary>
-    /// <exception cref="IOException">They could not be written; <see cref="Load"/> says what holds now.</exception>
-    /// <exception cref="UnauthorizedAccessException">They may not be written there.</exception>
+    /// <summary>Writes the registers and returns when they are durable.</summary>
+    /// <exception cref="IOException">The write failed. <see cref="Load"/> returns what the file contains now.</exception>
+    /// <exception cref="UnauthorizedAccessException">Write access is denied.</exception>
     public void Save(RegisterReplica replica) => _file.Write(RegisterJson.Write(replica));
 
-    /// <summary>Keeps a damaged file for whoever wants to look at it, as <c>registers.json.damaged-1</c>, <c>-2</c>, ...</summary>
-    /// <returns>Where it is now.</returns>
-    /// <exception cref="IOException">It could not be moved, or there is none.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be moved.</exception>
+    /// <summary>Renames a damaged file to <c>registers.json.damaged-N</c> for inspection and returns the new path.</summary>
+    /// <exception cref="IOException">The file is missing or could not be moved.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public string SetAside() => _file.SetAside();
 }
 
-/// <summary>What <c>registers.json</c> says: every field of a <see cref="RegisterReplica"/>.</summary>
+/// <summary>The format of <c>registers.json</c>: every field of a <see cref="RegisterReplica"/>.</summary>
 internal static class RegisterJson
 {
     private const string Promised = "promised";
@@ -53,7 +49,6 @@ internal static class RegisterJson
     private const string Revision = "revision";
     private const string Value = "value";
 
-    /// <summary>Writes the registers.</summary>
     public static byte[] Write(RegisterReplica replica) => SealedJson.Write(json =>
     {
         json.WriteNumber(Promised, replica.Promised);
@@ -85,7 +80,7 @@ internal static class RegisterJson
     });
 
     /// <summary>Reads the registers.</summary>
-    /// <exception cref="FormatException">They are none; the message says what is wrong.</exception>
+    /// <exception cref="FormatException">The JSON does not contain valid registers.</exception>
     public static RegisterReplica Read(JsonElement root) => new()
     {
         Promised = root.Whole(Promised, 0, long.MaxValue),

@@ -10,8 +10,8 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Actors.Leadership.Registers;
 
 /// <summary>
-/// Keeps the registers of a voter: answers when what the answer depends on is on the disk, for which it waits on a thread of its own. What cannot be
-/// written is not answered, and read again before the next request.
+/// Stores a voter's registers, on its own thread, and replies once the change is durable. After a failed write it sends no
+/// reply and rereads the file before the next request.
 /// </summary>
 internal sealed class RegisterReplicaActor : UntypedActor
 {
@@ -27,8 +27,6 @@ internal sealed class RegisterReplicaActor : UntypedActor
         _gate = gate;
     }
 
-    /// <param name="file">The registers of the node.</param>
-    /// <param name="gate">Knows its ballot.</param>
     public static Props Props(RegisterFile file, LeadershipGate gate) =>
         Akka.Actor.Props.Create(() => new RegisterReplicaActor(file, gate)).WithDispatcher(LeadershipStoreActor.Dispatcher);
 
@@ -83,12 +81,12 @@ internal sealed class RegisterReplicaActor : UntypedActor
         }
     }
 
-    // The other voters have what it said: the holder of authority brings it here again.
+    // The other voters have the same registers, and the leader replicates them here again.
     private RegisterReplica? SetAside(string reason)
     {
         try
         {
-            _log.Error("The registers in {File} cannot be used: {Reason}. The file is kept as {Aside}, and this voter gets them from the others.",
+            _log.Error("The registers in {File} cannot be used: {Reason}. The file is kept as {Aside}, and this voter recovers them from the other voters.",
                 _file.FilePath, reason, _file.SetAside());
             return RegisterReplica.Empty;
         }
@@ -99,30 +97,26 @@ internal sealed class RegisterReplicaActor : UntypedActor
         }
     }
 
-    // The holder asks again twice a second; the same failure is news only once.
+    // The leader retries twice a second, so log each distinct failure only once.
     private void Fail(string reason)
     {
         if (reason != _failure)
-            _log.Warning("This voter stores no registers as long as {File} cannot be used: {Reason}", _file.FilePath, reason);
+            _log.Warning("This voter cannot store registers while {File} is unusable: {Reason}", _file.FilePath, reason);
         _failure = reason;
     }
 }
 
 /// <summary>
-/// What a voter does with the registers it keeps (rule A13). It serves the epoch that its ballot has promised and no other, and what it accepted
-/// counts for the whole of an epoch: so a value that a majority of the voters stored is found by every later holder.
+/// A voter's rules for its registers (A13). It serves only the epoch that its ballot has promised, and what it accepts
+/// counts for that whole epoch. Every later leader therefore finds a value that a majority has stored.
 /// </summary>
 internal static class RegisterReplicaRules
 {
-    /// <summary>The holder asks something.</summary>
-    /// <param name="replica">What is kept.</param>
-    /// <param name="request">What is asked.</param>
-    /// <param name="self">This voter, in this run.</param>
-    /// <param name="ballot">Its ballot.</param>
-    /// <returns>What is to be kept from then on, and the answer to be given once that is durable; <see langword="null"/>: none.</returns>
+    /// <summary>Handles a request from the leader.</summary>
+    /// <returns>The new replica, and the reply to send once it is durable; null for no reply.</returns>
     public static (RegisterReplica RegisterReplica, RegisterReplicaReply? Reply) Take(RegisterReplica replica, RegisterReplicaRequest request, ManagerRun self, Ballot ballot)
     {
-        // A holder renews with every voter all the time, so a ballot that is behind will not be for long.
+        // The leader renews with every voter continuously, so an outdated ballot catches up soon.
         if (request.Set != ballot.Voters.Id || !ballot.Admitted || request.Epoch > ballot.Promised)
             return (replica, null);
         var promised = Math.Max(replica.Promised, ballot.Promised);
@@ -164,7 +158,7 @@ internal static class RegisterReplicaRules
             self, read.Set, read.From.Run, read.Seq, read.Epoch, replica.Whole, replica.Whole > 0 && replica.WholeFor == read.Set, page.ToImmutable(), more);
     }
 
-    // One that comes late must not take the place of a newer one.
+    // A delayed write must not replace a newer value.
     private static RegisterReplica Keep(RegisterReplica replica, RegisterReplicaRequest.Write write)
     {
         var registers = replica.Registers;
@@ -187,119 +181,101 @@ internal static class RegisterReplicaRules
         };
 }
 
-/// <summary>The registers that one voter keeps, and what it promised about them. It is durable before any answer that depends on it leaves.</summary>
+/// <summary>
+/// One voter's registers and its promise about them. It is durable before any reply that depends on it is sent.
+/// </summary>
 internal sealed record RegisterReplica
 {
-    /// <summary>No register by name.</summary>
     public static readonly ImmutableSortedDictionary<string, Register> NoRegisters =
         ImmutableSortedDictionary.Create<string, Register>(StringComparer.Ordinal);
 
-    /// <summary>What a voter begins with, and what is left when its disk was lost.</summary>
+    /// <summary>The state of a new voter, or of one that lost its disk.</summary>
     public static readonly RegisterReplica Empty = new();
 
-    /// <summary>The highest epoch at which it was read. Nothing is taken from a holder of an older one, and nothing from one that did not read it.</summary>
+    /// <summary>
+    /// The highest epoch at which the replica was read. It rejects older leaders, and leaders that have not read it.
+    /// </summary>
     public long Promised { get; init; }
 
-    /// <summary>The highest epoch whose holder said that everything is here; 0 before the first.</summary>
+    /// <summary>The highest epoch whose leader marked this replica complete; 0 before the first.</summary>
     public long Whole { get; init; }
 
-    /// <summary>The voters at that time: a majority of others says nothing about what these ones stored.</summary>
+    /// <summary>The voter set at that time. A majority of one set proves nothing about what another set stored.</summary>
     public VoterSetId? WholeFor { get; init; }
 
-    /// <summary>The registers.</summary>
     public ImmutableSortedDictionary<string, Register> Registers { get; init; } = NoRegisters;
 }
 
-/// <summary>A voter's answer to a <see cref="RegisterReplicaRequest"/>.</summary>
-/// <param name="From">The voter, in this run.</param>
-/// <param name="Set">The voters that it goes by.</param>
-/// <param name="Run">The run of the holder that asked.</param>
-/// <param name="Seq">Of the request.</param>
-/// <param name="Epoch">Of the request.</param>
-/// <param name="Promised">
-/// The highest epoch at which it was read. The same as <paramref name="Epoch"/>: what was asked is done, and durable. A higher one: another holds authority.
-/// A lower one: this voter must be read first.
-/// </param>
+/// <summary>
+/// A voter's reply to a <see cref="RegisterReplicaRequest"/>. <c>Run</c>, <c>Seq</c> and <c>Epoch</c> echo the request.
+/// </summary>
+/// <remarks>
+/// <c>Promised</c> is the highest epoch at which the voter was read. If it equals <c>Epoch</c>, the request is done and
+/// durable. If it is higher, there is a newer leader. If it is lower, the voter must be read first.
+/// </remarks>
 internal abstract record RegisterReplicaReply(ManagerRun From, VoterSetId Set, string Run, long Seq, long Epoch, long Promised) : LeadershipMessage(From, Set)
 {
-    /// <summary>What there is, in ordinal order of the names.</summary>
-    /// <param name="From">The voter, in this run.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Run">The run of the holder that asked.</param>
-    /// <param name="Seq">Of the request.</param>
-    /// <param name="Epoch">Of the request, and promised.</param>
-    /// <param name="Whole">The highest epoch whose holder said that this voter has everything; 0 before the first, and after its registers were lost.</param>
-    /// <param name="IsWhole">Whether that was said while these very servers were the voters.</param>
-    /// <param name="Registers">A part of them.</param>
-    /// <param name="More">Whether there are more behind them.</param>
+    /// <summary>
+    /// One page of the voter's registers, in ordinal order of their names. <c>More</c> is true if further pages follow.
+    /// </summary>
+    /// <remarks>
+    /// <c>Whole</c> is the highest epoch whose leader marked the replica complete. It is 0 before the first and after the
+    /// registers were lost. <c>IsWhole</c> is true if the mark was set in the current voter set.
+    /// </remarks>
     public sealed record Page(
         ManagerRun From, VoterSetId Set, string Run, long Seq, long Epoch, long Whole, bool IsWhole, ImmutableArray<Register> Registers, bool More)
         : RegisterReplicaReply(From, Set, Run, Seq, Epoch, Epoch);
 
-    /// <summary>How it went.</summary>
-    /// <param name="From">The voter, in this run.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Run">The run of the holder that asked.</param>
-    /// <param name="Seq">Of the request.</param>
-    /// <param name="Epoch">Of the request.</param>
-    /// <param name="Promised">See there.</param>
+    /// <summary>A reply without registers. <c>Promised</c> shows the result.</summary>
     public sealed record Taken(ManagerRun From, VoterSetId Set, string Run, long Seq, long Epoch, long Promised)
         : RegisterReplicaReply(From, Set, Run, Seq, Epoch, Promised);
 }
 
-/// <summary>What the holder of authority asks of a voter about registers (PROTOCOL.md section 4.8). It may get lost, come late and come twice.</summary>
-/// <param name="From">The holder.</param>
-/// <param name="Set">The voters that it goes by.</param>
-/// <param name="Seq">Never used twice at an epoch.</param>
-/// <param name="Epoch">The epoch it holds.</param>
+/// <summary>
+/// A register request from the leader to a voter (PROTOCOL.md section 4.8). It may be lost, delayed or duplicated.
+/// <c>Seq</c> is unique within an epoch.
+/// </summary>
 internal abstract record RegisterReplicaRequest(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : LeadershipMessage(From, Set)
 {
-    /// <summary>What do you have? From then on the voter takes nothing from a holder of an older epoch. Answered with a <see cref="RegisterReplicaReply.Page"/>.</summary>
-    /// <param name="From">The holder.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Seq">Never used twice at an epoch.</param>
-    /// <param name="Epoch">The epoch it holds.</param>
-    /// <param name="After">The name behind which to go on; <see langword="null"/>: from the beginning.</param>
+    /// <summary>
+    /// Reads the <see cref="RegisterReplicaReply.Page"/> that follows the name <c>After</c>, or the first page if that is
+    /// null. The voter then rejects older epochs.
+    /// </summary>
     public sealed record Read(ManagerRun From, VoterSetId Set, long Seq, long Epoch, string? After) : RegisterReplicaRequest(From, Set, Seq, Epoch);
 
-    /// <summary>Keep these. Answered with <see cref="RegisterReplicaReply.Taken"/>, as <see cref="Settle"/> is.</summary>
-    /// <param name="From">The holder.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Seq">Never used twice at an epoch.</param>
-    /// <param name="Epoch">The epoch it holds.</param>
-    /// <param name="Run">The run of the voter that was read: the next one may have found an empty disk.</param>
-    /// <param name="Registers">What to keep; of revision 0 those that there are none of.</param>
+    /// <summary>
+    /// Stores registers. Revision 0 marks one that does not exist. The reply is <see cref="RegisterReplicaReply.Taken"/>.
+    /// </summary>
+    /// <remarks><c>Run</c> is the voter's run that was read, because a later run may have found an empty disk.</remarks>
     public sealed record Write(ManagerRun From, VoterSetId Set, long Seq, long Epoch, string Run, ImmutableArray<Register> Registers)
         : RegisterReplicaRequest(From, Set, Seq, Epoch);
 
-    /// <summary>You have everything: there is no other register, and each counts as stored at this epoch.</summary>
-    /// <param name="From">The holder.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Seq">Never used twice at an epoch.</param>
-    /// <param name="Epoch">The epoch it holds.</param>
-    /// <param name="Run">The run of the voter that was read.</param>
+    /// <summary>
+    /// Marks the replica complete: no other register exists, and each one counts as stored at this epoch. <c>Run</c> and the
+    /// reply are as for <see cref="Write"/>.
+    /// </summary>
     public sealed record Settle(ManagerRun From, VoterSetId Set, long Seq, long Epoch, string Run) : RegisterReplicaRequest(From, Set, Seq, Epoch);
 }
 
-/// <summary>A small named value, as a voter keeps it or the holder of authority wants it kept.</summary>
-/// <param name="Name">Which one.</param>
-/// <param name="Epoch">The epoch of the holder that stored it. Between two voters that say different things the higher one is right.</param>
-/// <param name="Revision">How often it was changed; 0 says that there is none of that name.</param>
-/// <param name="Value">What it says; <see langword="null"/> when there is none.</param>
+/// <summary>A small named value that the leader stores on the voters.</summary>
+/// <param name="Name">The register's name.</param>
+/// <param name="Epoch">The epoch of the leader that stored it. If two voters disagree, the higher epoch wins.</param>
+/// <param name="Revision">The number of changes; 0 if the register does not exist.</param>
+/// <param name="Value">Null if the register does not exist.</param>
 internal sealed record Register(string Name, long Epoch, long Revision, string? Value)
 {
-    // What stands around a name and a value on the wire.
+    // The wire overhead of one register, in bytes.
     private const int Frame = 40;
 
-    /// <summary>About how many bytes it takes on the wire, where nothing in it has to be encoded.</summary>
+    /// <summary>The approximate wire size in bytes, without escaping.</summary>
     public int Size => Frame + Encoding.UTF8.GetByteCount(Name) + (Value is null ? 0 : Encoding.UTF8.GetByteCount(Value));
 
-    /// <summary>There is none of that name.</summary>
+    /// <summary>Represents a register that does not exist.</summary>
     public static Register None(string name, long epoch) => new(name, epoch, 0, null);
 
     /// <summary>Whether it was stored later than another one of the same name.</summary>
     public bool IsNewerThan(Register other) => Epoch > other.Epoch || (Epoch == other.Epoch && Revision > other.Revision);
 
-    /// <summary>Whether a reader is told the same.</summary>
+    /// <summary>Whether both have the same revision and value.</summary>
     public bool SaysTheSameAs(Register? other) => Revision == (other?.Revision ?? 0) && Value == other?.Value;
 }

@@ -2,16 +2,16 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Leadership.Registers;
 
-/// <summary>What is asked of the holder of the registers: each name has its own queue, and one change of it is under way at a time.</summary>
+/// <summary>Serves register requests on the leader. Each register has its own queue and at most one change in flight.</summary>
 internal static class RegisterRequests
 {
-    /// <summary>Somebody reads a register, or has it changed.</summary>
+    /// <summary>Queues a request to read or change a register.</summary>
     public static RegisterStep HandleRequest(RegisterLeaderState state, PendingRegister pending, TimeSpan now)
     {
         var (name, step) = (pending.Request.Name, RegisterStep.Of(state));
         var queue = state.Queues.GetValueOrDefault(name, RegisterQueue.Empty);
         if (state.Waiting >= RegisterLimits.MaxWaiting || queue.Waiting.Count >= RegisterLimits.MaxWaitingPerName)
-            return step.Then(new RegisterEffect.Answer(pending.Ticket, Reply.Failed(FailureCode.NoCapacity, "too many requests wait for registers; ask again in a moment")));
+            return step.Then(new RegisterEffect.Answer(pending.Ticket, Reply.Failed(FailureCode.NoCapacity, "too many register requests are pending; try again in a moment")));
         step = step.With(state with
         {
             Queues = state.Queues.SetItem(name, queue with { Waiting = queue.Waiting.Add(pending) }),
@@ -20,7 +20,7 @@ internal static class RegisterRequests
         return RegisterRules.AskVoters(GoOn(step, name, now), now);
     }
 
-    /// <summary>Answers what can be answered about a register, and has it changed when that is next.</summary>
+    /// <summary>Serves a register's queue until it is empty or must wait for a change to be stored.</summary>
     public static RegisterStep GoOn(RegisterStep step, string name, TimeSpan now)
     {
         while (step.State is { Serves: true } state && state.Queues.TryGetValue(name, out var queue))
@@ -41,7 +41,7 @@ internal static class RegisterRequests
             else if (revision != register.Revision)
                 step = Put(step, name, queue).Answer(next, Say(register, isConflict: true));
             else if (revision == 0 && state.Registers!.Count >= RegisterLimits.MaxNames)
-                step = Put(step, name, queue).Answer(next, Reply.Failed(FailureCode.OutOfRange, $"there are {RegisterLimits.MaxNames} registers already, and no more are kept"));
+                step = Put(step, name, queue).Answer(next, Reply.Failed(FailureCode.OutOfRange, $"the limit of {RegisterLimits.MaxNames} registers is reached"));
             else
                 step = Change(Put(step, name, queue with { UnderWay = next }), new Register(name, state.Epoch, revision + 1, value));
         }
@@ -49,7 +49,9 @@ internal static class RegisterRequests
         return step;
     }
 
-    /// <summary>Whoever has waited for too long is told so, and what he asked is not done later: he may have asked something else since.</summary>
+    /// <summary>
+    /// Fails the requests that have timed out. They never run later, because the caller may have sent another one.
+    /// </summary>
     public static RegisterStep Expire(RegisterStep step, TimeSpan now)
     {
         foreach (var (name, queue) in step.State.Queues)
@@ -59,7 +61,7 @@ internal static class RegisterRequests
                 continue;
             step = Put(step, name, queue with { Waiting = queue.Waiting.RemoveRange(0, late.Count) });
             foreach (var pending in late)
-                step = step.Answer(pending, Reply.Failed(FailureCode.Timeout, "too few voters for management authority answer; nothing was done"));
+                step = step.Answer(pending, Reply.Failed(FailureCode.Timeout, "too few voters are responding; the request was not executed"));
         }
 
         return step;
@@ -70,7 +72,7 @@ internal static class RegisterRequests
         step = step.With(step.State with { Registers = step.State.Registers!.SetItem(register.Name, register) });
         foreach (var copy in step.State.Copies.Values)
         {
-            // Who is still being read is compared with it then.
+            // A replica that is still being read is compared when the read finishes.
             if (copy.IsRead)
                 step = step.With(copy with { Lacks = copy.Lacks.Add(register.Name) });
         }

@@ -5,12 +5,12 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Leadership.Registers;
 
 /// <summary>
-/// What the holder of authority does so that the voters keep the registers (rule A13): it reads them from a majority, brings each voter to what it
-/// found, serves once a majority has everything, and goes on bringing to each whatever changes. Pure: time is passed in.
+/// The leader's rules for replicating registers to the voters (A13). It reads them from a majority, updates each voter,
+/// serves requests once a majority is complete, and then replicates every change. It is pure: time is passed in.
 /// </summary>
 internal static class RegisterRules
 {
-    /// <summary>This node holds an epoch, which it never did before.</summary>
+    /// <summary>Starts reading the voters. Called only once per epoch.</summary>
     public static RegisterStep StartReading(ManagerRun self, VoterSet voters, long epoch, TimeSpan now) => AskVoters(
         RegisterStep.Of(new RegisterLeaderState
         {
@@ -21,7 +21,6 @@ internal static class RegisterRules
         }),
         now);
 
-    /// <summary>A voter answered.</summary>
     public static RegisterStep HandleReply(RegisterLeaderState state, RegisterReplicaReply reply, TimeSpan now)
     {
         var step = RegisterStep.Of(state);
@@ -33,7 +32,7 @@ internal static class RegisterRules
         if (reply.Promised > state.Epoch)
             return step.Then(new RegisterEffect.Outbid(copy.Voter, reply.Promised));
 
-        // Whoever started again, or was never read, may have lost everything.
+        // A voter that has restarted, or was never read, may have lost everything.
         if (reply.Promised < state.Epoch || (copy.Run is { } run && run != reply.From.Run))
             return AskVoters(step.With(new VoterReplica(copy.Voter)), now);
         copy = copy with { Run = reply.From.Run, Open = null, At = now };
@@ -47,7 +46,7 @@ internal static class RegisterRules
         return AskVoters(step, now);
     }
 
-    /// <summary>Time has passed: what was not answered is asked again, and whoever waited for too long is told so.</summary>
+    /// <summary>Resends unanswered voter requests and fails the register requests that have timed out.</summary>
     public static RegisterStep Tick(RegisterLeaderState state, TimeSpan now)
     {
         var step = RegisterRequests.Expire(RegisterStep.Of(state), now);
@@ -60,7 +59,7 @@ internal static class RegisterRules
         return AskVoters(step, now);
     }
 
-    /// <summary>Gives each voter that has answered the next thing to do.</summary>
+    /// <summary>Sends the next request to each voter that has none in flight.</summary>
     public static RegisterStep AskVoters(RegisterStep step, TimeSpan now)
     {
         foreach (var copy in step.State.Copies.Values)
@@ -86,7 +85,7 @@ internal static class RegisterRules
         if (!copy.Lacks.IsEmpty)
             return new RegisterReplicaRequest.Write(self, set, seq, epoch, copy.Run!, Batch(state, copy));
 
-        // One that has everything may lose it: asked now and then, it is found out before the next one does.
+        // A complete replica can lose its data. A periodic check detects that before a second replica is lost.
         return !copy.IsSettled || now - copy.At >= RegisterLimits.LookEvery ? new RegisterReplicaRequest.Settle(self, set, seq, epoch, copy.Run!) : null;
     }
 
@@ -120,8 +119,8 @@ internal static class RegisterRules
     }
 
     /// <summary>
-    /// A majority that had everything holds whatever was ever stored. Where too few did, because the fleet is new, its voters are others now, or disks
-    /// were lost, every voter must have answered, and the best there is is taken.
+    /// Merges the replicas. A majority of complete replicas contains every value ever stored. If too few are complete (a new
+    /// fleet, changed voters or lost disks), it waits for all voters and uses the newest values.
     /// </summary>
     private static RegisterStep Merge(RegisterStep step)
     {
@@ -147,7 +146,7 @@ internal static class RegisterRules
 
     private static RegisterStep Stored(RegisterStep step, VoterReplica copy, RegisterReplicaRequest.Write write, TimeSpan now)
     {
-        // What has changed since is still lacking.
+        // A register that has changed since the write is still missing.
         var stored = write.Registers.Where(register => register.SaysTheSameAs(step.State.Find(register.Name))).Select(register => register.Name);
         step = step.With(copy with { Lacks = copy.Lacks.Except(stored) });
         foreach (var register in write.Registers)
@@ -169,148 +168,132 @@ internal static class RegisterRules
     }
 }
 
-/// <summary>What the holder is to do after a decision, in the order given.</summary>
+/// <summary>An action that results from a decision. Effects run in order.</summary>
 internal abstract record RegisterEffect
 {
     private RegisterEffect()
     {
     }
 
-    /// <summary>Send a voter a message; it may get lost.</summary>
-    /// <param name="Voter">Its name; it may be this very node.</param>
-    /// <param name="Request">What to send.</param>
+    /// <summary>Sends a request to a voter, which may be this node. The message may be lost.</summary>
     public sealed record Send(string Voter, RegisterReplicaRequest Request) : RegisterEffect;
 
-    /// <summary>Answer a request, if this node may still act at its epoch.</summary>
-    /// <param name="Ticket">Whom.</param>
-    /// <param name="Reply">Without the mark of the request.</param>
+    /// <summary>Replies to a request if this node may still act at its epoch. The reply has no <c>Seq</c> yet.</summary>
     public sealed record Answer(long Ticket, Reply Reply) : RegisterEffect;
 
-    /// <summary>A voter was read at a higher epoch than this one: authority is to be won above it.</summary>
-    /// <param name="Voter">Which one.</param>
-    /// <param name="Epoch">That epoch.</param>
+    /// <summary>A voter was read at a higher epoch. The leader must win an epoch above it.</summary>
     public sealed record Outbid(string Voter, long Epoch) : RegisterEffect;
 
-    /// <summary>Enough voters were read, and these are the registers.</summary>
-    /// <param name="Count">How many there are.</param>
-    /// <param name="Whole">How many voters had all of them.</param>
-    /// <param name="WereWhole">How many voters had all of them, at any time and among whatever voters.</param>
+    /// <summary>Enough voters were read to determine the registers.</summary>
+    /// <param name="Count">The number of registers.</param>
+    /// <param name="Whole">The number of complete replicas.</param>
+    /// <param name="WereWhole">The number of replicas that were complete at any time, in any voter set.</param>
     public sealed record Found(int Count, int Whole, int WereWhole) : RegisterEffect;
 }
 
 /// <summary>
-/// The registers as the holder of one epoch serves them. Immutable; <see cref="RegisterRules"/> turns one state and what happened into the next. It ends with
-/// the epoch: the next holder begins with what the voters have.
+/// The leader's immutable register state for one epoch. <see cref="RegisterRules"/> computes the next state. The next leader
+/// starts again from the voters' replicas.
 /// </summary>
 internal sealed record RegisterLeaderState
 {
-    /// <summary>This node, in this run.</summary>
     public required ManagerRun Self { get; init; }
 
-    /// <summary>The voters.</summary>
     public required VoterSet Voters { get; init; }
 
-    /// <summary>The epoch it holds.</summary>
     public required long Epoch { get; init; }
 
-    /// <summary>The last seq used.</summary>
+    /// <summary>The last sequence number used.</summary>
     public long Seq { get; init; }
 
-    /// <summary>What is known of each voter.</summary>
+    /// <summary>The state of each voter's replica.</summary>
     public required ImmutableSortedDictionary<string, VoterReplica> Copies { get; init; }
 
-    /// <summary>What the voters are to have; <see langword="null"/> while too few of them have been read.</summary>
+    /// <summary>The values that the voters should store; null until enough voters have been read.</summary>
     public ImmutableSortedDictionary<string, Register>? Registers { get; init; }
 
-    /// <summary>Whether a majority has had everything, so that requests are served.</summary>
+    /// <summary>Whether a majority has been complete, so that requests are served.</summary>
     public bool Serves { get; init; }
 
-    /// <summary>The requests that are not answered yet, by name.</summary>
+    /// <summary>The pending requests, by register name.</summary>
     public ImmutableDictionary<string, RegisterQueue> Queues { get; init; } = ImmutableDictionary.Create<string, RegisterQueue>(StringComparer.Ordinal);
 
-    /// <summary>How many they are.</summary>
+    /// <summary>The number of pending requests.</summary>
     public int Waiting { get; init; }
 
-    /// <summary>Everybody who waits for an answer.</summary>
+    /// <summary>The tickets of all pending requests.</summary>
     public IEnumerable<long> Tickets =>
         Queues.Values.SelectMany(queue => queue.UnderWay is { } first ? queue.Waiting.Prepend(first) : queue.Waiting).Select(pending => pending.Ticket);
 
-    /// <summary>A register, as it is wanted.</summary>
+    /// <summary>Returns the value that the voters should store for a name.</summary>
     public Register Find(string name) => Registers!.GetValueOrDefault(name) ?? Register.None(name, Epoch);
 
-    /// <summary>With another copy of a voter.</summary>
     public RegisterLeaderState With(VoterReplica copy) => this with { Copies = Copies.SetItem(copy.Voter, copy) };
 }
 
-/// <summary>How much the registers take at most, and how long their holder waits.</summary>
+/// <summary>Size limits and timeouts for registers.</summary>
 internal static class RegisterLimits
 {
-    /// <summary>Most registers of a fleet.</summary>
+    /// <summary>The maximum number of registers in a fleet.</summary>
     public const int MaxNames = 4096;
 
-    /// <summary>Most requests that wait at the holder.</summary>
+    /// <summary>The maximum number of pending requests on the leader.</summary>
     public const int MaxWaiting = 1024;
 
-    /// <summary>Most requests that wait for one register.</summary>
+    /// <summary>The maximum number of pending requests for one register.</summary>
     public const int MaxWaitingPerName = 64;
 
-    /// <summary>Bytes of registers after which a message takes no further one. Encoded, a message may be several times as long.</summary>
+    /// <summary>
+    /// No register is added to a message once it has this size. The encoded message may be several times larger.
+    /// </summary>
     public const int PageBytes = 8 * 1024;
 
-    /// <summary>How long the holder waits for a voter's answer before it asks again.</summary>
+    /// <summary>How long the leader waits for a voter's reply before it resends the request.</summary>
     public static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How often the holder asks a voter that has everything whether it still does.</summary>
+    /// <summary>How often the leader checks that a complete replica is still complete.</summary>
     public static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a request waits for its turn; whoever asked has given up by then.</summary>
+    /// <summary>How long a request may wait in the queue. The caller has timed out by then.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 }
 
-/// <summary>What is asked of one register, in the order it came.</summary>
-/// <param name="UnderWay">The change that the voters are storing; everything else, reads too, waits for it.</param>
-/// <param name="Waiting">The others.</param>
+/// <summary>The requests for one register, in order of arrival.</summary>
+/// <param name="UnderWay">The change that the voters are storing. All other requests, including reads, wait for it.</param>
+/// <param name="Waiting">The other requests.</param>
 internal sealed record RegisterQueue(PendingRegister? UnderWay, ImmutableList<PendingRegister> Waiting)
 {
-    /// <summary>Nothing.</summary>
     public static readonly RegisterQueue Empty = new(null, []);
 }
 
-/// <summary>What became of a decision of the holder.</summary>
-/// <param name="State">The state from then on.</param>
-/// <param name="Effects">What is to be done, in order.</param>
+/// <summary>The result of a decision: the next state and the effects to run, in order.</summary>
 internal sealed record RegisterStep(RegisterLeaderState State, ImmutableList<RegisterEffect> Effects)
 {
-    /// <summary>Nothing is to be done.</summary>
     public static RegisterStep Of(RegisterLeaderState state) => new(state, []);
 
-    /// <summary>And the state is another one.</summary>
     public RegisterStep With(RegisterLeaderState state) => new(state, Effects);
 
-    /// <summary>And a voter's copy is another one.</summary>
     public RegisterStep With(VoterReplica copy) => With(State.With(copy));
 
-    /// <summary>And something is to be done.</summary>
     public RegisterStep Then(RegisterEffect effect) => new(State, Effects.Add(effect));
 
-    /// <summary>And somebody is answered, who waits no longer.</summary>
+    /// <summary>Replies to a request and decrements the pending count.</summary>
     public RegisterStep Answer(PendingRegister pending, Reply reply) =>
         With(State with { Waiting = State.Waiting - 1 }).Then(new RegisterEffect.Answer(pending.Ticket, reply));
 }
 
-/// <summary>What the holder of authority knows of the registers at one voter. It goes from being read over taking what it lacks to settled.</summary>
-/// <param name="Voter">Its name.</param>
+/// <summary>The leader's view of one voter's replica. The replica is first read, then updated, and finally settled.</summary>
 internal sealed record VoterReplica(string Voter)
 {
     private static readonly ImmutableSortedSet<string> Nothing = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
-    /// <summary>The run in which it is read; <see langword="null"/> before its first answer.</summary>
+    /// <summary>The voter's run that is being read; null before its first reply.</summary>
     public string? Run { get; init; }
 
-    /// <summary>What it said that it has.</summary>
+    /// <summary>The registers that the voter reported.</summary>
     public ImmutableSortedDictionary<string, Register> Found { get; init; } = RegisterReplica.NoRegisters;
 
-    /// <summary>Whether it said all.</summary>
+    /// <summary>Whether all pages have been read.</summary>
     public bool IsRead { get; init; }
 
     /// <summary>See <see cref="RegisterReplicaReply.Page"/>.</summary>
@@ -319,30 +302,32 @@ internal sealed record VoterReplica(string Voter)
     /// <summary>See <see cref="RegisterReplicaReply.Page"/>.</summary>
     public bool IsWhole { get; init; }
 
-    /// <summary>The registers that it is still to take.</summary>
+    /// <summary>The registers that the voter still has to store.</summary>
     public ImmutableSortedSet<string> Lacks { get; init; } = Nothing;
 
-    /// <summary>The last of those it was told to take: the next ones come behind it, so that none waits for ever.</summary>
+    /// <summary>The last register sent. The next batch starts after it, so that no register starves.</summary>
     public string? LastTold { get; init; }
 
-    /// <summary>Whether it was told that it has everything. Only then it counts for what is stored.</summary>
+    /// <summary>Whether the replica is marked complete. Only then does it count towards a write majority.</summary>
     public bool IsSettled { get; init; }
 
-    /// <summary>What it was asked and did not answer yet; one thing at a time.</summary>
+    /// <summary>The request in flight. There is at most one.</summary>
     public RegisterReplicaRequest? Open { get; init; }
 
-    /// <summary>When it was asked or, while nothing is open, when it answered last.</summary>
+    /// <summary>When the request in flight was sent or, without one, when the voter last replied.</summary>
     public TimeSpan At { get; init; }
 
-    /// <summary>What it has of that name. That there is nothing says something too, where it once had everything.</summary>
+    /// <summary>
+    /// Returns the voter's entry for a name. A missing entry is also information if the replica was once complete.
+    /// </summary>
     public Register Entry(string name) => Found.TryGetValue(name, out var found)
         ? found with { Epoch = Math.Max(found.Epoch, Whole) }
         : Register.None(name, Whole);
 
-    /// <summary>Whether it stored what is wanted of that name.</summary>
+    /// <summary>Whether the voter has stored the current value of a register.</summary>
     public bool Has(string name) => IsSettled && !Lacks.Contains(name);
 
-    /// <summary>With what it lacks of these.</summary>
+    /// <summary>Computes which registers the voter still has to store.</summary>
     public VoterReplica Compare(ImmutableSortedDictionary<string, Register> wanted) => this with
     {
         Lacks = Nothing

@@ -7,8 +7,8 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Leadership.Registers;
 
 /// <summary>
-/// The registers of a node: serves them while it holds management authority, and hands what another holder asks to the voter's part. What is served is
-/// decided by <see cref="RegisterRules"/>. It is in one state for all its life; what it knows of an epoch ends with that.
+/// Serves registers by <see cref="RegisterRules"/> while this node is the leader, and forwards a leader's requests to the
+/// local replica. It has one behavior. The state of an epoch is discarded when the epoch ends.
 /// </summary>
 internal sealed class RegistersActor : UntypedActor, IWithTimers
 {
@@ -37,7 +37,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 
     public static Props Props(LeadershipPlan plan) => Akka.Actor.Props.Create(() => new RegistersActor(plan));
 
-    // It keeps what it read from the disk; a request that failed is asked again.
+    // The child keeps what it has read from disk. A failed request is sent again.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Resume));
 
     protected override void OnReceive(object message)
@@ -73,7 +73,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>Begins with an epoch that this node may act at, and ends with one that it may not act at any more.</summary>
+    /// <summary>Starts serving when this node may act at a new epoch, and stops when it no longer may.</summary>
     private void Follow()
     {
         var epoch = Gate.Epoch;
@@ -86,7 +86,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
             Timers.Cancel(nameof(Tick));
         }
 
-        // Never twice at one epoch: what was stored at it before could not be told from what is stored then.
+        // Never start twice at one epoch: earlier and later writes of that epoch could not be distinguished.
         if (_holding is not null || epoch is not { } held || held <= _newest)
             return;
         _newest = held;
@@ -109,7 +109,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 
     private void Hand(RegisterReplicaRequest request)
     {
-        // Most nodes of a fleet do not vote, and need no thread for it.
+        // Created on demand, because most nodes do not vote and need no thread for a replica.
         if (_replica.IsNobody())
             _replica = Context.ActorOf(RegisterReplicaActor.Props(_plan.Registers, Gate), "shelf");
         _replica.Tell(request);
@@ -153,35 +153,29 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
         }
         else if (found.Whole == 0 && found.WereWhole > 0)
         {
-            _log.Info("The voters are others than before: the newest of what each of them has makes the {Count} registers at epoch {Epoch}", found.Count, _holding.Epoch);
+            _log.Info("The voter set has changed. Merged {Count} registers at epoch {Epoch} from the voters' newest values", found.Count, _holding.Epoch);
         }
         else
         {
             _log.Error(
-                "Only {Whole} of {Voters} voters still had all registers, fewer than the {Majority} that make sure that nothing is missing: more disks were lost than the fleet can bear. The newest of what is left makes the {Count} registers at epoch {Epoch}; the last changes may be lost.",
+                "Only {Whole} of {Voters} voters still had all registers, but {Majority} are needed to rule out data loss. More disks were lost than the fleet tolerates. Recovered {Count} registers at epoch {Epoch} from the newest remaining values; the last changes may be lost.",
                 found.Whole, voters.Voters.Length, voters.Majority, found.Count, _holding.Epoch);
         }
     }
 }
 
-/// <summary>What the registers of a node and its authority tell each other.</summary>
+/// <summary>Messages between the <see cref="RegistersActor"/> and the <see cref="LeadershipActor"/>.</summary>
 internal static class RegisterCommands
 {
-    /// <summary>To the registers: this node holds another epoch than before, or none any more. The gate says which one.</summary>
+    /// <summary>Notifies the registers that this node gained or lost an epoch. The gate has the current one.</summary>
     public sealed record Look : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
         public static Look Instance { get; } = new();
     }
 
-    /// <summary>To the authority: send this to a server. It may get lost.</summary>
-    /// <param name="To">Its name.</param>
-    /// <param name="Message">What to send.</param>
+    /// <summary>Asks the leadership actor to send a message to a server. The message may be lost.</summary>
     public sealed record Post(string To, LeadershipMessage Message) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }
 
-/// <summary>A request that is not answered yet.</summary>
-/// <param name="Ticket">Whom to answer.</param>
-/// <param name="Request">What is asked.</param>
-/// <param name="Since">When it came.</param>
+/// <summary>A pending request. <c>Ticket</c> identifies the caller, and <c>Since</c> is the time of arrival.</summary>
 internal sealed record PendingRegister(long Ticket, RegisterRequest Request, TimeSpan Since);

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 
 namespace ClusterActors.Actors.Leadership.Rules;
 
-/// <summary>First contact: a voter may vote once every other voter has persisted which incarnation it is.</summary>
+/// <summary>First contact: a voter may vote once every other voter has persisted its incarnation (A6).</summary>
 internal static class Admission
 {
-    /// <summary>When a voter that is not admitted asks next, or is admitted.</summary>
+    /// <summary>When a voter that is not admitted sends its next request or becomes admitted.</summary>
     public static TimeSpan? DueAt(LeadershipState state)
     {
         if (state.Voter is not { Ballot.Admitted: false, Pending: null } voter)
@@ -13,7 +13,7 @@ internal static class Admission
         return voter.Readmission?.AdmittedAt ?? voter.NextAskAt;
     }
 
-    /// <summary>Does what time asks for.</summary>
+    /// <summary>Runs the work that is due.</summary>
     public static LeadershipStep Pass(LeadershipStep step, TimeSpan now)
     {
         if (!(now >= DueAt(step.State)))
@@ -28,7 +28,7 @@ internal static class Admission
             : step.SendToOtherVoters(new IncarnationMessage.Confirm(self, step.State.Voters.Id, voter.Ballot.Incarnation));
     }
 
-    /// <summary>Another voter is not admitted and tells its incarnation. What stands in the table already stays.</summary>
+    /// <summary>Records the incarnation of a voter that is not admitted. An existing entry is never replaced.</summary>
     public static LeadershipStep Answer(LeadershipStep step, IncarnationMessage.Confirm confirm, TimeSpan now)
     {
         var state = step.State;
@@ -45,7 +45,9 @@ internal static class Admission
         IncarnationMessage.Confirmed Reply(Incarnation entry) => new(state.Self, state.Voters.Id, confirm.Id, entry);
     }
 
-    /// <summary>Another voter told what it knows. What is not first contact is a lost ballot, or a readmission that was interrupted.</summary>
+    /// <summary>
+    /// Handles another voter's reply. Anything but first contact means a lost ballot or an interrupted readmission.
+    /// </summary>
     public static LeadershipStep HandleConfirmed(LeadershipStep step, IncarnationMessage.Confirmed confirmed, TimeSpan now)
     {
         var voter = step.State.Voter!;
@@ -72,26 +74,28 @@ internal static class Admission
                 new LeadershipEffect.Say(new LeadershipNotice.Admitted(voter.Ballot.Incarnation)));
 }
 
-/// <summary>A voter whose ballot was lost comes back: a majority made of others tells it what it may have promised.</summary>
+/// <summary>Readmits a voter that lost its ballot. A majority that excludes it reports what it may have promised (A6).</summary>
 internal static class Readmitting
 {
-    /// <summary>The operator wants it.</summary>
+    /// <summary>Handles the operator's <c>readmit</c>.</summary>
     public static LeadershipStep StartReadmission(LeadershipStep step, TimeSpan now)
     {
         var state = step.State;
         var voter = state.Voter!;
         if (voter.Ballot.Admitted)
-            return Refuse("votes already; readmit is for a voter that lost its ballot");
+            return Refuse("can already vote; readmit is only for a voter that lost its ballot");
         if (voter.Readmission is not null)
-            return Refuse("is being readmitted already; wait");
+            return Refuse("is already being readmitted; wait for the result");
         if (state.Voters.Voters.Length - 1 < state.Voters.Majority)
-            return Refuse($"cannot be readmitted: that takes {state.Voters.Majority} other voters and there are {state.Voters.Voters.Length - 1}; use force-authority");
+            return Refuse($"cannot be readmitted: that needs {state.Voters.Majority} other voters and there are {state.Voters.Voters.Length - 1}; use force-authority");
         return step.With(Restart(state, voter, 0, now));
 
         LeadershipStep Refuse(string reason) => step.Then(new LeadershipEffect.RefuseRequest(LeadershipInput.Readmit.Instance, $"{state.Self.Node} {reason}"));
     }
 
-    /// <summary>Another voter comes back. Only an admitted one may help, and only a number above the known one replaces an entry.</summary>
+    /// <summary>
+    /// Handles another voter's request. Only an admitted voter replies, and only a higher number replaces an entry.
+    /// </summary>
     public static LeadershipStep Answer(LeadershipStep step, IncarnationMessage.Readmit readmit, TimeSpan now)
     {
         var state = step.State;
@@ -108,7 +112,9 @@ internal static class Readmitting
             state.Self, state.Voters.Id, readmit.New, entry, from.Incarnation, from.Promised, from.Table, from.LongestLease);
     }
 
-    /// <summary>Another voter helped. Enough of them: their highest is persisted, then the voter is silent for the longest lease.</summary>
+    /// <summary>
+    /// Collects replies. With a majority, persists their highest promise and stays silent for the longest lease.
+    /// </summary>
     public static LeadershipStep HandleReadmitted(LeadershipStep step, IncarnationMessage.Readmitted answer, TimeSpan now)
     {
         if (step.State.Voter is not { Ballot.Admitted: false, Readmission: { AdmittedAt: null } readmission } voter
@@ -168,19 +174,19 @@ internal static class Readmitting
     }
 }
 
-/// <summary>A newer set of voters takes the place of an older one: persisted first, where there is a ballot.</summary>
+/// <summary>Replaces the voter set with a newer one. A node that has a ballot persists the set first (A12).</summary>
 internal static class ChangeOfVoters
 {
     /// <summary>
-    /// Whether a set that was told is to be gone by: a newer one always; another one of the same version where this node has no vote in
-    /// its own, for whoever votes knows better than the configuration of one who does not.
+    /// Whether to adopt a received set. A newer version is always adopted. A non-voter also adopts a different set with the
+    /// same version from one of its voters, because voters know better than a non-voter's configuration.
     /// </summary>
     public static bool IsNews(LeadershipState state, VoterSetMessage.Told told) =>
         told.Set.Version > state.Voters.Id.Version
         || (state.Voter is null && told.Set.Version == state.Voters.Id.Version && told.Set != state.Voters.Id
             && told.Voters.Voters.Contains(told.From.Node));
 
-    /// <summary>A set that is news was told.</summary>
+    /// <summary>Handles a received set that is to be adopted.</summary>
     public static LeadershipStep HandleVoterSet(LeadershipStep step, LeadershipInput.Received received, VoterSetMessage.Told told, TimeSpan now)
     {
         if (step.State.Voter is not null)
@@ -192,7 +198,7 @@ internal static class ChangeOfVoters
         return VoterRequestHandler.Open(step.With(step.State with { Random = rest }), null, incarnation, now);
     }
 
-    /// <summary>A voter takes a newer set over.</summary>
+    /// <summary>Adopts a newer set on a voter.</summary>
     public static LeadershipStep Adopt(LeadershipStep step, VoterSet voters)
     {
         if (voters.Id.Version <= step.State.Voters.Id.Version)
@@ -202,7 +208,7 @@ internal static class ChangeOfVoters
         return GoBy(step, voters).Write(ballot with { Voters = voters, LongestLease = longest });
     }
 
-    /// <summary>Goes by other voters: nothing that was won or asked of the ones before counts any more.</summary>
+    /// <summary>Switches to another voter set. Elections won and requests sent under the old set no longer count.</summary>
     public static LeadershipStep GoBy(LeadershipStep step, VoterSet voters)
     {
         var state = step.State with
@@ -221,19 +227,19 @@ internal static class ChangeOfVoters
     }
 }
 
-/// <summary>The operator's last resort when a majority of the voters is lost for ever: new voters, and an epoch far above.</summary>
+/// <summary>The last resort when a majority of voters is permanently lost: new voters and a much higher epoch (A11).</summary>
 internal static class ForcedAuthority
 {
     private const int ChanceBits = 20;
 
-    /// <summary>The operator confirmed that the others are stopped.</summary>
+    /// <summary>Handles <c>force-authority</c>. The operator has confirmed that the other voters are stopped.</summary>
     public static LeadershipStep HandleForce(LeadershipStep step, LeadershipInput.Force force, TimeSpan now)
     {
         var state = step.State;
         if (Refusal(state, force.Voters) is { } reason)
             return step.Then(new LeadershipEffect.RefuseRequest(force, reason));
 
-        // Two halves that are forced at once must not take each other for the same voters, nor meet at one epoch.
+        // Two halves of a fleet that are forced concurrently must not get the same set version or the same epoch.
         var versions = (long)(state.Random.NextBits(out var random) >> (64 - ChanceBits));
         var epochs = (long)(random.NextBits(out random) >> (64 - ChanceBits));
         var voters = VoterSet.Create(force.Voters, state.ConfiguredLease, state.Voters.Id.Version + 1 + versions);
@@ -258,7 +264,7 @@ internal static class ForcedAuthority
     {
         var listed = string.Join(", ", voters);
         if (voters.Length is < 1 or > VoterSet.MaxVoters || voters.Distinct(StringComparer.Ordinal).Count() != voters.Length)
-            return $"the voters are to be {listed}; there must be 1 to {VoterSet.MaxVoters} different ones";
-        return voters.Contains(state.Self.Node) ? null : $"the voters are to be {listed}; {state.Self.Node} must be one of them, or be told by one of them";
+            return $"invalid voters ({listed}); specify 1 to {VoterSet.MaxVoters} different ones";
+        return voters.Contains(state.Self.Node) ? null : $"{state.Self.Node} is not one of the new voters ({listed}); send the request to one of them";
     }
 }

@@ -5,36 +5,41 @@ using System.Text;
 
 namespace ClusterActors.Actors.Leadership.Rules;
 
-/// <summary>What a voter keeps on disk. It is durable before any reply that depends on it leaves.</summary>
+/// <summary>A voter's persistent state. It is durable before any reply that depends on it is sent.</summary>
 internal sealed record Ballot
 {
-    /// <summary>The highest epoch voted at or acknowledged; no vote is ever cast at it or below it again.</summary>
+    /// <summary>The highest epoch voted for or acknowledged. The voter never again votes at or below it.</summary>
     public required long Promised { get; init; }
 
-    /// <summary>Who got the vote, or renewed, at <see cref="Promised"/>; null when it came from somewhere else. For people to read.</summary>
+    /// <summary>
+    /// The run that got the vote or renewed at <see cref="Promised"/>; null if the epoch has another source. Informational.
+    /// </summary>
     public ManagerRun? VotedFor { get; init; }
 
     /// <summary>Id of this incarnation.</summary>
     public required string Incarnation { get; init; }
 
-    /// <summary>The incarnations of all voters, its own among them. Written at first contact and by readmit, by nothing else.</summary>
+    /// <summary>The incarnations of all voters, including this one. Written only at first contact and by readmission.</summary>
     public required IncarnationTable Table { get; init; }
 
-    /// <summary>The set of voters it belongs to.</summary>
     public required VoterSet Voters { get; init; }
 
-    /// <summary>The longest L it ever granted; how long it is silent after a start.</summary>
+    /// <summary>
+    /// The longest lease that the voter has ever granted, and so the length of its silent period after a start.
+    /// </summary>
     public required TimeSpan LongestLease { get; init; }
 
-    /// <summary>Whether it may vote and acknowledge: every other voter knows this incarnation, or enough of them readmitted it.</summary>
+    /// <summary>
+    /// Whether the voter may vote and acknowledge: all other voters know this incarnation, or enough readmitted it.
+    /// </summary>
     public bool Admitted { get; init; }
 
-    /// <summary>Whether nobody but this node votes. What it promised, nobody else can have been promised anything against.</summary>
+    /// <summary>Whether this node is the only voter, so that no other voter can have made a conflicting promise.</summary>
     public bool IsOfOneVoter => Voters.Voters.Length == 1;
 
     /// <summary>
-    /// The ballot among other voters. Only one of a single voter may be moved by a restart: there is no majority without it that
-    /// could go on by the old set.
+    /// Moves the ballot to another voter set. A restart may do this only to a single voter's ballot, because then no
+    /// majority can continue with the old set.
     /// </summary>
     public Ballot MovedTo(string node, VoterSet voters) => this with
     {
@@ -44,7 +49,7 @@ internal sealed record Ballot
         Admitted = Admitted && voters.Voters.Length == 1,
     };
 
-    /// <summary>The first ballot of an incarnation. The only voter of a set has nobody to be known to.</summary>
+    /// <summary>Creates the first ballot of an incarnation. A single voter needs no confirmation.</summary>
     public static Ballot Fresh(string node, string incarnation, VoterSet voters) => new()
     {
         Promised = 0,
@@ -56,23 +61,21 @@ internal sealed record Ballot
     };
 }
 
-/// <summary>One life of a voter's ballot: from its first write until the file is lost.</summary>
-/// <param name="Number">1 at first contact, one more or higher with each time it was readmitted.</param>
+/// <summary>The lifetime of a voter's ballot, from its first write until the file is lost.</summary>
+/// <param name="Number">1 at first contact. Each readmission raises it by at least one.</param>
 /// <param name="Id">Random, drawn when the ballot is first written.</param>
 internal readonly record struct Incarnation(int Number, string Id);
 
-/// <summary>Which incarnation of each voter is the newest known. Immutable; an entry only ever grows in number.</summary>
+/// <summary>The newest known incarnation of each voter. Immutable. The number of an entry never decreases.</summary>
 internal sealed class IncarnationTable
 {
-    /// <summary>Knows no voter.</summary>
     public static readonly IncarnationTable Empty = new([]);
 
     private IncarnationTable(ImmutableArray<KeyValuePair<string, Incarnation>> entries) => Entries = entries;
 
-    /// <summary>Voter and newest incarnation, in the order in which they were first heard of.</summary>
+    /// <summary>The entries, in the order in which the voters were first seen.</summary>
     public ImmutableArray<KeyValuePair<string, Incarnation>> Entries { get; }
 
-    /// <summary>The newest known incarnation of a voter; null when it is not known.</summary>
     public Incarnation? Find(string voter)
     {
         foreach (var entry in Entries)
@@ -83,7 +86,7 @@ internal sealed class IncarnationTable
         return null;
     }
 
-    /// <summary>With the entry, whatever stood there.</summary>
+    /// <summary>Adds or replaces a voter's entry.</summary>
     public IncarnationTable With(string voter, Incarnation incarnation)
     {
         var entry = KeyValuePair.Create(voter, incarnation);
@@ -95,7 +98,7 @@ internal sealed class IncarnationTable
         return new IncarnationTable(Entries.Add(entry));
     }
 
-    /// <summary>With the higher-numbered entry of both for each voter; the very same table when that changes nothing.</summary>
+    /// <summary>Keeps the entry with the higher number for each voter. Returns this instance if nothing changes.</summary>
     public IncarnationTable Merge(IncarnationTable other)
     {
         var merged = this;
@@ -110,18 +113,18 @@ internal sealed class IncarnationTable
     }
 }
 
-/// <summary>What a worker keeps on disk: the newest epoch it accepted. It is durable before the worker acknowledges or executes.</summary>
-/// <param name="Epoch">Nothing older is accepted.</param>
-/// <param name="Holder">Whose epoch it is; null when the epoch is known from the voters only.</param>
+/// <summary>The newest epoch that a worker has accepted. It is durable before the worker acknowledges or executes.</summary>
+/// <param name="Epoch">Older epochs are rejected.</param>
+/// <param name="Holder">The leader of the epoch; null if the epoch is known only from the voters.</param>
 internal sealed record Fence(long Epoch, ManagerRun? Holder);
 
-/// <summary>Who votes, and the lease that all of them use. A majority of it decides who may command.</summary>
+/// <summary>The voters and the lease that they all use. A majority of them elects the leader.</summary>
 internal sealed record VoterSet
 {
-    /// <summary>The most voters: every renewal goes to each of them.</summary>
+    /// <summary>Limited because every renewal is sent to every voter.</summary>
     public const int MaxVoters = 7;
 
-    /// <summary>Characters of <see cref="VoterSetId.Hash"/>, lower-case hex digits.</summary>
+    /// <summary>The length of <see cref="VoterSetId.Hash"/> in lower-case hex digits.</summary>
     public const int HashLength = HashBytes * 2;
 
     private const int HashBytes = 8;
@@ -134,21 +137,22 @@ internal sealed record VoterSet
     public required ImmutableArray<string> Voters { get; init; }
 
     /// <summary>
-    /// The lease L, in whole milliseconds, as it is told and kept. It travels with the set, so that no two nodes ever reckon with different ones.
+    /// The lease L, in whole milliseconds as on the wire and on disk. It is part of the set so that all nodes use the same
+    /// value.
     /// </summary>
     public required TimeSpan Lease { get; init; }
 
-    /// <summary>What messages carry.</summary>
+    /// <summary>Identifies the set in messages.</summary>
     public required VoterSetId Id { get; init; }
 
-    /// <summary>How many of the voters decide.</summary>
     public int Majority => Voters.Length / 2 + 1;
 
-    /// <summary>A set of voters.</summary>
-    /// <param name="voters">Their names: 1 to <see cref="MaxVoters"/>, no two alike. An odd number is best: one more survives no more failures.</param>
-    /// <param name="lease">The lease L, see <see cref="LeadershipSettings"/>; what is less than a millisecond of it is dropped.</param>
+    /// <summary>Creates a voter set.</summary>
+    /// <param name="voters">1 to <see cref="MaxVoters"/> distinct names. An odd number is best, because one more voter
+    /// tolerates no more failures.</param>
+    /// <param name="lease">The lease L (see <see cref="LeadershipSettings"/>), truncated to milliseconds.</param>
     /// <param name="version">0 for a set that comes from the configuration.</param>
-    /// <exception cref="ArgumentException">The number of voters is another one, or a voter stands there twice.</exception>
+    /// <exception cref="ArgumentException">The number of voters is out of range, or a voter is listed twice.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The lease is out of range.</exception>
     public static VoterSet Create(IEnumerable<string> voters, TimeSpan lease, long version = 0)
     {
@@ -160,7 +164,7 @@ internal sealed record VoterSet
         return new VoterSet { Voters = ordered, Lease = lease, Id = new VoterSetId(version, HashOf(ordered, lease)) };
     }
 
-    /// <summary>Why these can be no set of voters, in words; null when they can.</summary>
+    /// <summary>Validates a list of voters. Returns the error message, or null if the list is valid.</summary>
     public static string? WhyNot(ImmutableArray<string> voters)
     {
         var listed = string.Join(", ", voters);
@@ -178,7 +182,7 @@ internal sealed record VoterSet
     }
 }
 
-/// <summary>Names a set of voters in every message; votes are counted within one set only.</summary>
-/// <param name="Version">The higher one replaces the lower one.</param>
-/// <param name="Hash">Of the voters and the lease; two sets of one version with different hashes never talk to each other.</param>
+/// <summary>Identifies a voter set in every message. Votes count only within one set.</summary>
+/// <param name="Version">A higher version replaces a lower one.</param>
+/// <param name="Hash">Covers the voters and the lease. Sets with the same version and different hashes never cooperate.</param>
 internal readonly record struct VoterSetId(long Version, string Hash);

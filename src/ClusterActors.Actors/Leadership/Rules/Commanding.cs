@@ -1,9 +1,9 @@
 namespace ClusterActors.Actors.Leadership.Rules;
 
-/// <summary>What the holder of an epoch does: renews, takes workers, sends what it is ordered to, hands over, lapses.</summary>
+/// <summary>The leader's rules: renewal, claiming workers, sending commands, handover and expiry.</summary>
 internal static class Commanding
 {
-    /// <summary>Time has passed: an epoch that lapsed is dropped for ever, and the node stands once above it.</summary>
+    /// <summary>Drops an expired epoch permanently and starts one election for a higher epoch (A10).</summary>
     public static LeadershipStep Lapse(LeadershipStep step, TimeSpan now)
     {
         var state = step.State;
@@ -13,7 +13,7 @@ internal static class Commanding
         return state.CandidateState is null ? Election.Stand(step, now) : step;
     }
 
-    /// <summary>Renews when it is time to, and takes the workers that did not acknowledge yet.</summary>
+    /// <summary>Sends a renewal if one is due, and claims the workers that have not acknowledged yet.</summary>
     public static LeadershipStep Renew(LeadershipStep step, TimeSpan now)
     {
         if (step.State.LeaderState is not { } holding || now < holding.NextRenewalAt)
@@ -30,7 +30,7 @@ internal static class Commanding
         return TakeWorkers(step, now);
     }
 
-    /// <summary>A voter answered; it may be about a renewal.</summary>
+    /// <summary>Handles a voter's reply if it belongs to a renewal.</summary>
     public static LeadershipStep HandleRenewalReply(LeadershipStep step, VoterReply reply, TimeSpan now)
     {
         var state = step.State;
@@ -50,7 +50,6 @@ internal static class Commanding
         return acted ? step : TakeWorkers(step.Say(new LeadershipNotice.Holds(holding.Epoch)), now);
     }
 
-    /// <summary>A worker answered.</summary>
     public static LeadershipStep HandleWorkerReply(LeadershipStep step, WorkerReply reply, TimeSpan now)
     {
         step = step.With(step.State.See(reply.Fence));
@@ -63,28 +62,30 @@ internal static class Commanding
             : step.With(step.State with { LeaderState = holding with { Taken = holding.Taken.Add(reply.From.Node) } });
     }
 
-    /// <summary>Somebody knows a higher epoch.</summary>
+    /// <summary>Handles the report of a higher epoch.</summary>
     public static LeadershipStep HandleOutbid(LeadershipStep step, LeadershipInput.Outbid outbid, TimeSpan now)
     {
         step = step.With(step.State.See(outbid.Epoch));
         return step.State.LeaderState is { } holding ? Outdate(step, holding, outbid.Epoch, outbid.Node, now) : step;
     }
 
-    /// <summary>A worker can be reached: it is taken, again too, for it may have lost its fence since.</summary>
+    /// <summary>
+    /// Claims a worker that has connected. A known worker is claimed again, because it may have lost its fence.
+    /// </summary>
     public static LeadershipStep Come(LeadershipStep step, LeadershipInput.WorkerCame came, TimeSpan now)
     {
         step = Go(step, new LeadershipInput.WorkerWent(came.Node));
         return TakeWorkers(step.With(step.State with { Workers = step.State.Workers.Add(came.Node) }), now, came.Node);
     }
 
-    /// <summary>A worker is no longer one of the fleet.</summary>
+    /// <summary>Removes a worker that has left the fleet.</summary>
     public static LeadershipStep Go(LeadershipStep step, LeadershipInput.WorkerWent went)
     {
         var state = step.State with { Workers = step.State.Workers.Remove(went.Node) };
         return step.With(state.LeaderState is { } holding ? state with { LeaderState = holding with { Taken = holding.Taken.Remove(went.Node) } } : state);
     }
 
-    /// <summary>Sends an order to a worker if this node may command it now; the one place where a command leaves.</summary>
+    /// <summary>Sends a command if this node may command the worker now. Every command passes through here.</summary>
     public static LeadershipStep Send(LeadershipStep step, LeadershipInput.Order order, TimeSpan now)
     {
         var state = step.State;
@@ -97,16 +98,16 @@ internal static class Commanding
             .Send(order.Worker ?? "", new WorkerRequest.Command(state.Self, state.Voters.Id, state.Seq, state.LeaderState!.Epoch, order.Token));
     }
 
-    /// <summary>Hands over: first never acts at its epoch again, then tells the target.</summary>
+    /// <summary>Gives up the epoch permanently, and only then notifies the target (A9).</summary>
     public static LeadershipStep HandOver(LeadershipStep step, LeadershipInput.HandOver request, TimeSpan now)
     {
         var state = step.State;
         if (!state.MayAct(now))
-            return step.Then(new LeadershipEffect.RefuseRequest(request, $"{state.Self.Node} does not hold management authority; ask the one that does"));
+            return step.Then(new LeadershipEffect.RefuseRequest(request, $"{state.Self.Node} is not the leader; send the request to the leader"));
         if (state.CandidateState is not null)
             return step.Then(new LeadershipEffect.RefuseRequest(request, $"{state.Self.Node} is being elected at a newer epoch; try again in a moment"));
         if (request.Target == state.Self.Node)
-            return step.Then(new LeadershipEffect.RefuseRequest(request, $"{state.Self.Node} holds management authority already; the target must be another server"));
+            return step.Then(new LeadershipEffect.RefuseRequest(request, $"{state.Self.Node} is already the leader; the target must be another server"));
 
         var epoch = state.LeaderState!.Epoch;
         return step.With(state with { LeaderState = null, Release = new Release(epoch, request.Target, now + state.Settings.SuccessorWithin) })
@@ -130,7 +131,7 @@ internal static class Commanding
         return step;
     }
 
-    // It goes on at its epoch meanwhile: a majority may still acknowledge it.
+    // The leader keeps its epoch during the election, because a majority may still acknowledge it.
     private static LeadershipStep Outdate(LeadershipStep step, LeaderState holding, long newer, string node, TimeSpan now)
     {
         if (newer <= holding.Epoch || step.State.CandidateState is not null)

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 
 namespace ClusterActors.Actors.Leadership.Rules;
 
-/// <summary>A node stands, is elected, or gives up.</summary>
+/// <summary>The candidate's rules: starting, winning and abandoning an election.</summary>
 internal static class Election
 {
-    /// <summary>When this node stands by itself if nothing is heard until then; null when it does not.</summary>
+    /// <summary>When this node starts an election unless it sees a leader first; null if it starts none.</summary>
     public static TimeSpan? StandsAt(LeadershipState state)
     {
         if (state is not { Rank: not null, Leaving: false, CandidateState: null, LeaderState: null, Release: null, Voter: { Ballot.Admitted: true } voter }
@@ -15,7 +15,7 @@ internal static class Election
         return (from > state.GaveUpAt ? from : state.GaveUpAt) + state.StandDelay;
     }
 
-    /// <summary>Does what time asks for.</summary>
+    /// <summary>Runs the work that is due.</summary>
     public static LeadershipStep Pass(LeadershipStep step, TimeSpan now)
     {
         var state = step.State;
@@ -29,7 +29,7 @@ internal static class Election
         return now >= StandsAt(step.State) ? Stand(step, now) : step;
     }
 
-    /// <summary>Stands above every epoch seen, by pre-votes first.</summary>
+    /// <summary>Starts the pre-vote for an epoch above every epoch seen.</summary>
     public static LeadershipStep Stand(LeadershipStep step, TimeSpan now)
     {
         if (step.State.Leaving)
@@ -41,7 +41,7 @@ internal static class Election
             .SendToVoters(new VoterRequest.PreVote(state.Self, state.Voters.Id, state.Seq, epoch, null));
     }
 
-    /// <summary>The holder handed over to this node: it asks for votes at once.</summary>
+    /// <summary>Handles a handover to this node by requesting votes immediately.</summary>
     public static LeadershipStep HandleTransfer(LeadershipStep step, Transfer transfer, TimeSpan now)
     {
         var state = step.State.See(transfer.Epoch);
@@ -51,15 +51,15 @@ internal static class Election
             step.With(state).Say(new LeadershipNotice.Stood(state.HighestSeen + 1)), state.HighestSeen + 1, transfer.Epoch, LeadershipSettings.TransferTries - 1, now);
     }
 
-    /// <summary>The operator wants this node to stand now, without waiting for its turn.</summary>
+    /// <summary>Starts an election at the operator's request, without the usual delay.</summary>
     public static LeadershipStep TakeOver(LeadershipStep step, TimeSpan now)
     {
         var state = step.State;
         var reason = state switch
         {
-            { LeaderState: not null } => "holds management authority already",
-            { Leaving: true } => "is about to stop",
-            { CandidateState: not null } => "is standing for election already; wait for its outcome",
+            { LeaderState: not null } => "is already the leader",
+            { Leaving: true } => "is shutting down",
+            { CandidateState: not null } => "is already a candidate; wait for the result of the election",
             _ => null,
         };
         return reason is null
@@ -67,7 +67,6 @@ internal static class Election
             : step.Then(new LeadershipEffect.RefuseRequest(LeadershipInput.TakeOver.Instance, $"{state.Self.Node} {reason}"));
     }
 
-    /// <summary>A voter answered.</summary>
     public static LeadershipStep HandleVote(LeadershipStep step, VoterReply reply, TimeSpan now)
     {
         var state = step.State;
@@ -76,7 +75,7 @@ internal static class Election
         var voter = reply.From.Node;
         if (!reply.Granted)
         {
-            // A voter that got the request twice refuses the second one; its vote stands.
+            // A voter refuses a duplicate request, but its first vote remains valid.
             if (candidacy.Refused.Contains(voter) || candidacy.Granted.Any(vote => vote.Key == voter))
                 return step;
             candidacy = candidacy with { Refused = candidacy.Refused.Add(voter) };
@@ -119,17 +118,20 @@ internal static class Election
         step.With((step.State with { CandidateState = null, GaveUpAt = now }).DrawDelay()).Say(new LeadershipNotice.GaveUp(candidacy.Epoch));
 }
 
-/// <summary>Counts the answers of voters by the newest table of incarnations seen, and again when that table changes.</summary>
+/// <summary>Counts replies against the newest incarnation table, and recounts them when the table changes.</summary>
 internal static class VoteCount
 {
-    /// <summary>A table was seen.</summary>
+    /// <summary>Merges a received table.</summary>
     public static LeadershipStep Learn(LeadershipStep step, IncarnationTable table, TimeSpan now)
     {
         var known = step.State.Known.Merge(table);
         return ReferenceEquals(known, step.State.Known) ? step : GoBy(step, known, now);
     }
 
-    /// <summary>This node's own ballot began anew while it runs: the incarnation before, which may never have got out, is no more.</summary>
+    /// <summary>
+    /// Replaces this node's own incarnation after its ballot was recreated at run time. Other nodes may never have seen the
+    /// old one.
+    /// </summary>
     public static LeadershipStep Forget(LeadershipStep step, string incarnation, TimeSpan now)
     {
         var (state, self) = (step.State, step.State.Self.Node);
@@ -137,7 +139,7 @@ internal static class VoteCount
         return GoBy(step, known, now);
     }
 
-    /// <summary>The holding with its validity reckoned anew: the majority-th newest renewal that is acknowledged, plus f.</summary>
+    /// <summary>Recomputes the validity: the send time of the newest renewal that a majority has acknowledged, plus f.</summary>
     public static LeaderState Validate(LeadershipState state, LeaderState holding)
     {
         var majority = state.Voters.Majority;
@@ -175,7 +177,7 @@ internal static class VoteCount
     }
 }
 
-/// <summary>A source of chance that is a value: the same one always gives the same number (SplitMix64).</summary>
+/// <summary>An immutable random number generator (SplitMix64). The same value always yields the same number.</summary>
 /// <param name="State">The seed.</param>
 internal readonly record struct RandomStream(ulong State)
 {

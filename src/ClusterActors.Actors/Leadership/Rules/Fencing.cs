@@ -1,12 +1,12 @@
 namespace ClusterActors.Actors.Leadership.Rules;
 
-/// <summary>What a worker lets in: the holder of the newest epoch it accepted, and a newer one once that is durable.</summary>
+/// <summary>The worker's rules (A5). It accepts the leader of its fence's epoch, and a newer one once that is durable.</summary>
 internal static class Fencing
 {
-    /// <summary>When the voters are to be asked, while the fence is lost.</summary>
+    /// <summary>When to query the voters, while the fence is lost.</summary>
     public static TimeSpan? DueAt(LeadershipState state) => state.Fencing is { Fence: null } fencing ? fencing.NextAskAt : null;
 
-    /// <summary>Asks the voters where the fence must stand, while it is lost.</summary>
+    /// <summary>Requests the voters' promised epochs, while the fence is lost.</summary>
     public static LeadershipStep Pass(LeadershipStep step, TimeSpan now)
     {
         if (!(now >= DueAt(step.State)))
@@ -16,7 +16,9 @@ internal static class Fencing
         return step.With(state).SendToVoters(new VoterRequest.TellPromised(state.Self, state.Voters.Id, state.Seq));
     }
 
-    /// <summary>A voter said what it promised. The highest of a majority is no lower than any epoch that was ever held.</summary>
+    /// <summary>
+    /// Collects promised epochs. The highest of a majority is at least as high as the epoch of any past leader.
+    /// </summary>
     public static LeadershipStep HandleVoterReply(LeadershipStep step, VoterReply reply)
     {
         var state = step.State;
@@ -35,7 +37,7 @@ internal static class Fencing
             : step.Write(new Fence(told.Max(one => one.Promised), null), new LeadershipEffect.Say(new LeadershipNotice.FenceFound(told.Max(one => one.Promised))));
     }
 
-    /// <summary>A manager asks something of this worker.</summary>
+    /// <summary>Checks a manager's request, or queues it during a fence write.</summary>
     public static LeadershipStep Receive(LeadershipStep step, WorkerRequest request, TimeSpan now)
     {
         if (step.State.Fencing is not { } fencing)
@@ -47,7 +49,7 @@ internal static class Fencing
             : step.With(step.State with { Fencing = fencing with { Waiting = fencing.Waiting.Add(request) } });
     }
 
-    /// <summary>The fence is durable: what depends on it may be done.</summary>
+    /// <summary>Runs the effects that waited for the fence to be durable.</summary>
     public static LeadershipStep Written(LeadershipStep step, LeadershipInput.FenceWritten written, TimeSpan now)
     {
         if (step.State.Fencing is not { Pending: { } pending } fencing || pending.Ticket != written.Ticket)
@@ -55,7 +57,7 @@ internal static class Fencing
         return GoOn(step.With(step.State with { Fencing = fencing with { Pending = null } }).Then(pending.After), now);
     }
 
-    /// <summary>The fence is not durable: no answer. It stands where the file says, or nowhere.</summary>
+    /// <summary>Handles a failed write. No reply is sent. The fence reverts to the file's content, or is lost.</summary>
     public static LeadershipStep Failed(LeadershipStep step, LeadershipInput.FenceFailed failed, TimeSpan now)
     {
         if (step.State.Fencing is not { Pending: { } pending } fencing || pending.Ticket != failed.Ticket)

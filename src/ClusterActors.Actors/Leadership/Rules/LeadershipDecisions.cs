@@ -4,12 +4,12 @@ using static ClusterActors.Actors.Leadership.Rules.LeadershipInput;
 namespace ClusterActors.Actors.Leadership.Rules;
 
 /// <summary>
-/// Management authority of one node: voter, candidate, holder and fence, as far as the node is each of them
-/// (rules A1 to A13). Pure: time and chance are passed in.
+/// The leadership state machine of one node, in its roles as voter, candidate, leader and worker. It is pure: time and
+/// randomness are passed in. The rules A1 to A13 are in docs/contribute/leadership-rules.md.
 /// </summary>
 internal static class LeadershipDecisions
 {
-    /// <summary>A node starts. It holds nothing and has granted nothing that it remembers.</summary>
+    /// <summary>Creates the initial state. The node is not the leader and remembers no lease that it granted.</summary>
     public static LeadershipStep Start(LeadershipStart start, TimeSpan now)
     {
         var voters = start.Ballot is { } kept && !kept.IsOfOneVoter && kept.Voters.Id.Version >= start.Voters.Id.Version ? kept.Voters : start.Voters;
@@ -34,10 +34,9 @@ internal static class LeadershipDecisions
         return Pass(step, now);
     }
 
-    /// <summary>Something happened.</summary>
-    /// <param name="state">The state before.</param>
-    /// <param name="input">What happened.</param>
-    /// <param name="now">Read before the call; what is sent counts from it.</param>
+    /// <summary>
+    /// Applies an input. Read <paramref name="now"/> before the call, because it is the send time of the messages.
+    /// </summary>
     public static LeadershipStep Step(LeadershipState state, LeadershipInput input, TimeSpan now)
     {
         var step = Commanding.Lapse(LeadershipStep.Of(state), now);
@@ -62,7 +61,7 @@ internal static class LeadershipDecisions
         return Pass(step, now);
     }
 
-    /// <summary>When a <see cref="Tick"/> is due at the latest. One that comes early or late does no harm, only late ones cost time.</summary>
+    /// <summary>When the next <see cref="Tick"/> is due. An early or late tick is safe; a late one only adds delay.</summary>
     public static TimeSpan? DueAt(LeadershipState state)
     {
         TimeSpan? due = null;
@@ -88,160 +87,140 @@ internal static class LeadershipDecisions
     private static TimeSpan? Earlier(TimeSpan? one, TimeSpan? other) => one is null || other < one ? other ?? one : one;
 }
 
-/// <summary>What can happen to the authority of a node.</summary>
+/// <summary>An input to the leadership state machine.</summary>
 internal abstract record LeadershipInput
 {
     private LeadershipInput()
     {
     }
 
-    /// <summary>A message came, or was sent to this very node.</summary>
-    /// <param name="Message">It.</param>
+    /// <summary>A message from another node or from this node.</summary>
     public sealed record Received(LeadershipMessage Message) : LeadershipInput;
 
-    /// <summary>Time has passed; nothing else.</summary>
+    /// <summary>Time has passed.</summary>
     public sealed record Tick : LeadershipInput
     {
-        /// <summary>The only one.</summary>
         public static readonly Tick Instance = new();
     }
 
     /// <summary>The ballot is durable.</summary>
-    /// <param name="Ticket">Which write.</param>
     public sealed record BallotWritten(long Ticket) : LeadershipInput;
 
-    /// <summary>The ballot could not be made durable.</summary>
-    /// <param name="Ticket">Which write.</param>
-    /// <param name="OnDisk">What the file says, read again; null when it is missing or unreadable.</param>
+    /// <summary>
+    /// The ballot write failed. <c>OnDisk</c> is the file's content now, or null if it is missing or unreadable.
+    /// </summary>
     public sealed record BallotFailed(long Ticket, Ballot? OnDisk) : LeadershipInput;
 
     /// <summary>The fence is durable.</summary>
-    /// <param name="Ticket">Which write.</param>
     public sealed record FenceWritten(long Ticket) : LeadershipInput;
 
-    /// <summary>The fence could not be made durable.</summary>
-    /// <param name="Ticket">Which write.</param>
-    /// <param name="OnDisk">What the file says, read again; null when it is missing or unreadable.</param>
+    /// <summary>
+    /// The fence write failed. <c>OnDisk</c> is the file's content now, or null if it is missing or unreadable.
+    /// </summary>
     public sealed record FenceFailed(long Ticket, Fence? OnDisk) : LeadershipInput;
 
-    /// <summary>A worker can be reached.</summary>
-    /// <param name="Node">Which one.</param>
+    /// <summary>A worker has connected.</summary>
     public sealed record WorkerCame(string Node) : LeadershipInput;
 
-    /// <summary>A worker is no longer one of the fleet.</summary>
-    /// <param name="Node">Which one.</param>
+    /// <summary>A worker has left the fleet.</summary>
     public sealed record WorkerWent(string Node) : LeadershipInput;
 
-    /// <summary>Send this to a worker if, and only if, this node may command it at this moment.</summary>
-    /// <param name="Worker">Which one; null for an existing CshBBrain server, which knows nothing of epochs and is taken by nobody.</param>
-    /// <param name="Token">What is to be done.</param>
+    /// <summary>Sends a command to a worker, but only if this node may command it now.</summary>
+    /// <param name="Worker">Null for a CshBBrain server, which does not support epochs and is never claimed.</param>
+    /// <param name="Token">Identifies the command.</param>
     public sealed record Order(string? Worker, string Token) : LeadershipInput;
 
-    /// <summary>Hand management authority over.</summary>
-    /// <param name="Target">Node id of the one that is to hold it.</param>
+    /// <summary>Hands leadership over to <c>Target</c>.</summary>
     public sealed record HandOver(string Target) : LeadershipInput;
 
-    /// <summary>The operator wants this node to take over at once, where no lease forbids it.</summary>
+    /// <summary>The operator asks this node to become leader immediately, if no lease prevents it.</summary>
     public sealed record TakeOver : LeadershipInput
     {
-        /// <summary>The only one.</summary>
         public static readonly TakeOver Instance = new();
     }
 
-    /// <summary>This node is about to stop: from now on it does not stand for election.</summary>
+    /// <summary>This node is shutting down and starts no more elections.</summary>
     public sealed record Leave : LeadershipInput
     {
-        /// <summary>The only one.</summary>
         public static readonly Leave Instance = new();
     }
 
-    /// <summary>Somebody said who holds authority. For those who ask, and for one that handed over and waits for news of its successor.</summary>
-    /// <param name="Holder">Its name.</param>
-    /// <param name="Epoch">The epoch it holds.</param>
+    /// <summary>Another node reported the leader. Used to answer queries and to detect the successor after a handover.</summary>
     public sealed record Heard(string Holder, long Epoch) : LeadershipInput;
 
-    /// <summary>Somebody has taken part in a higher epoch than this node holds, as one may have whose ballot was lost: it is to be won above that.</summary>
-    /// <param name="Node">Who.</param>
-    /// <param name="Epoch">That epoch.</param>
+    /// <summary>
+    /// <c>Node</c> has taken part in a higher epoch than this leader's, which is possible after a lost ballot. The leader
+    /// must win an epoch above it.
+    /// </summary>
     public sealed record Outbid(string Node, long Epoch) : LeadershipInput;
 
-    /// <summary>The operator says that this voter lost its ballot and is to vote again.</summary>
+    /// <summary>The operator readmits this voter after it lost its ballot.</summary>
     public sealed record Readmit : LeadershipInput
     {
-        /// <summary>The only one.</summary>
         public static readonly Readmit Instance = new();
     }
 
-    /// <summary>The operator confirms that a majority is lost and that all others are stopped: these are the voters from now on.</summary>
-    /// <param name="Voters">Their names, this node among them.</param>
+    /// <summary>
+    /// The operator confirms that a majority is lost and that the other voters are stopped. The new <c>Voters</c> must
+    /// include this node.
+    /// </summary>
     public sealed record Force(ImmutableArray<string> Voters) : LeadershipInput;
 }
 
-/// <summary>What is to be done after a decision, in the order given.</summary>
+/// <summary>An action that results from a decision. Effects run in order.</summary>
 internal abstract record LeadershipEffect
 {
     private LeadershipEffect()
     {
     }
 
-    /// <summary>Send a message; it may get lost. To this very node: deliver it as if it had come from outside.</summary>
-    /// <param name="To">Node id.</param>
-    /// <param name="Message">It.</param>
+    /// <summary>Sends a message, which may be lost. A message to this node is delivered like one from the network.</summary>
     public sealed record Send(string To, LeadershipMessage Message) : LeadershipEffect;
 
     /// <summary>
-    /// Make the ballot durable (write temp, fsync, rename, fsync the directory), then say <see cref="LeadershipInput.BallotWritten"/>;
-    /// if that fails, read the file again and say <see cref="LeadershipInput.BallotFailed"/>. There is one write at a time.
+    /// Makes the ballot durable (write a temporary file, fsync, rename, fsync the directory), one write at a time. Reports
+    /// <see cref="LeadershipInput.BallotWritten"/>, or rereads the file and reports
+    /// <see cref="LeadershipInput.BallotFailed"/>.
     /// </summary>
-    /// <param name="Ticket">Which write.</param>
-    /// <param name="Ballot">What to write.</param>
     public sealed record WriteBallot(long Ticket, Ballot Ballot) : LeadershipEffect;
 
-    /// <summary>The same for the fence, with <see cref="LeadershipInput.FenceWritten"/> and <see cref="LeadershipInput.FenceFailed"/>.</summary>
-    /// <param name="Ticket">Which write.</param>
-    /// <param name="Fence">What to write.</param>
+    /// <summary>
+    /// Like <see cref="WriteBallot"/>, with <see cref="LeadershipInput.FenceWritten"/> and
+    /// <see cref="LeadershipInput.FenceFailed"/>.
+    /// </summary>
     public sealed record WriteFence(long Ticket, Fence Fence) : LeadershipEffect;
 
-    /// <summary>The fence let a command in: it may wait for its turn, and is executed then if <see cref="LeadershipState.MayRun"/> still says so.</summary>
-    /// <param name="Command">It.</param>
+    /// <summary>
+    /// Queues a command that passed the fence. It runs in turn if <see cref="LeadershipState.MayRun"/> is still true.
+    /// </summary>
     public sealed record Queue(WorkerRequest.Command Command) : LeadershipEffect;
 
-    /// <summary>An order was not sent.</summary>
-    /// <param name="Order">It.</param>
-    /// <param name="Reason">Why.</param>
+    /// <summary>Reports that a command was not sent.</summary>
     public sealed record RefuseOrder(LeadershipInput.Order Order, OrderRefusal Reason) : LeadershipEffect;
 
-    /// <summary>An operator's request was not done.</summary>
-    /// <param name="Request">It: <see cref="LeadershipInput.HandOver"/>, <see cref="LeadershipInput.TakeOver"/>, <see cref="LeadershipInput.Readmit"/> or <see cref="LeadershipInput.Force"/>.</param>
-    /// <param name="Reason">Why, and what would be right.</param>
+    /// <summary>
+    /// Rejects an operator's handover, takeover, readmit or force request. <c>Reason</c> says why and what to do.
+    /// </summary>
     public sealed record RefuseRequest(LeadershipInput Request, string Reason) : LeadershipEffect;
 
-    /// <summary>Something happened that is worth a line in the log.</summary>
-    /// <param name="Notice">It.</param>
+    /// <summary>Reports an event for the log.</summary>
     public sealed record Say(LeadershipNotice Notice) : LeadershipEffect;
 }
 
-/// <summary>What became of a decision.</summary>
-/// <param name="State">The state from then on.</param>
-/// <param name="Effects">What is to be done, in order.</param>
+/// <summary>The result of a decision: the next state and the effects to run, in order.</summary>
 internal sealed record LeadershipStep(LeadershipState State, ImmutableArray<LeadershipEffect> Effects)
 {
-    /// <summary>Nothing is to be done.</summary>
     public static LeadershipStep Of(LeadershipState state) => new(state, []);
 
-    /// <summary>And the state is another one.</summary>
     public LeadershipStep With(LeadershipState state) => new(state, Effects);
 
-    /// <summary>And something is to be done.</summary>
     public LeadershipStep Then(LeadershipEffect effect) => new(State, Effects.Add(effect));
 
-    /// <summary>And several things are to be done.</summary>
     public LeadershipStep Then(ImmutableArray<LeadershipEffect> effects) => effects.IsEmpty ? this : new(State, Effects.AddRange(effects));
 
-    /// <summary>And a message goes to a node.</summary>
     public LeadershipStep Send(string to, LeadershipMessage message) => Then(new LeadershipEffect.Send(to, message));
 
-    /// <summary>And a message goes to every voter, to this node by the same path when it is one.</summary>
+    /// <summary>Sends a message to every voter, including this node if it is one.</summary>
     public LeadershipStep SendToVoters(LeadershipMessage message)
     {
         var effects = Effects.ToBuilder();
@@ -250,7 +229,6 @@ internal sealed record LeadershipStep(LeadershipState State, ImmutableArray<Lead
         return new LeadershipStep(State, effects.ToImmutable());
     }
 
-    /// <summary>And a message goes to every voter but this node.</summary>
     public LeadershipStep SendToOtherVoters(LeadershipMessage message)
     {
         var step = this;
@@ -262,10 +240,9 @@ internal sealed record LeadershipStep(LeadershipState State, ImmutableArray<Lead
         return step;
     }
 
-    /// <summary>And something is noted.</summary>
     public LeadershipStep Say(LeadershipNotice notice) => Then(new LeadershipEffect.Say(notice));
 
-    /// <summary>And the ballot is written; what depends on it is done when it is durable.</summary>
+    /// <summary>Writes the ballot, and runs <paramref name="after"/> once it is durable.</summary>
     public LeadershipStep Write(Ballot ballot, params ImmutableArray<LeadershipEffect> after)
     {
         var ticket = State.Ticket + 1;
@@ -273,7 +250,7 @@ internal sealed record LeadershipStep(LeadershipState State, ImmutableArray<Lead
         return With(State with { Ticket = ticket, Voter = voter }).Then(new LeadershipEffect.WriteBallot(ticket, ballot));
     }
 
-    /// <summary>And the fence is written; what depends on it is done when it is durable.</summary>
+    /// <summary>Writes the fence, and runs <paramref name="after"/> once it is durable.</summary>
     public LeadershipStep Write(Fence fence, params ImmutableArray<LeadershipEffect> after)
     {
         var ticket = State.Ticket + 1;
@@ -282,46 +259,47 @@ internal sealed record LeadershipStep(LeadershipState State, ImmutableArray<Lead
     }
 }
 
-/// <summary>What a node starts with.</summary>
+/// <summary>The inputs for a node's initial state.</summary>
 internal sealed record LeadershipStart
 {
-    /// <summary>This node, in a run whose id was never used before.</summary>
+    /// <summary>This node, with a run id that was never used before.</summary>
     public required ManagerRun Self { get; init; }
 
-    /// <summary>The configured voters; a newer set on disk goes before them.</summary>
+    /// <summary>The configured voters. A newer set on disk overrides them.</summary>
     public required VoterSet Voters { get; init; }
 
-    /// <summary>Its place among the managers that stand by themselves, from 0; null for a witness, a worker and a manager that is no voter.</summary>
+    /// <summary>See <see cref="LeadershipState.Rank"/>. Null for a witness, a worker and a non-voting manager.</summary>
     public int? Rank { get; init; }
 
-    /// <summary>Whether it has a fence.</summary>
+    /// <summary>Whether the node is a worker and therefore has a fence.</summary>
     public bool IsWorker { get; init; }
 
-    /// <summary>The ballot on disk; null when it is missing or unreadable. Looked at on every node: a newer set may have made it a voter.</summary>
+    /// <summary>
+    /// The ballot on disk; null if it is missing or unreadable. Every node reads it, because a newer set may have made it a
+    /// voter.
+    /// </summary>
     public Ballot? Ballot { get; init; }
 
-    /// <summary>Whether there is a ballot on disk that cannot be read, so that what it promised is not known.</summary>
+    /// <summary>Whether the ballot file exists but is unreadable, so that its promise is unknown.</summary>
     public bool BallotDamaged { get; init; }
 
     /// <summary>The fence on disk; null when it is missing or unreadable.</summary>
     public Fence? Fence { get; init; }
 
-    /// <summary>Random id for a ballot that has to begin anew.</summary>
+    /// <summary>A random id, used if a new ballot is needed.</summary>
     public required string FreshIncarnation { get; init; }
 
-    /// <summary>Where chance comes from.</summary>
     public required RandomStream Random { get; init; }
 
-    /// <summary>The rules.</summary>
     public LeadershipRules Rules { get; init; } = LeadershipRules.Standard;
 }
 
-/// <summary>Why an order did not go to a worker.</summary>
+/// <summary>Why a command was not sent to a worker.</summary>
 internal enum OrderRefusal
 {
-    /// <summary>This node may not command at this moment: <c>not-authority</c>.</summary>
+    /// <summary>This node may not act as leader now (<c>not-authority</c>).</summary>
     NotHolder,
 
-    /// <summary>It may, but the worker has not acknowledged its take of the epoch yet: <c>unreachable</c>.</summary>
+    /// <summary>The worker has not acknowledged the leader's claim yet (<c>unreachable</c>).</summary>
     NotTaken,
 }

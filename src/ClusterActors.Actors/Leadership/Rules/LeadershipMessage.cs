@@ -1,198 +1,140 @@
 namespace ClusterActors.Actors.Leadership.Rules;
 
-/// <summary>What nodes say to each other about management authority (rules A1 to A13).</summary>
-/// <param name="From">The run of the node that says it.</param>
-/// <param name="Set">The voters that it goes by.</param>
+/// <summary>A message of the leader election protocol (rules A1 to A13 in docs/contribute/leadership-rules.md).</summary>
+/// <param name="From">The sender's run.</param>
+/// <param name="Set">The voter set that the sender uses.</param>
 internal abstract record LeadershipMessage(ManagerRun From, VoterSetId Set);
 
-/// <summary>What a voter is asked. It answers each with one <see cref="VoterReply"/>, or not at all.</summary>
-/// <param name="From">Candidate, holder or worker that asks.</param>
-/// <param name="Set">The voters that it goes by.</param>
-/// <param name="Seq">Never used twice in a run.</param>
-/// <param name="Epoch">The epoch it is about.</param>
+/// <summary>A request to a voter, which sends at most one <see cref="VoterReply"/>. <c>Seq</c> is unique within a run.</summary>
 internal abstract record VoterRequest(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : LeadershipMessage(From, Set)
 {
-    /// <summary>Would you vote for me? Changes nothing.</summary>
-    /// <param name="From">The candidate.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Seq">Never used twice in a run.</param>
-    /// <param name="Epoch">The epoch it would stand at.</param>
-    /// <param name="Released">The epoch that its holder released to the candidate; null without one.</param>
+    /// <summary>Asks whether the voter would grant a <see cref="Vote"/>. Changes no state (A7).</summary>
     public sealed record PreVote(ManagerRun From, VoterSetId Set, long Seq, long Epoch, long? Released) : VoterRequest(From, Set, Seq, Epoch);
 
-    /// <summary>Vote for me.</summary>
-    /// <param name="From">The candidate.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Seq">Never used twice in a run.</param>
-    /// <param name="Epoch">The epoch it stands at.</param>
-    /// <param name="Released">The epoch that its holder released to the candidate; null without one.</param>
+    /// <summary>
+    /// Requests a vote. <c>Released</c> is the epoch that the old leader released to the candidate, if any (A9).
+    /// </summary>
     public sealed record Vote(ManagerRun From, VoterSetId Set, long Seq, long Epoch, long? Released) : VoterRequest(From, Set, Seq, Epoch);
 
-    /// <summary>I hold the epoch: vote for nobody else for one lease.</summary>
-    /// <param name="From">The holder.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Seq">Never used twice in a run.</param>
-    /// <param name="Epoch">The epoch it holds.</param>
+    /// <summary>The leader's heartbeat. A voter that acknowledges it votes for no other node for one lease (A2).</summary>
     public sealed record Renew(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : VoterRequest(From, Set, Seq, Epoch);
 
-    /// <summary>My fence is lost: what is the highest epoch you promised?</summary>
-    /// <param name="From">The worker.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Seq">Never used twice in a run.</param>
+    /// <summary>Requests the voter's highest promised epoch. Sent by a worker that lost its fence.</summary>
     public sealed record TellPromised(ManagerRun From, VoterSetId Set, long Seq) : VoterRequest(From, Set, Seq, 0);
 }
 
-/// <summary>A voter's answer to a <see cref="VoterRequest"/>.</summary>
-/// <param name="From">The voter.</param>
-/// <param name="Set">The voters that it goes by.</param>
-/// <param name="Run">Echoed: the run that asked.</param>
-/// <param name="Seq">Echoed.</param>
-/// <param name="Epoch">Echoed.</param>
-/// <param name="Refusal">Why not; <see cref="VoterRefusal.None"/> is a yes.</param>
-/// <param name="Promised">The highest epoch it promised.</param>
-/// <param name="Incarnation">Which incarnation of the voter says so.</param>
-/// <param name="Table">The incarnations it knows.</param>
+/// <summary>A voter's reply to a <see cref="VoterRequest"/>.</summary>
+/// <remarks>
+/// <c>Run</c>, <c>Seq</c> and <c>Epoch</c> echo the request. <c>Promised</c>, <c>Incarnation</c> and <c>Table</c> come from
+/// the voter's ballot.
+/// </remarks>
 internal sealed record VoterReply(
     ManagerRun From, VoterSetId Set, string Run, long Seq, long Epoch, VoterRefusal Refusal, long Promised, string Incarnation, IncarnationTable Table)
     : LeadershipMessage(From, Set)
 {
-    /// <summary>Whether it is a yes.</summary>
     public bool Granted => Refusal == VoterRefusal.None;
 }
 
-/// <summary>Why a voter says no.</summary>
+/// <summary>Why a voter refuses a request.</summary>
 internal enum VoterRefusal
 {
-    /// <summary>It says yes.</summary>
+    /// <summary>The request is granted.</summary>
     None,
 
-    /// <summary>The others do not know its incarnation: its ballot is new or was lost.</summary>
+    /// <summary>The other voters do not know its incarnation, because its ballot is new or was lost.</summary>
     NotAdmitted,
 
-    /// <summary>It does not know yet what it granted before it started.</summary>
+    /// <summary>It has restarted, and a lease that it granted earlier may still be valid (A3).</summary>
     Silent,
 
-    /// <summary>It promised this epoch or a higher one already.</summary>
+    /// <summary>It has already promised this epoch or a higher one.</summary>
     Promised,
 
-    /// <summary>A lease that it granted to another one has not expired.</summary>
+    /// <summary>A lease that it granted to another node has not expired.</summary>
     Leased,
 
-    /// <summary>It belongs to another set of voters of the same version.</summary>
+    /// <summary>It uses a different voter set with the same version.</summary>
     OtherVoters,
 }
 
-/// <summary>How a newer set of voters gets around.</summary>
-/// <param name="From">Who says it.</param>
-/// <param name="Set">The voters that it goes by.</param>
+/// <summary>Propagates a newer voter set.</summary>
 internal abstract record VoterSetMessage(ManagerRun From, VoterSetId Set) : LeadershipMessage(From, Set)
 {
-    /// <summary>You go by a newer set than I: tell me who is in it.</summary>
-    /// <param name="From">Who asks.</param>
-    /// <param name="Set">The older set.</param>
+    /// <summary>Requests the receiver's voter set, which is newer than the sender's.</summary>
     public sealed record Ask(ManagerRun From, VoterSetId Set) : VoterSetMessage(From, Set);
 
-    /// <summary>The set I go by.</summary>
-    /// <param name="From">Who tells.</param>
-    /// <param name="Voters">The set.</param>
+    /// <summary>Carries the sender's voter set.</summary>
     public sealed record Told(ManagerRun From, VoterSet Voters) : VoterSetMessage(From, Voters.Id);
 }
 
-/// <summary>What voters say to each other so that each knows the incarnation of the others.</summary>
-/// <param name="From">The voter that says it.</param>
-/// <param name="Set">The voters that it goes by.</param>
+/// <summary>Exchanged between voters so that each knows the incarnations of the others (A6).</summary>
 internal abstract record IncarnationMessage(ManagerRun From, VoterSetId Set) : LeadershipMessage(From, Set)
 {
-    /// <summary>First contact: persist my incarnation and say so.</summary>
-    /// <param name="From">The voter that is not admitted yet.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Id">Its incarnation.</param>
+    /// <summary>First contact: a voter that is not yet admitted asks the receiver to persist its incarnation <c>Id</c>.</summary>
     public sealed record Confirm(ManagerRun From, VoterSetId Set, string Id) : IncarnationMessage(From, Set);
 
-    /// <summary>What stands in my table for you. It is a yes when it is this incarnation at number 1.</summary>
-    /// <param name="From">The voter that was asked.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Id">Echoed.</param>
-    /// <param name="Known">The entry, persisted.</param>
+    /// <summary>
+    /// The reply to <see cref="Confirm"/>. <c>Known</c> is the persisted entry for the requester. It confirms the request
+    /// only if it is the echoed <c>Id</c> with number 1.
+    /// </summary>
     public sealed record Confirmed(ManagerRun From, VoterSetId Set, string Id, Incarnation Known) : IncarnationMessage(From, Set);
 
-    /// <summary>The operator says that my ballot was lost: persist my new incarnation, and tell me what I must not undercut.</summary>
-    /// <param name="From">The voter that is to be readmitted.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="New">Its incarnation; the number is above every one it has heard of.</param>
+    /// <summary>
+    /// Sent after the operator's <c>readmit</c>. Asks the receiver to persist the new incarnation and to return its promised
+    /// epoch. The number of <c>New</c> is higher than any that the sender has seen.
+    /// </summary>
     public sealed record Readmit(ManagerRun From, VoterSetId Set, Incarnation New) : IncarnationMessage(From, Set);
 
-    /// <summary>The answer to that, after persisting.</summary>
-    /// <param name="From">An admitted voter.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="New">Echoed.</param>
-    /// <param name="Known">The entry that stands in its table; another one than <paramref name="New"/> is a no.</param>
-    /// <param name="Incarnation">Which incarnation of the answering voter says so.</param>
-    /// <param name="Promised">The highest epoch it promised.</param>
-    /// <param name="Table">The incarnations it knows.</param>
-    /// <param name="LongestLease">The longest L it ever granted.</param>
+    /// <summary>An admitted voter's reply to <see cref="Readmit"/>, sent after it has persisted the entry.</summary>
+    /// <remarks>
+    /// <c>Known</c> is its entry for the requester. An entry other than the echoed <c>New</c> is a refusal. The remaining
+    /// fields come from the replying voter's ballot.
+    /// </remarks>
     public sealed record Readmitted(
         ManagerRun From, VoterSetId Set, Incarnation New, Incarnation Known, string Incarnation, long Promised, IncarnationTable Table, TimeSpan LongestLease)
         : IncarnationMessage(From, Set);
 }
 
-/// <summary>What the holder of an epoch asks of a worker; the fence judges all of it alike.</summary>
-/// <param name="From">The holder.</param>
-/// <param name="Set">The voters that it goes by.</param>
-/// <param name="Seq">Never used twice in a run.</param>
-/// <param name="Epoch">The epoch it holds.</param>
+/// <summary>A request from the leader to a worker. The fence checks all kinds alike. <c>Seq</c> is unique within a run.</summary>
 internal abstract record WorkerRequest(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : LeadershipMessage(From, Set)
 {
-    /// <summary>I command from now on: accept nothing older. Comes before any command of an epoch.</summary>
-    /// <param name="From">The holder.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Seq">Never used twice in a run.</param>
-    /// <param name="Epoch">The epoch it holds.</param>
+    /// <summary>Claims the worker, which then rejects older epochs. Precedes every command of an epoch (A5).</summary>
     public sealed record Take(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : WorkerRequest(From, Set, Seq, Epoch);
 
-    /// <summary>Do something: a command, or the notice that a client was allocated.</summary>
-    /// <param name="From">The holder.</param>
-    /// <param name="Set">The voters that it goes by.</param>
-    /// <param name="Seq">Never used twice in a run.</param>
-    /// <param name="Epoch">The epoch it holds.</param>
-    /// <param name="Token">What is to be done, as the manager and the worker name it between them.</param>
+    /// <summary>A command, or the notification of a client allocation. <c>Token</c> identifies the work to do.</summary>
     public sealed record Command(ManagerRun From, VoterSetId Set, long Seq, long Epoch, string Token) : WorkerRequest(From, Set, Seq, Epoch);
 }
 
-/// <summary>A worker's answer to a <see cref="WorkerRequest"/>; what a command did is said elsewhere.</summary>
-/// <param name="From">The worker.</param>
-/// <param name="Set">The voters that it goes by.</param>
-/// <param name="Run">Echoed: the run that asked.</param>
-/// <param name="Seq">Echoed.</param>
-/// <param name="Epoch">Echoed.</param>
-/// <param name="Verdict">What the fence says.</param>
-/// <param name="Fence">The newest epoch the worker accepted; 0 while it does not know.</param>
+/// <summary>A worker's reply to a <see cref="WorkerRequest"/>. The result of a command is sent separately.</summary>
+/// <remarks>
+/// <c>Run</c>, <c>Seq</c> and <c>Epoch</c> echo the request. <c>Fence</c> is the newest epoch that the worker has accepted,
+/// or 0 while that is unknown.
+/// </remarks>
 internal sealed record WorkerReply(
     ManagerRun From, VoterSetId Set, string Run, long Seq, long Epoch, FenceVerdict Verdict, long Fence) : LeadershipMessage(From, Set);
 
-/// <summary>What a worker's fence says to a request of a manager.</summary>
+/// <summary>The result of checking a manager's request against a worker's fence.</summary>
 internal enum FenceVerdict
 {
-    /// <summary>It is of the newest epoch, from the holder of that epoch.</summary>
+    /// <summary>The request has the newest epoch and comes from the leader of that epoch.</summary>
     Accepted,
 
-    /// <summary>It is of an older epoch: <c>stale-epoch</c>.</summary>
+    /// <summary>The request has an older epoch (<c>stale-epoch</c>).</summary>
     Stale,
 
-    /// <summary>It is of the newest epoch, from one who does not hold it.</summary>
+    /// <summary>The request has the newest epoch, but its sender is not the leader of that epoch.</summary>
     AnotherHolder,
 
-    /// <summary>The fence was lost, and not enough voters have said yet where it must stand.</summary>
+    /// <summary>The fence was lost, and too few voters have replied to restore it.</summary>
     Unknown,
 }
 
-/// <summary>The holder released an epoch for ever: the receiver is to be elected now, without waiting for the lease.</summary>
-/// <param name="From">The holder until now.</param>
-/// <param name="Set">The voters that it goes by.</param>
-/// <param name="Epoch">The released epoch.</param>
+/// <summary>
+/// The leader has released <c>Epoch</c> permanently. The receiver starts an election without waiting for the lease (A9).
+/// </summary>
 internal sealed record Transfer(ManagerRun From, VoterSetId Set, long Epoch) : LeadershipMessage(From, Set);
 
-/// <summary>One run of a manager: who stands, holds and commands. The same node after a restart is another one.</summary>
-/// <param name="Node">Its node id.</param>
-/// <param name="Run">Random id of this start.</param>
+/// <summary>Identifies one run of a manager. After a restart the same node is a different candidate or leader.</summary>
+/// <param name="Node">The node's name.</param>
+/// <param name="Run">A random id, new at each start.</param>
 internal readonly record struct ManagerRun(string Node, string Run);

@@ -1,81 +1,61 @@
 namespace ClusterActors.Actors.Leadership.Rules;
 
-/// <summary>Something that happened to the authority of this node and is worth a line in the log.</summary>
+/// <summary>A leadership event of this node that should be logged.</summary>
 internal abstract record LeadershipNotice
 {
     private LeadershipNotice()
     {
     }
 
-    /// <summary>It stands for election.</summary>
-    /// <param name="Epoch">At which epoch.</param>
+    /// <summary>This node started an election.</summary>
     public sealed record Stood(long Epoch) : LeadershipNotice;
 
-    /// <summary>It was not elected in time.</summary>
-    /// <param name="Epoch">At which epoch.</param>
+    /// <summary>This node was not elected in time.</summary>
     public sealed record GaveUp(long Epoch) : LeadershipNotice;
 
-    /// <summary>It was elected; it may not act yet.</summary>
-    /// <param name="Epoch">At which epoch.</param>
+    /// <summary>This node was elected but may not act yet.</summary>
     public sealed record Won(long Epoch) : LeadershipNotice;
 
-    /// <summary>It may command.</summary>
-    /// <param name="Epoch">At which epoch.</param>
+    /// <summary>This node may now act as leader.</summary>
     public sealed record Holds(long Epoch) : LeadershipNotice;
 
-    /// <summary>No majority acknowledged in time; it never acts at that epoch again.</summary>
-    /// <param name="Epoch">At which epoch.</param>
+    /// <summary>No majority acknowledged in time. This node never acts at that epoch again.</summary>
     public sealed record Lapsed(long Epoch) : LeadershipNotice;
 
-    /// <summary>It handed over; it never acts at that epoch again.</summary>
-    /// <param name="Epoch">At which epoch.</param>
-    /// <param name="Target">To whom.</param>
+    /// <summary>This node handed leadership over. It never acts at that epoch again.</summary>
     public sealed record Released(long Epoch, string Target) : LeadershipNotice;
 
-    /// <summary>The one it handed over to was not heard of in time.</summary>
-    /// <param name="Epoch">The epoch it released.</param>
-    /// <param name="Target">To whom.</param>
+    /// <summary>The target of a handover did not appear as leader in time.</summary>
     public sealed record SuccessorMissing(long Epoch, string Target) : LeadershipNotice;
 
-    /// <summary>A voter or a worker knows a newer epoch.</summary>
-    /// <param name="Epoch">The one it holds.</param>
-    /// <param name="Newer">The one it was told.</param>
-    /// <param name="Node">By whom.</param>
+    /// <summary>The voter or worker <c>Node</c> knows an epoch that is newer than this leader's.</summary>
     public sealed record Outdated(long Epoch, long Newer, string Node) : LeadershipNotice;
 
-    /// <summary>Another node goes by other voters with the same version: the two are configured differently.</summary>
-    /// <param name="Node">Which one.</param>
+    /// <summary>Another node uses a different voter set with the same version, so the two are configured differently.</summary>
     public sealed record OtherVoters(string Node) : LeadershipNotice;
 
-    /// <summary>The configured voters or lease are not those on disk, which count: a configuration alone does not change them.</summary>
-    /// <param name="Configured">Not used.</param>
-    /// <param name="Used">Used.</param>
+    /// <summary>The voters or the lease on disk differ from the configuration and override it (A12).</summary>
     public sealed record ConfigurationOverruled(VoterSet Configured, VoterSet Used) : LeadershipNotice;
 
-    /// <summary>There are new voters.</summary>
-    /// <param name="Voters">They.</param>
     public sealed record VotersChanged(VoterSet Voters) : LeadershipNotice;
 
-    /// <summary>This voter's ballot was lost; it does not vote until it is readmitted.</summary>
-    /// <param name="Node">Who knows it by another incarnation.</param>
+    /// <summary>
+    /// This voter lost its ballot: <c>Node</c> knows another incarnation. It does not vote until it is readmitted.
+    /// </summary>
     public sealed record NeedsReadmission(string Node) : LeadershipNotice;
 
     /// <summary>This voter may vote from now on.</summary>
-    /// <param name="Incarnation">As which incarnation.</param>
     public sealed record Admitted(string Incarnation) : LeadershipNotice;
 
-    /// <summary>The ballot could not be written.</summary>
-    /// <param name="Readable">Whether the file can still be read.</param>
+    /// <summary>The ballot could not be written. <c>Readable</c> is whether the file can still be read.</summary>
     public sealed record BallotNotWritten(bool Readable) : LeadershipNotice;
 
-    /// <summary>The fence could not be written.</summary>
-    /// <param name="Readable">Whether the file can still be read.</param>
+    /// <summary>The fence could not be written. <c>Readable</c> is whether the file can still be read.</summary>
     public sealed record FenceNotWritten(bool Readable) : LeadershipNotice;
 
-    /// <summary>The fence of this worker was not known; it is now.</summary>
-    /// <param name="Epoch">Where it stands.</param>
+    /// <summary>This worker's lost fence was restored.</summary>
     public sealed record FenceFound(long Epoch) : LeadershipNotice;
 
-    /// <summary>Too much waits for a disk that is slow: a message was dropped.</summary>
+    /// <summary>A message was dropped because too many were waiting for a slow disk.</summary>
     public sealed record Dropped : LeadershipNotice;
 }

@@ -3,101 +3,98 @@ using System.Collections.Immutable;
 namespace ClusterActors.Actors.Leadership.Rules;
 
 /// <summary>
-/// Everything that a node knows about management authority. Immutable; <see cref="LeadershipDecisions"/> turns one state and what
-/// happened into the next.
+/// A node's immutable leadership state. <see cref="LeadershipDecisions"/> computes the next state from an input.
 /// </summary>
 /// <remarks>
-/// Every time is on a clock of this node that counts through suspend and does not jump when the time of day is set. It never runs
-/// backwards from one call to the next. Deadlines are compared with it; no timer decides anything.
+/// All times come from a local monotonic clock that counts through suspend and ignores changes to the time of day. Deadlines
+/// are compared with that clock. Timers decide nothing.
 /// </remarks>
 internal sealed record LeadershipState
 {
-    /// <summary>A set of names without one, in ordinal order: a fleet may have thousands of workers.</summary>
+    /// <summary>An empty ordinal set. It is a set because a fleet may have thousands of workers.</summary>
     public static readonly ImmutableSortedSet<string> NoNames = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
-    /// <summary>The rules.</summary>
     public required LeadershipRules Rules { get; init; }
 
-    /// <summary>This node, in this run.</summary>
     public required ManagerRun Self { get; init; }
 
-    /// <summary>Its place among the managers that stand for election by themselves, from 0; null when it never does.</summary>
+    /// <summary>
+    /// The zero-based position among the managers that start elections automatically; null if this node does not.
+    /// </summary>
     public int? Rank { get; init; }
 
-    /// <summary>Who votes.</summary>
     public required VoterSet Voters { get; init; }
 
-    /// <summary>The lease that is configured; used when the operator forces a new set.</summary>
+    /// <summary>Used when the operator forces a new voter set.</summary>
     public required TimeSpan ConfiguredLease { get; init; }
 
-    /// <summary>The constants for the lease of <see cref="Voters"/>.</summary>
+    /// <summary>The timings derived from the lease of <see cref="Voters"/>.</summary>
     public required LeadershipSettings Settings { get; init; }
 
-    /// <summary>Where chance comes from.</summary>
     public required RandomStream Random { get; init; }
 
-    /// <summary>This node's voter; null when it is none.</summary>
+    /// <summary>Null if this node is not a voter.</summary>
     public VoterState? Voter { get; init; }
 
-    /// <summary>This node's fence; null when it is no worker.</summary>
+    /// <summary>Null if this node is not a worker.</summary>
     public FencingState? Fencing { get; init; }
 
-    /// <summary>The newest incarnations seen; by them answers are counted.</summary>
+    /// <summary>The newest incarnations seen. Only replies from these count.</summary>
     public IncarnationTable Known { get; init; } = IncarnationTable.Empty;
 
     /// <summary>The highest epoch seen.</summary>
     public long HighestSeen { get; init; }
 
-    /// <summary>The last seq used in this run.</summary>
+    /// <summary>The last sequence number used in this run.</summary>
     public long Seq { get; init; }
 
     /// <summary>The last ticket used for a write.</summary>
     public long Ticket { get; init; }
 
-    /// <summary>The election this node stands in.</summary>
+    /// <summary>Set while this node is a candidate.</summary>
     public CandidateState? CandidateState { get; init; }
 
-    /// <summary>The epoch this node holds.</summary>
+    /// <summary>Set while this node is the leader.</summary>
     public LeaderState? LeaderState { get; init; }
 
-    /// <summary>The epoch this node handed over while no successor is known.</summary>
+    /// <summary>Set after a handover, until a successor is known.</summary>
     public Release? Release { get; init; }
 
-    /// <summary>The newest holder this node has heard of; null before the first.</summary>
+    /// <summary>The newest known leader; null before the first.</summary>
     public KnownLeader? Holder { get; init; }
 
-    /// <summary>Whether this node is about to stop: it votes, and stands no more.</summary>
+    /// <summary>Whether this node is shutting down. It still votes but starts no election.</summary>
     public bool Leaving { get; init; }
 
-    /// <summary>The workers that the holder is to take.</summary>
+    /// <summary>The workers that the leader must claim.</summary>
     public ImmutableSortedSet<string> Workers { get; init; } = NoNames;
 
-    /// <summary>When this node last gave up, or started.</summary>
+    /// <summary>When this node started, or last lost an election or its lease.</summary>
     public required TimeSpan GaveUpAt { get; init; }
 
-    /// <summary>How long it lets others go first: by rank and by chance, drawn anew after each time it gave up.</summary>
+    /// <summary>The delay before an election, by rank plus jitter. Drawn again after each lost election.</summary>
     public TimeSpan StandDelay { get; init; }
 
-    /// <summary>Whether this node may act as the holder. Ask right before sending, in the step that sends.</summary>
+    /// <summary>Whether this node may act as leader. Check it in the same step that sends, immediately before sending.</summary>
     public bool MayAct(TimeSpan now) => LeaderState?.MayAct(now) == true;
 
-    /// <summary>Whether this node may command a worker: it may act, and the worker acknowledged its take.</summary>
+    /// <summary>Whether this node may act as leader and the worker has acknowledged its claim.</summary>
     public bool MayCommand(string worker, TimeSpan now) => MayAct(now) && LeaderState!.Taken.Contains(worker);
 
-    /// <summary>Whether a holder is alive as far as can be told from here. It renews ten times in a lease; one that is not heard of for a whole one may not act any more.</summary>
+    /// <summary>
+    /// Whether a leader appears to be alive. A leader renews ten times per lease, so one that was silent for a whole lease
+    /// may no longer act.
+    /// </summary>
     public bool HearsOfHolder(TimeSpan now) =>
         Holder is { } holder && (holder.Node == Self.Node ? MayAct(now) : now - holder.HeardAt < Settings.Lease);
 
-    /// <summary>Whether a command that waited may be executed: no newer holder has taken this worker since it was let in.</summary>
+    /// <summary>Whether a queued command may still run, which requires that no newer leader has claimed this worker.</summary>
     public bool MayRun(ManagerRun from, long epoch) => Fencing?.Fence is { } fence && fence.Epoch == epoch && fence.Holder == from;
 
     /// <summary>
-    /// With a holder heard of; what is older than what is known changes nothing. It is for people and clients to know: no epoch is stood at because of it.
+    /// Records a leader, unless a newer one is known. This is for operators and clients; elections do not use it.
     /// </summary>
-    /// <param name="holder">Its name.</param>
-    /// <param name="epoch">Its epoch.</param>
-    /// <param name="now">The time.</param>
-    /// <param name="hearsay">Whether others merely say so; what this node knows by itself takes the place of that, whatever the epoch.</param>
+    /// <remarks><paramref name="hearsay"/> marks a second-hand report. Direct knowledge replaces it at any epoch.</remarks>
     public LeadershipState Hear(string holder, long epoch, TimeSpan now, bool hearsay = false)
     {
         if (epoch <= 0)
@@ -110,16 +107,16 @@ internal sealed record LeadershipState
         return this with { Holder = heard, Release = Release is { } release && release.Epoch >= epoch ? release : null };
     }
 
-    /// <summary>With a fresh seq, which is <see cref="Seq"/>.</summary>
+    /// <summary>Increments <see cref="Seq"/>.</summary>
     public LeadershipState NextSeq() => this with { Seq = Seq + 1 };
 
-    /// <summary>With an epoch seen.</summary>
+    /// <summary>Raises <see cref="HighestSeen"/> to the epoch.</summary>
     public LeadershipState See(long epoch) => epoch > HighestSeen ? this with { HighestSeen = epoch } : this;
 
-    /// <summary>With another delay before it stands the next time.</summary>
+    /// <summary>Draws a new delay for the next election.</summary>
     public LeadershipState DrawDelay()
     {
-        // One that votes alone has nobody to wait for.
+        // A single voter has no other candidate to wait for.
         if (Voters.Voters.Length == 1)
             return this with { StandDelay = TimeSpan.Zero };
         var delay = Settings.Stagger * (Rank ?? 0) + Settings.Stagger / 2 * Random.Next(out var rest);
@@ -127,71 +124,71 @@ internal sealed record LeadershipState
     }
 }
 
-/// <summary>A voter: its ballot, and what it forgets when it stops.</summary>
+/// <summary>A voter's ballot and its in-memory state.</summary>
 internal sealed record VoterState
 {
-    /// <summary>What is on disk, or on its way there while there is a <see cref="Pending"/>.</summary>
+    /// <summary>The ballot on disk, or the one being written while <see cref="Pending"/> is set.</summary>
     public required Ballot Ballot { get; init; }
 
-    /// <summary>Until then it votes for nobody but <see cref="LeaseHolder"/>.</summary>
+    /// <summary>Until this time the voter votes only for <see cref="LeaseHolder"/>.</summary>
     public required TimeSpan LeaseUntil { get; init; }
 
-    /// <summary>Whom it is bound to; null since its start.</summary>
+    /// <summary>The run that has the voter's lease; null if the voter has granted none since it started.</summary>
     public ManagerRun? LeaseHolder { get; init; }
 
-    /// <summary>Until then it votes for nobody at all.</summary>
+    /// <summary>Until this time the voter grants no vote (A3).</summary>
     public required TimeSpan SilentUntil { get; init; }
 
-    /// <summary>The ballot is being written. A voter does one thing at a time.</summary>
+    /// <summary>The ballot write in flight. A voter handles one input at a time.</summary>
     public PendingWrite? Pending { get; init; }
 
-    /// <summary>What came while the ballot is being written, in order.</summary>
+    /// <summary>The inputs that arrived during the write, in order.</summary>
     public ImmutableList<LeadershipInput> Waiting { get; init; } = [];
 
-    /// <summary>The other voters that said that they persisted this incarnation at first contact.</summary>
+    /// <summary>The other voters that confirmed this incarnation at first contact.</summary>
     public ImmutableArray<string> ConfirmedBy { get; init; } = [];
 
     /// <summary>Another voter knows an older incarnation of this one.</summary>
     public bool NeedsReadmission { get; init; }
 
-    /// <summary>When it asks next to be confirmed or readmitted, while it is not admitted.</summary>
+    /// <summary>When a voter that is not admitted next requests confirmation or readmission.</summary>
     public required TimeSpan NextAskAt { get; init; }
 
-    /// <summary>The readmission that is under way.</summary>
+    /// <summary>The readmission in progress.</summary>
     public Readmission? Readmission { get; init; }
 }
 
-/// <summary>A worker's fence, and how it is found again when it was lost.</summary>
+/// <summary>A worker's fence, and the state of restoring a lost one.</summary>
 internal sealed record FencingState
 {
-    /// <summary>What is on disk, or on its way there while there is a <see cref="Pending"/>; null when it was lost.</summary>
+    /// <summary>The fence on disk, or the one being written while <see cref="Pending"/> is set; null if it was lost.</summary>
     public Fence? Fence { get; init; }
 
-    /// <summary>The fence is being written. A worker judges one request at a time.</summary>
+    /// <summary>The fence write in flight. A worker checks one request at a time.</summary>
     public PendingWrite? Pending { get; init; }
 
-    /// <summary>What came while the fence is being written, in order.</summary>
+    /// <summary>The requests that arrived during the write, in order.</summary>
     public ImmutableList<WorkerRequest> Waiting { get; init; } = [];
 
-    /// <summary>When the voters are asked next, while the fence is lost.</summary>
+    /// <summary>When to query the voters next, while the fence is lost.</summary>
     public TimeSpan NextAskAt { get; init; }
 
-    /// <summary>The first seq of the questions of this loss; answers to earlier ones do not count.</summary>
+    /// <summary>The first sequence number used since the fence was lost. Replies to earlier ones do not count.</summary>
     public long AskedSince { get; init; }
 
-    /// <summary>What the voters said, one answer for each.</summary>
+    /// <summary>The replies, one per voter.</summary>
     public ImmutableArray<VoterReply> Told { get; init; } = [];
 }
 
-/// <summary>A node stands for election.</summary>
-/// <param name="Epoch">At which epoch.</param>
-/// <param name="IsVoting">Whether votes are asked for; before that pre-votes are.</param>
-/// <param name="Seq">Seq of the request; answers to an earlier one do not count.</param>
-/// <param name="Deadline">When it gives up.</param>
-/// <param name="Released">The epoch that was released to it; null without one.</param>
-/// <param name="TriesLeft">How often it asks again when refused.</param>
-/// <param name="Granted">Who said yes, and as which incarnation.</param>
-/// <param name="Refused">Who said no.</param>
+/// <summary>The state of a candidate during an election.</summary>
+/// <param name="Epoch">The epoch of the election.</param>
+/// <param name="IsVoting">False during the pre-vote, true during the vote.</param>
+/// <param name="Seq">The request's sequence number. Replies to earlier ones do not count.</param>
+/// <param name="Deadline">When the candidate gives up.</param>
+/// <param name="Released">The epoch that the old leader released to it, if any.</param>
+/// <param name="TriesLeft">The remaining retries after a refusal.</param>
+/// <param name="Granted">The voters that agreed, with their incarnations.</param>
+/// <param name="Refused">The voters that refused.</param>
 internal sealed record CandidateState(
     long Epoch,
     bool IsVoting,
@@ -202,19 +199,17 @@ internal sealed record CandidateState(
     ImmutableArray<KeyValuePair<string, string>> Granted,
     ImmutableArray<string> Refused);
 
-/// <summary>An epoch that this run won, has not released and has not let lapse. Never kept on disk, never restored.</summary>
+/// <summary>An epoch that this run has won and that is neither released nor expired. Never persisted or restored.</summary>
 internal sealed record LeaderState
 {
-    /// <summary>The epoch.</summary>
     public required long Epoch { get; init; }
 
-    /// <summary>When it was won. Winning alone gives no right to act.</summary>
+    /// <summary>When the election was won. Winning alone does not allow the node to act.</summary>
     public required TimeSpan WonAt { get; init; }
 
-    /// <summary>When the next renewal goes out.</summary>
     public required TimeSpan NextRenewalAt { get; init; }
 
-    /// <summary>Until when it may act; null until a majority has acknowledged a renewal.</summary>
+    /// <summary>Until when the leader may act; null until a majority has acknowledged a renewal.</summary>
     public TimeSpan? ValidUntil { get; init; }
 
     /// <summary>The renewals whose acknowledgements still matter.</summary>
@@ -223,48 +218,43 @@ internal sealed record LeaderState
     /// <summary>The newest acknowledged renewal of each voter.</summary>
     public ImmutableArray<Acknowledgement> Acknowledged { get; init; } = [];
 
-    /// <summary>The workers that acknowledged the take of this epoch.</summary>
+    /// <summary>The workers that acknowledged the claim of this epoch.</summary>
     public ImmutableSortedSet<string> Taken { get; init; } = LeadershipState.NoNames;
 
-    /// <summary>Whether it may act. Ask right before sending, in the step that sends.</summary>
+    /// <summary>Whether the leader may act. Check it in the same step that sends, immediately before sending.</summary>
     public bool MayAct(TimeSpan now) => now < ValidUntil;
 
-    /// <summary>When it lapses if nothing more is acknowledged.</summary>
+    /// <summary>When leadership expires if no further acknowledgement arrives.</summary>
     public TimeSpan LapsesAt(LeadershipSettings settings) => ValidUntil ?? WonAt + settings.FirstRenewalWithin;
 }
 
-/// <summary>The newest renewal that a voter acknowledged.</summary>
-/// <param name="Voter">Its node id.</param>
-/// <param name="Incarnation">Which incarnation of it.</param>
-/// <param name="SentAt">When that renewal was sent.</param>
+/// <summary>The newest renewal that a voter acknowledged, identified by the time it was sent.</summary>
 internal readonly record struct Acknowledgement(string Voter, string Incarnation, TimeSpan SentAt);
 
 /// <summary>A renewal that was sent to the voters.</summary>
-/// <param name="Seq">What acknowledgements echo.</param>
-/// <param name="SentAt">Read before the first byte of it was queued.</param>
+/// <param name="Seq">The number that acknowledgements echo.</param>
+/// <param name="SentAt">Read from the clock before the first byte was queued.</param>
 internal readonly record struct Renewal(long Seq, TimeSpan SentAt);
 
-/// <summary>An epoch that this node handed over and never acts at again.</summary>
-/// <param name="Epoch">The epoch.</param>
-/// <param name="Target">To whom.</param>
-/// <param name="StandAt">When this node stands again if it has heard of no successor.</param>
+/// <summary>
+/// An epoch that this node handed over to <c>Target</c> and never uses again. If no successor is known at <paramref name="StandAt"/>,
+/// this node starts an election.
+/// </summary>
 internal sealed record Release(long Epoch, string Target, TimeSpan StandAt);
 
-/// <summary>A holder of management authority that was heard of. It may have lapsed since; the epoch says which of two is newer.</summary>
-/// <param name="Node">Its name.</param>
-/// <param name="Epoch">The epoch it holds.</param>
-/// <param name="Since">When it was first heard of at that epoch.</param>
-/// <param name="HeardAt">When it was last heard of.</param>
-/// <param name="IsHearsay">Others say so; neither this node's voter nor its fence nor its own holding does.</param>
+/// <summary>A known leader, whose lease may have expired since. The epoch shows which of two leaders is newer.</summary>
+/// <param name="Node">The leader's name.</param>
+/// <param name="Epoch">The leader's epoch.</param>
+/// <param name="Since">When it was first seen at that epoch.</param>
+/// <param name="HeardAt">When it was last seen.</param>
+/// <param name="IsHearsay">Known only from other nodes, not from this node's voter, fence or own leadership.</param>
 internal sealed record KnownLeader(string Node, long Epoch, TimeSpan Since, TimeSpan HeardAt, bool IsHearsay = false);
 
-/// <summary>A file that is being written.</summary>
-/// <param name="Ticket">Which write.</param>
-/// <param name="After">What depends on it; dropped when it fails.</param>
+/// <summary>A file write in flight. The effects in <c>After</c> run when it is durable and are dropped if it fails.</summary>
 internal sealed record PendingWrite(long Ticket, ImmutableArray<LeadershipEffect> After);
 
-/// <summary>A voter that lost its ballot is on its way back.</summary>
-/// <param name="New">The number and the incarnation that the others are to persist.</param>
-/// <param name="Told">Their answers, one for each.</param>
-/// <param name="AdmittedAt">When it is admitted, once enough have answered and their answers are on disk.</param>
+/// <summary>The readmission of a voter that lost its ballot.</summary>
+/// <param name="New">The incarnation that the other voters must persist.</param>
+/// <param name="Told">The replies, one per voter.</param>
+/// <param name="AdmittedAt">When the voter will be admitted. Set when enough replies have arrived to be persisted.</param>
 internal sealed record Readmission(Incarnation New, ImmutableArray<IncarnationMessage.Readmitted> Told, TimeSpan? AdmittedAt);

@@ -2,16 +2,16 @@ using System.Collections.Immutable;
 
 namespace ClusterActors.Actors.Leadership.Rules;
 
-/// <summary>What a voter answers to candidates, holders and workers whose fence is lost.</summary>
+/// <summary>How a voter replies to candidates, leaders and workers that lost their fence.</summary>
 internal static class VoterRules
 {
-    /// <summary>Answers one request. What changes the ballot is answered when the ballot is durable.</summary>
+    /// <summary>Replies to one request. If the ballot changes, the reply is sent once the ballot is durable.</summary>
     public static LeadershipStep Answer(LeadershipStep step, VoterRequest request, TimeSpan now)
     {
         var state = step.State;
         var voter = state.Voter!;
 
-        // It may have waited while the voter took over other voters.
+        // The voter set may have changed while the request was queued.
         if (request.Set != state.Voters.Id)
             return step;
         return request switch
@@ -23,7 +23,7 @@ internal static class VoterRules
         };
     }
 
-    /// <summary>The answer to a request, as the ballot stands.</summary>
+    /// <summary>Builds a reply from the current ballot.</summary>
     public static VoterReply Reply(LeadershipState state, VoterState voter, VoterRequest request, VoterRefusal refusal) => new(
         state.Self, state.Voters.Id, request.From.Run, request.Seq, request.Epoch, refusal, voter.Ballot.Promised, voter.Ballot.Incarnation, voter.Ballot.Table);
 
@@ -63,7 +63,7 @@ internal static class VoterRules
             : step.With(state).Send(renewal.From.Node, Reply(state, voter, renewal, VoterRefusal.None));
     }
 
-    // The lease may be set before the ballot is durable: it only binds.
+    // The lease may be set before the ballot is durable, because it only restricts the voter.
     private static LeadershipStep WriteThenReply(LeadershipStep step, VoterState voter, VoterRequest request)
     {
         var state = step.State with { Voter = voter };
@@ -85,16 +85,16 @@ internal static class VoterRules
         voter.LeaseHolder == ask.From || state.Rules.IsReleased(released, voter.Ballot.Promised);
 }
 
-/// <summary>Gives a voter one thing at a time: while its ballot is being written everything else waits.</summary>
+/// <summary>Passes inputs to a voter one at a time, and queues them while its ballot is being written.</summary>
 internal static class VoterRequestHandler
 {
-    /// <summary>A voter starts.</summary>
-    /// <param name="step">What is so far.</param>
-    /// <param name="ballot">What is on disk; null when it is missing or unreadable.</param>
-    /// <param name="incarnation">Random id for a ballot that begins anew.</param>
-    /// <param name="now">The time.</param>
-    /// <param name="onDisk">Whether the ballot is on disk as it is given.</param>
-    /// <param name="damaged">Whether there is one on disk that cannot be read: a single voter then promises nothing either.</param>
+    /// <summary>Starts a voter.</summary>
+    /// <param name="step">The step so far.</param>
+    /// <param name="ballot">The stored ballot; null if it is missing or unreadable.</param>
+    /// <param name="incarnation">A random id, used if a new ballot is needed.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="onDisk">Whether the file matches <paramref name="ballot"/>.</param>
+    /// <param name="damaged">Whether the file exists but is unreadable. Then even a single voter promises nothing.</param>
     public static LeadershipStep Open(
         LeadershipStep step, Ballot? ballot, string incarnation, TimeSpan now, bool onDisk = true, bool damaged = false)
     {
@@ -104,7 +104,7 @@ internal static class VoterRequestHandler
             used = used with { Admitted = false };
         var longest = used.LongestLease > state.Voters.Lease ? used.LongestLease : state.Voters.Lease;
 
-        // A single voter asks and answers itself: whoever it voted for before its start was a run of its own, which is over.
+        // A single voter needs no silent period: it can only have voted for an earlier run of itself, which has ended.
         var silence = used.IsOfOneVoter ? TimeSpan.Zero : longest;
         state = state.See(used.Promised) with
         {
@@ -116,13 +116,13 @@ internal static class VoterRequestHandler
         return ballot is null || !onDisk || ballot.LongestLease < longest ? step.Write(used with { LongestLease = longest }) : step;
     }
 
-    /// <summary>Something for the voter.</summary>
+    /// <summary>Handles an input, or queues it during a ballot write.</summary>
     public static LeadershipStep Receive(LeadershipStep step, LeadershipInput input, TimeSpan now)
     {
         if (step.State.Voter is not { } voter)
         {
             return input is LeadershipInput.Readmit or LeadershipInput.Force
-                ? step.Then(new LeadershipEffect.RefuseRequest(input, $"{step.State.Self.Node} is not a voter; ask one of {string.Join(", ", step.State.Voters.Voters)}"))
+                ? step.Then(new LeadershipEffect.RefuseRequest(input, $"{step.State.Self.Node} is not a voter; send the request to one of {string.Join(", ", step.State.Voters.Voters)}"))
                 : step;
         }
         if (voter.Pending is null)
@@ -132,7 +132,7 @@ internal static class VoterRequestHandler
             : step.With(step.State with { Voter = voter with { Waiting = voter.Waiting.Add(input) } });
     }
 
-    /// <summary>The ballot is durable: what depends on it may be done.</summary>
+    /// <summary>Runs the effects that waited for the ballot to be durable.</summary>
     public static LeadershipStep Written(LeadershipStep step, LeadershipInput.BallotWritten written, TimeSpan now)
     {
         if (step.State.Voter is not { Pending: { } pending } voter || pending.Ticket != written.Ticket)
@@ -140,7 +140,7 @@ internal static class VoterRequestHandler
         return GoOn(step.With(step.State with { Voter = voter with { Pending = null } }).Then(pending.After), now);
     }
 
-    /// <summary>The ballot is not durable: no reply. What the file says now is what the voter promised, and nothing else is.</summary>
+    /// <summary>Handles a failed write. No reply is sent. The voter has promised only what the file now contains.</summary>
     public static LeadershipStep Failed(LeadershipStep step, LeadershipInput.BallotFailed failed, TimeSpan now)
     {
         var state = step.State;
@@ -183,10 +183,9 @@ internal static class VoterRequestHandler
     };
 }
 
-/// <summary>Takes a message: looks at whose voters it goes by, learns from it, and gives it to the one whose it is.</summary>
+/// <summary>Checks a message's voter set, records its epoch and incarnations, and routes it to the matching rules.</summary>
 internal static class Inbox
 {
-    /// <summary>A message came.</summary>
     public static LeadershipStep HandleMessage(LeadershipStep step, LeadershipInput.Received received, TimeSpan now)
     {
         var message = received.Message;
@@ -222,7 +221,7 @@ internal static class Inbox
         return reply.Epoch == 0 ? Fencing.HandleVoterReply(step, reply) : Election.HandleVote(Commanding.HandleRenewalReply(step, reply, now), reply, now);
     }
 
-    // A worker obeys by the epoch alone: its fence needs no voters as long as it is not lost.
+    // A worker checks only the epoch. It needs the voters only if its fence is lost.
     private static LeadershipStep TakeFromOtherVoters(LeadershipStep step, LeadershipMessage message, TimeSpan now)
     {
         var own = step.State.Voters;

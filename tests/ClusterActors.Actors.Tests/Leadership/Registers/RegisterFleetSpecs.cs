@@ -118,7 +118,7 @@ public sealed class RegisterFleetSpecs : IAsyncLifetime
         Link(back);
 
         await HasAsync(back, "v");
-        await _fleet.HasLoggedAsync("this voter gets them from the others");
+        await _fleet.HasLoggedAsync("this voter recovers them from the other voters");
         Assert.True(File.Exists(back.Registers.FilePath + ".damaged-1"));
         await _fleet.KillAsync(other);
         Assert.Equal(new RegisterReply(2, "w"), await SayAsync([holder, back], Set("x", 1, "w")));
