@@ -9,10 +9,12 @@ using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Membership;
 
-/// <summary>What the actor system is set to in which a node is a member of the fleet's Akka.Cluster. A section <c>akka</c> of the user's file lies over <see cref="Of"/>.</summary>
+/// <summary>
+/// The configuration of the membership system. The <c>akka</c> section of the user's file overrides <see cref="Of"/>.
+/// </summary>
 internal static class AkkaClusterConfig
 {
-    /// <summary>Begins the Akka.Cluster role that carries the node id: <c>node:worker-1</c>.</summary>
+    /// <summary>The prefix of the Akka.Cluster role that carries the node id, as in <c>node:worker-1</c>.</summary>
     public const string NodeRolePrefix = "node:";
 
     private const string Section = "akka";
@@ -20,13 +22,14 @@ internal static class AkkaClusterConfig
 
     private static readonly string[] OfMembership = ["remote", "cluster"];
 
-    // keep-majority counts every member: with a role it would count the members of that role alone, and pick its side.
-    // With tcp-reuse-addr two nodes that start at once would share a port on Linux, where .NET makes SO_REUSEPORT of it.
-    // The pause: three seconds made false alarms on a crowded machine. A member that restarts at its address waits for the gate and
-    // for the removal of what it was before. Members come, and say goodbye, as fast as leader and gossip go round.
+    // keep-majority has no role, because it would then count only that role's members and choose their side.
+    // With tcp-reuse-addr, two nodes that start concurrently would share a port on Linux, where .NET sets SO_REUSEPORT.
+    // A heartbeat pause of three seconds caused false alarms on a busy machine.
+    // A member that restarts at the same address waits for the retry gate and for the removal of its old incarnation.
+    // The gossip and leader-action intervals determine how fast members join and leave.
     private const string Fixed = """
         akka {
-          # The loggers of the node write down what this system logs (LogRelayActor). Its timers need not be exact, and each tick wakes a thread.
+          # The node's loggers write this system's log (LogRelayActor). Timers need not be exact, and each tick wakes a thread.
           loggers = []
           stdout-loglevel = OFF
           scheduler.tick-duration = 200ms
@@ -37,8 +40,9 @@ internal static class AkkaClusterConfig
             retry-gate-closed-for = 1s
             dot-netty.tcp.tcp-reuse-addr = off
 
-            # Each member writes only to connections that it dialed. Akka.Remote reads its own one no more once the other side has dialed too, so that
-            # what is answered there is lost for good: a member that restarts while it is being dialed would never join (akka/akka-core#24393).
+            # Each member writes only to connections that it dialed. Akka.Remote stops reading its own connection once the
+            # peer has dialed too, so replies on it are lost. A member that restarts while it is being dialed would never
+            # join (akka/akka-core#24393).
             use-passive-connections = off
           }
           cluster {
@@ -57,7 +61,7 @@ internal static class AkkaClusterConfig
             }
           }
 
-          # A goodbye: what the others do not answer in this time is not waited for. Together less than MembershipSystemActor waits.
+          # Timeouts for a graceful leave. Their sum is less than the timeout of MembershipSystemActor.
           coordinated-shutdown.phases {
             cluster-leave.timeout = 2s
             cluster-exiting.timeout = 2s
@@ -68,15 +72,15 @@ internal static class AkkaClusterConfig
         }
         """;
 
-    // Addresses begin with akka.ssl.tcp:// then.
+    // With this transport, addresses begin with akka.ssl.tcp://.
     private static readonly string Proven = $"""
 
         akka.remote.dot-netty.tcp.transport-class = "{typeof(FleetTransport).AssemblyQualifiedName}"
         """;
 
     /// <summary>
-    /// Divides a section <c>akka</c> of the user's file: what is about Akka.Remote and Akka.Cluster is for the membership, everything else for the actor
-    /// system of the node, which needs neither.
+    /// Splits the user's <c>akka</c> section. Akka.Remote and Akka.Cluster settings go to the membership system. The rest
+    /// goes to the node's own actor system, which needs neither.
     /// </summary>
     public static (Config Node, Config Membership) Divide(Config file)
     {
@@ -92,13 +96,17 @@ internal static class AkkaClusterConfig
         Config ToConfig(HoconSection part) => AkkaConfigConversion.ToConfig(all with { Members = all.Members.SetItem(Section, part) });
     }
 
-    /// <summary>What the user's program has set for Akka.Remote and Akka.Cluster in code, unless that is for a cluster of its own.</summary>
+    /// <summary>
+    /// Returns the Akka.Remote and Akka.Cluster settings that the application set in code, unless it runs its own cluster.
+    /// </summary>
     public static Config SetInCode(ActorSystem node) =>
         ((ExtendedActorSystem)node).Provider is LocalActorRefProvider && OfMembership.Any(part => node.Settings.Config.HasPath($"{Section}.{part}"))
             ? Divide(node.Settings.Config).Membership
             : Config.Empty;
 
-    /// <summary>The section for a member. Where servers prove who they are, the setup of the actor system needs a <see cref="FleetTls"/> too.</summary>
+    /// <summary>
+    /// Builds a member's configuration. With authentication, the actor system's setup also needs a <see cref="FleetTls"/>.
+    /// </summary>
     public static Config Of(NodeSettings settings)
     {
         var bind = SettingsMapping.Endpoint(settings.ClustersBindAddress, settings.AkkaPort);
@@ -118,6 +126,6 @@ internal static class AkkaClusterConfig
     public static string? NodeOf(IEnumerable<string> roles) =>
         roles.FirstOrDefault(role => role.StartsWith(NodeRolePrefix, StringComparison.Ordinal))?[NodeRolePrefix.Length..];
 
-    // An address is told in one form, so that two spellings do not make two members.
+    // Normalize the address, so that two spellings do not create two members.
     private static string PublicHost(string host) => IPAddress.TryParse(host, out var ip) ? ip.ToString() : host;
 }

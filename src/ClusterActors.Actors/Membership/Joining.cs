@@ -5,42 +5,42 @@ using ClusterActors.Actors.Configuration;
 namespace ClusterActors.Actors.Membership;
 
 /// <summary>
-/// Decides which Akka.Cluster this node joins (PROTOCOL.md section 4.7). Two clusters of one fleet never merge by themselves, so that a
-/// second one is avoided first and given up otherwise.
+/// Decides which Akka.Cluster this node joins (PROTOCOL.md section 4.7). Two clusters never merge by themselves, so these
+/// rules avoid forming a second one and abandon it if it appears.
 /// </summary>
 internal static class Joining
 {
-    /// <summary>Members a cluster is joined through at most.</summary>
+    /// <summary>The maximum number of seed nodes in a join.</summary>
     public const int MostSeeds = 10;
 
     /// <summary>
-    /// No cluster is formed earlier. A manager that restarts is dialed again by its workers in this time, and they tell it of the cluster that
-    /// it was in: there may be no other manager who could.
+    /// The delay before this node may form a cluster. It gives workers time to reconnect to a restarted manager and report
+    /// its previous cluster, because there may be no other manager to do so.
     /// </summary>
     public static readonly TimeSpan FormAfter = TimeSpan.FromSeconds(4);
 
-    /// <summary>What was said longer ago counts no more: whoever said it may be gone.</summary>
+    /// <summary>Older reports are ignored, because their sender may be gone.</summary>
     public static readonly TimeSpan ToldFor = TimeSpan.FromSeconds(5);
 
-    /// <summary>Akka tries by itself for this long before it is given other members.</summary>
+    /// <summary>How long Akka retries a join before it gets other seed nodes.</summary>
     public static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Two clusters have to be told apart for this long before one is given up: longer than it takes a member that was only unreachable to
-    /// be heard again, or to be put out (stable-after and heartbeat pause).
+    /// How long two clusters must be separate before one is abandoned. This is longer than an unreachable member needs to
+    /// reappear or be downed (stable-after plus the heartbeat pause).
     /// </summary>
     public static readonly TimeSpan ApartFor = TimeSpan.FromSeconds(30);
 
-    /// <summary>The managers are being asked.</summary>
+    /// <summary>Records the start of a round of queries to the managers.</summary>
     public static MembershipState Asked(MembershipState state, IEnumerable<HostAndPort> managers, TimeSpan now) =>
         state with { Asked = [.. managers], AskedAt = now };
 
-    /// <summary>Someone said which cluster he knows: the answer of a manager, or what a node that asks says of itself.</summary>
-    /// <param name="state">The state before.</param>
-    /// <param name="source">Names who said so.</param>
-    /// <param name="members">Akka addresses; those that cannot be of this fleet are passed over.</param>
-    /// <param name="forming">Whether he may be about to form one.</param>
-    /// <param name="now">When.</param>
+    /// <summary>Handles a report of a cluster, from a manager's reply or from another node's query.</summary>
+    /// <param name="state">The current state.</param>
+    /// <param name="source">Identifies the sender.</param>
+    /// <param name="members">Akka addresses. Those that cannot belong to this fleet are ignored.</param>
+    /// <param name="forming">Whether the sender may be about to form a cluster.</param>
+    /// <param name="now">The current time.</param>
     public static (MembershipState State, MembershipEffect? Effect) Told(
         MembershipState state, string source, IEnumerable<string> members, bool forming, TimeSpan now)
     {
@@ -57,7 +57,7 @@ internal static class Joining
             : (next, null);
     }
 
-    /// <summary>A second has passed.</summary>
+    /// <summary>Called once a second.</summary>
     public static (MembershipState State, ImmutableArray<MembershipEffect> Effects) Tick(MembershipState state, TimeSpan now)
     {
         if (state.HasEnded)
@@ -71,7 +71,7 @@ internal static class Joining
         if (!next.IsMember)
             (next, move) = Move(next, now);
 
-        // A member asks too, at half the pace, so that two clusters hear of each other.
+        // A member also queries, at half the rate, so that two clusters discover each other.
         var asks = !next.IsMember || next.Ticks % 2 == 0;
         ImmutableArray<MembershipEffect> effects = asks ? [new MembershipEffect.Ask(next.IsMember ? next.Book.Living : [])] : [];
         return (next, move is null ? effects : effects.Insert(0, move));
@@ -87,7 +87,9 @@ internal static class Joining
             : (state, null);
     }
 
-    /// <summary>Whether every manager that can be reached has answered the newest question, and nobody knows or forms a cluster.</summary>
+    /// <summary>
+    /// Whether every reachable manager has replied to the newest query, and no node knows or is forming a cluster.
+    /// </summary>
     private static bool MayForm(MembershipState state, TimeSpan now) =>
         state.Holds
         && now >= FormAfter
@@ -105,13 +107,15 @@ internal static class Joining
 
     private static bool IsTrying(MembershipState state, TimeSpan now) => state.TriedAt is { } at && now - at < JoinPatience;
 
-    /// <summary>The smaller cluster gives way, so that fewer clients are disturbed; of two equal ones the one without the lowest address.</summary>
+    /// <summary>
+    /// The smaller cluster yields, which disturbs fewer clients. On a tie, the one with the lowest address stays.
+    /// </summary>
     private static bool GivesWay(IReadOnlyList<string> own, ImmutableArray<Address> others) =>
         others.Length != own.Count
             ? others.Length > own.Count
             : string.CompareOrdinal(others.Select(member => member.ToString()).Min(StringComparer.Ordinal), own.Min(StringComparer.Ordinal)) < 0;
 
-    // Joining through itself is forming: a node that was known there before it restarted still stands in some lists.
+    // Joining through itself would form a cluster, and a restarted node may still appear in some lists.
     private static IEnumerable<Address> Others(ImmutableArray<Address> members, Address self) => members.Where(member => !member.Equals(self));
 
     private static ImmutableArray<Address> Parse(IEnumerable<string> members, Address self) =>

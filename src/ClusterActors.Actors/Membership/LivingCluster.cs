@@ -3,14 +3,14 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Membership;
 
 /// <summary>
-/// What this node says when it is asked which Akka.Cluster lives (PROTOCOL.md section 4.7): written by the membership, read by every
-/// connection without a detour through an actor.
+/// Holds this node's reply to the query for the running Akka.Cluster (PROTOCOL.md section 4.7). The membership actor writes
+/// it, and connections read it directly.
 /// </summary>
 public sealed class LivingCluster
 {
     private ClusterAnswer _current = ClusterAnswer.None;
 
-    /// <summary>The newest; before the membership has said anything, and on a node without one, that none is known.</summary>
+    /// <summary>The newest reply. It names no cluster before the first update, and on a node without membership.</summary>
     public ClusterAnswer Current
     {
         get => Volatile.Read(ref _current);

@@ -11,12 +11,12 @@ using Cluster = Akka.Cluster.Cluster;
 namespace ClusterActors.Actors.Membership;
 
 /// <summary>
-/// Brings this node into the fleet's Akka.Cluster, tells the manager which members come, go and cannot be reached, and publishes which
-/// cluster lives. Applies what <see cref="Joining"/> decides, and logs.
+/// Joins this node to the fleet's Akka.Cluster, notifies the manager of member changes, and publishes the running cluster.
+/// It applies and logs the decisions of <see cref="Joining"/>.
 /// </summary>
 /// <remarks>
-/// It runs in the actor system that is the member (<see cref="MembershipSystem"/>) and ends with it; gateway and manager are in the node's own. It has no
-/// children and is in one state for all its life. Whoever supervises it may resume it: a failed decision changed nothing.
+/// It runs in the <see cref="MembershipSystem"/> and stops with it. The gateway and the manager run in the node's own actor
+/// system. It has no children and one behavior. A supervisor may resume it, because a failed decision changes nothing.
 /// </remarks>
 internal sealed class MembershipActor : UntypedActor, IWithTimers
 {
@@ -54,10 +54,10 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
 
     private TimeSpan Now => _time.GetElapsedTime(_startedAt);
 
-    /// <param name="gateway">Asks the managers: <see cref="GatewayCommands.AskCluster"/>.</param>
-    /// <param name="manager">The manager of this node, while it is one: hears <see cref="ManagerEvents.IMemberEvent"/>.</param>
-    /// <param name="published">Where to publish which cluster lives.</param>
-    /// <param name="holdsAuthority">Whether this node may act as holder of management authority at the moment.</param>
+    /// <param name="gateway">Queries the managers on <see cref="GatewayCommands.AskCluster"/>.</param>
+    /// <param name="manager">This node's manager, if it has one. Receives <see cref="ManagerEvents.IMemberEvent"/>.</param>
+    /// <param name="published">Receives the running cluster.</param>
+    /// <param name="holdsAuthority">Returns whether this node may act as leader now.</param>
     /// <param name="time">Clock; only the timestamp is used.</param>
     public static Props Props(
         IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<bool> holdsAuthority, TimeProvider time) =>
@@ -73,7 +73,7 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
         Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TimeSpan.Zero, Interval);
     }
 
-    // The system ends with this node's part in the cluster, which says nothing of anybody any more.
+    // The system stops when this node leaves the cluster, so its view of the members is no longer valid.
     protected override void PostStop()
     {
         _cluster.Unsubscribe(Self);
@@ -146,7 +146,10 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
             Do(effect);
     }
 
-    /// <summary>Members that prove who they are and members that do not pass each other over. Once is enough: it stays so until one of them restarts.</summary>
+    /// <summary>
+    /// Warns that authenticated and unauthenticated members ignore each other. Warns once, because only a restart changes
+    /// it.
+    /// </summary>
     private void WarnOfOthers(string source, IReadOnlyList<string> members)
     {
         var own = $"{_cluster.SelfAddress.Protocol}://";
@@ -176,7 +179,7 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
                 _cluster.JoinSeedNodes(join.Through);
                 break;
             case MembershipEffect.Form:
-                _log.Info("no server that can be reached knows a living Akka.Cluster: forming one as {Remote}", _cluster.SelfAddress);
+                _log.Info("no reachable server knows a running Akka.Cluster: forming one as {Remote}", _cluster.SelfAddress);
                 _cluster.Join(_cluster.SelfAddress);
                 break;
             case MembershipEffect.GiveUp away:
@@ -194,7 +197,7 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
         var (before, after) = (_state.Book, book);
         Apply(_state.With(book));
         var (was, now) = node is null ? (MemberState.None, MemberState.None) : (before.StateOf(node), after.StateOf(node));
-        // Who has left hears no more of the others, which does not mean that they are gone.
+        // A node that has left stops seeing the other members, which does not mean that they are gone.
         if (was == now || (_state.HasEnded && now == MemberState.None))
         {
             _log.Debug("member {Remote} of the Akka.Cluster is {State}", member.Address, member.Status);
@@ -206,7 +209,7 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
             _manager.Current?.Tell(EventOf(node!, now));
     }
 
-    /// <summary>Tells a manager that has just begun, since authority was handed over to this node, of every member there is.</summary>
+    /// <summary>Sends all current members to a manager that has just been started by a handover.</summary>
     private bool TellNewManager()
     {
         if (_manager.Current is not { } manager || manager.Equals(_told))

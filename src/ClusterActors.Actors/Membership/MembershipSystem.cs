@@ -11,8 +11,8 @@ using ClusterActors.Actors.Logs;
 namespace ClusterActors.Actors.Membership;
 
 /// <summary>
-/// Makes the actor system in which this node is a member of the fleet's Akka.Cluster. A member that the others did not hear from for a while has to end
-/// its actor system before it can join again; since this one is apart from the node's own, clients and links do not notice.
+/// Creates the actor system in which this node is an Akka.Cluster member. A member that was unreachable for too long must
+/// terminate its actor system to rejoin. This system is separate from the node's own, so clients and links are not affected.
 /// </summary>
 internal sealed class MembershipSystem : IDisposable
 {
@@ -24,10 +24,10 @@ internal sealed class MembershipSystem : IDisposable
     private readonly IPEndPoint _configured;
     private AkkaPort _held;
 
-    /// <summary>Takes the port of Akka.Remote.</summary>
-    /// <param name="node">The node's own actor system, whose loggers write down what this one logs.</param>
-    /// <param name="settings">What the node is to be.</param>
-    /// <param name="akka">Section <c>akka</c> of the user's file.</param>
+    /// <summary>Reserves the Akka.Remote port.</summary>
+    /// <param name="node">The node's own actor system, whose loggers also write this system's log.</param>
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="akka">The <c>akka</c> section of the user's file.</param>
     /// <exception cref="StartupException">The port cannot be opened.</exception>
     public MembershipSystem(ActorSystem node, NodeSettings settings, Config akka)
     {
@@ -43,15 +43,15 @@ internal sealed class MembershipSystem : IDisposable
         _held = AkkaPort.Hold(_configured);
     }
 
-    /// <summary>The port of Akka.Remote. Where any free one is allowed it stays the same as long as nobody else takes it.</summary>
+    /// <summary>The Akka.Remote port. A dynamically chosen port is reused unless another process takes it.</summary>
     public int Port => _held.Port;
 
-    /// <summary>Lets go of the port, if no system was ever created.</summary>
+    /// <summary>Releases the port if no system was ever created.</summary>
     public void Dispose() => _held.Dispose();
 
-    /// <summary>Creates the system, which takes some tenths of a second on the calling thread, and starts the membership in it.</summary>
+    /// <summary>Creates the system and starts the membership actor in it. Blocks for a few tenths of a second.</summary>
     /// <param name="membership">The actor that joins the cluster.</param>
-    /// <exception cref="StartupException">It cannot be created; the reason is in words.</exception>
+    /// <exception cref="StartupException">The system cannot be created. The message is human-readable.</exception>
     public ActorSystem Create(Props membership)
     {
         _held.Dispose();
@@ -86,10 +86,11 @@ internal sealed class MembershipSystem : IDisposable
     }
 }
 
-/// <summary>Hands what the membership system logs to the loggers of the node's own actor system, so that all lines of a node look alike.</summary>
+/// <summary>Forwards the membership system's log to the node's own loggers, so that all lines have the same format.</summary>
 /// <remarks>
-/// A member that dies is worth one line, which <see cref="MembershipActor"/> writes. Akka.Remote adds several each second, with stack traces, until it is
-/// removed: what its endpoints say is passed on at level DEBUG only, and what it says itself once a minute. This actor has no children and keeps nothing.
+/// <see cref="MembershipActor"/> logs one line when a member dies. Akka.Remote adds several per second, with stack traces,
+/// until the member is removed. So its endpoints' lines are forwarded only at DEBUG level, and its own once a minute. This
+/// actor has no children and no state.
 /// </remarks>
 internal sealed class LogRelayActor : UntypedActor
 {
@@ -105,14 +106,13 @@ internal sealed class LogRelayActor : UntypedActor
         _remoting = Logging.GetLogger(node, Remoting);
     }
 
-    /// <param name="node">The node's own actor system.</param>
     public static Props Props(ActorSystem node) => Akka.Actor.Props.Create(() => new LogRelayActor(node));
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
-            // Why this system ends is said by who has ended it, and the line reads as if the node did.
+            // The code that stopped this system logs the reason. Akka's line would read as if the node had stopped.
             case Info { LogClass: var source } when source == typeof(CoordinatedShutdown):
                 break;
             case LogEvent line when _remoting.IsDebugEnabled:

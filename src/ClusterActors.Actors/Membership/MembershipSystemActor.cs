@@ -7,15 +7,17 @@ using ClusterActors.Actors.Logs;
 namespace ClusterActors.Actors.Membership;
 
 /// <summary>
-/// Keeps this node a member of the fleet's Akka.Cluster by an actor system of its own: starts it once the node serves, and again, after growing pauses,
-/// whenever it has ended or could not start. The node goes on meanwhile. States: Waiting (left when the ports are open, or wait for data), Starting (left
-/// with a system or a failure), Living (left when the system has ended), Pausing (left when the pause is over), Leaving (left when the system has ended,
-/// or has taken too long) and Gone.
+/// Keeps this node in the fleet's Akka.Cluster by running a separate actor system. It starts the system when the node is
+/// ready, and restarts it with backoff if it stops or fails to start. The node keeps serving meanwhile.
 /// </summary>
+/// <remarks>
+/// States: Waiting (until the ports are open or wait for data), Starting (until the system starts or fails), Living (until
+/// it stops), Pausing (until the backoff ends), Leaving (until it stops or times out) and Gone.
+/// </remarks>
 internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
 {
-    /// <summary>Leave the Akka.Cluster for good.</summary>
-    /// <param name="Done">Called once this node is no member any more, or has tried for <see cref="LeaveLimit"/>.</param>
+    /// <summary>Leaves the Akka.Cluster permanently.</summary>
+    /// <param name="Done">Called when this node has left, or after <see cref="LeaveLimit"/>.</param>
     public sealed record Leave(Action Done) : INoSerializationVerificationNeeded;
 
     private sealed record Look : INoSerializationVerificationNeeded
@@ -42,7 +44,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         public static TookTooLong Instance { get; } = new();
     }
 
-    /// <summary>Longest time that a goodbye to the other members takes: they find out by themselves who is gone.</summary>
+    /// <summary>The timeout for a graceful leave. After it, the other members detect the departure themselves.</summary>
     public static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(8);
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
@@ -66,8 +68,8 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <param name="startup">Says when the node serves.</param>
-    /// <param name="create">Creates the system; may take its time, and throws when it cannot.</param>
+    /// <param name="startup">Signals when the node is ready.</param>
+    /// <param name="create">Creates the system. May block, and throws on failure.</param>
     /// <param name="time">Clock; only the timestamp is used.</param>
     public static Props Props(Startup startup, Func<ActorSystem> create, TimeProvider time) =>
         Akka.Actor.Props.Create(() => new MembershipSystemActor(startup, create, time));
@@ -88,7 +90,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            // Data that has to come from other servers first may take long, and they want to know who is there.
+            // Fetching data from other servers can take long, and they need to know the members meanwhile.
             case Begin:
             case Look when _startup.WaitsFor is not null:
                 Timers.Cancel(nameof(Look));
@@ -105,7 +107,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         }
     }
 
-    [SuppressMessage("Design", "CA1031", Justification = "Whatever keeps the system from starting, the node goes on without it.")]
+    [SuppressMessage("Design", "CA1031", Justification = "The node keeps running without the system after any start failure.")]
     private void Start()
     {
         var self = Self;
@@ -167,7 +169,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         {
             case Ended:
                 _backoff = _backoff.Lost(_time.GetElapsedTime(_startedAt));
-                Pause($"This server is no member of the Akka.Cluster any more: {WhyEnded(_system!)}");
+                Pause($"This server is no longer a member of the Akka.Cluster: {WhyEnded(_system!)}");
                 break;
             case Leave leave:
                 _left = leave.Done;
@@ -184,9 +186,9 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
 
     private static string WhyEnded(ActorSystem system) => CoordinatedShutdown.Get(system).ShutdownReason switch
     {
-        CoordinatedShutdown.ClusterDowningReason => "the others did not hear from it",
-        CoordinatedShutdown.ClusterJoinUnsuccessfulReason => "it was in another one than the rest of the fleet",
-        CoordinatedShutdown.ClusterLeavingReason => "it was told to leave",
+        CoordinatedShutdown.ClusterDowningReason => "the other members could not reach it",
+        CoordinatedShutdown.ClusterJoinUnsuccessfulReason => "it was in a different cluster than the rest of the fleet",
+        CoordinatedShutdown.ClusterLeavingReason => "it was asked to leave",
         var reason => $"its actor system ended ({reason?.GetType().Name ?? "for no known reason"})",
     };
 
@@ -200,7 +202,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         }
 
         (var pause, _backoff) = _backoff.Fail(Random.Shared.NextDouble());
-        _log.Warning("{Reason}; joining anew in {Pause:0.0} s. Its clients and links stay as they are", reason, pause.TotalSeconds);
+        _log.Warning("{Reason}; rejoining in {Pause:0.0} s. Its clients and links are not affected", reason, pause.TotalSeconds);
         Timers.StartSingleTimer(nameof(Begin), Begin.Instance, pause);
         Become(Pausing);
     }
@@ -221,7 +223,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>Says goodbye to the other members, so that they need not find out.</summary>
+    /// <summary>Leaves gracefully, so that the other members need not detect a failure.</summary>
     private void Part(ActorSystem system)
     {
         _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);

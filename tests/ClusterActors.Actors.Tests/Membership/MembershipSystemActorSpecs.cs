@@ -74,7 +74,7 @@ public sealed class MembershipSystemActorSpecs : TestKit
         _startup.ClusterPortOpened(9292);
         await Lives(1);
 
-        await EventFilter.Warning(contains: "the others did not hear from it").ExpectOneAsync(
+        await EventFilter.Warning(contains: "the other members could not reach it").ExpectOneAsync(
             () => CoordinatedShutdown.Get(_systems.Single()).Run(CoordinatedShutdown.ClusterDowningReason.Instance));
 
         await Lives(2);
@@ -85,7 +85,7 @@ public sealed class MembershipSystemActorSpecs : TestKit
     public async Task One_that_cannot_start_is_tried_again()
     {
         _reason = "the port is in use";
-        await EventFilter.Warning(contains: "This server cannot join the Akka.Cluster: the port is in use; joining anew in").ExpectOneAsync(() =>
+        await EventFilter.Warning(contains: "This server cannot join the Akka.Cluster: the port is in use; rejoining in").ExpectOneAsync(() =>
         {
             _startup.ClusterPortOpened(9292);
             return Task.CompletedTask;
