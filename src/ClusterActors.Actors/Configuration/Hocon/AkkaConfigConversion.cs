@@ -4,21 +4,20 @@ using Akka.Configuration.Hocon;
 
 namespace ClusterActors.Actors.Configuration.Hocon;
 
-/// <summary>Between Akka's configuration, which says no places, and the sections mistakes are searched in.</summary>
+/// <summary>Converts between Akka's configuration, which has no source locations, and <see cref="HoconSection"/>.</summary>
 internal static class AkkaConfigConversion
 {
     // Akka resolves some substitutions to a value that contains itself.
     private const int MaxDepth = 64;
 
-    /// <summary>What an Akka configuration holds; <paramref name="source"/> stands for the place of all of it.</summary>
-    /// <exception cref="HoconSyntaxException">It contains itself through a substitution.</exception>
+    /// <summary>Converts an Akka configuration. <paramref name="source"/> becomes the origin of every value.</summary>
+    /// <exception cref="HoconSyntaxException">A value contains itself through a substitution.</exception>
     public static HoconSection ToSection(Config config, string source)
     {
         var origin = new HoconOrigin(source, 0);
         return config.IsEmpty ? HoconSection.Empty(origin) : ToSection(config.Root.GetObject(), origin, depth: 0);
     }
 
-    /// <summary>A section as Akka reads it.</summary>
     public static Config ToConfig(HoconSection section) => new(new HoconRoot(ToValue(section)));
 
     private static HoconSection ToSection(HoconObject from, HoconOrigin origin, int depth) =>
@@ -40,7 +39,7 @@ internal static class AkkaConfigConversion
             return ToSection(from.GetObject(), origin, depth + 1);
         }
 
-        // A value that holds an empty list says that it is none.
+        // IsArray on the value itself returns false for an empty list.
         return from.Values.Any(part => part.IsArray()) ? new HoconList([.. from.GetArray().Select(item => ToNode(item, origin, depth + 1))], origin)
             : from.GetString() is { } text ? new HoconScalar(text, origin)
             : new HoconNull(origin);
@@ -69,7 +68,7 @@ internal static class AkkaConfigConversion
                 value.AppendValue(new HoconLiteral { Value = scalar.Text });
                 break;
             default:
-                // Akka tells it by its text.
+                // Akka recognizes null by its text.
                 value.AppendValue(new HoconLiteral { Value = "null" });
                 break;
         }

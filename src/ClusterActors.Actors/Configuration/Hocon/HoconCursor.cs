@@ -4,9 +4,7 @@ using ClusterActors.Protocol;
 
 namespace ClusterActors.Actors.Configuration.Hocon;
 
-/// <summary>A position in the text: blanks, comments and strings, and the line for whoever must find a mistake.</summary>
-/// <param name="text">The text.</param>
-/// <param name="begin">Place of its first character.</param>
+/// <summary>A position in HOCON text. Scans whitespace, comments and strings, and tracks the line for error messages.</summary>
 internal sealed class HoconCursor(string text, HoconOrigin begin)
 {
     private const string TripleQuote = "\"\"\"";
@@ -16,14 +14,16 @@ internal sealed class HoconCursor(string text, HoconOrigin begin)
 
     public bool AtEnd => _index >= text.Length;
 
-    /// <summary>The character here, NUL at the end.</summary>
+    /// <summary>The current character, or NUL at the end.</summary>
     public char Current => AtEnd ? '\0' : text[_index];
 
     public HoconOrigin Here => new(begin.Source, _line);
 
     public bool AtComment => Current == '#' || StartsWith("//");
 
-    /// <summary>Whether the character here is a blank: spaces of every kind, also those without a width that come with text from web pages.</summary>
+    /// <summary>
+    /// Whether the current character is whitespace other than LF, including zero-width spaces pasted from web pages.
+    /// </summary>
     public bool AtBlank => !AtEnd && Current != '\n' && IsBlank(Current);
 
     private bool AtName => !AtEnd && !IsBlank(Current) && !OwnCharacters.Contains(Current, StringComparison.Ordinal) && !AtComment;
@@ -34,8 +34,8 @@ internal sealed class HoconCursor(string text, HoconOrigin begin)
 
     public HoconSyntaxException Error(string message) => new(Here, message);
 
-    /// <summary>Takes the character here.</summary>
-    /// <exception cref="HoconSyntaxException">It is a byte of another encoding.</exception>
+    /// <summary>Consumes the current character.</summary>
+    /// <exception cref="HoconSyntaxException">The character is a byte of another encoding.</exception>
     public char Read()
     {
         var taken = text[_index];
@@ -64,7 +64,9 @@ internal sealed class HoconCursor(string text, HoconOrigin begin)
         return true;
     }
 
-    /// <summary>Takes a word and what follows it when <paramref name="follows"/> can read that; otherwise stays here.</summary>
+    /// <summary>
+    /// Consumes a word if <paramref name="follows"/> can parse what comes next. Otherwise restores the position.
+    /// </summary>
     public bool TryTake(string word, Func<bool> follows)
     {
         var (index, line) = (_index, _line);
@@ -92,7 +94,7 @@ internal sealed class HoconCursor(string text, HoconOrigin begin)
         }
     }
 
-    /// <summary>Skips blanks, comments and line ends; answers whether a line ended.</summary>
+    /// <summary>Skips whitespace, comments and line breaks. Returns whether it passed a line break.</summary>
     public bool SkipLines()
     {
         var ended = false;
@@ -107,7 +109,7 @@ internal sealed class HoconCursor(string text, HoconOrigin begin)
         return ended;
     }
 
-    /// <summary>A quoted string with JSON escapes on one line, or a triple-quoted one as it stands.</summary>
+    /// <summary>Reads a single-line quoted string with JSON escapes, or a verbatim triple-quoted string.</summary>
     public string TakeQuoted()
     {
         var opened = Here;
@@ -119,7 +121,7 @@ internal sealed class HoconCursor(string text, HoconOrigin begin)
                 result.Append(AtEnd ? throw new HoconSyntaxException(opened, "the \"\"\" opened here is never closed") : Read());
             }
 
-            // The last three quotes end the text, those before them are in it.
+            // The last three quotes close the string. Any quotes before them are part of it.
             while (TryTake("\""))
             {
                 result.Append('"');
@@ -144,7 +146,7 @@ internal sealed class HoconCursor(string text, HoconOrigin begin)
         return result.ToString();
     }
 
-    /// <summary>A name, of which parts may be quoted. Blanks are part of it only between others.</summary>
+    /// <summary>Reads a name, parts of which may be quoted. Leading and trailing whitespace is dropped.</summary>
     public string TakeName()
     {
         var name = new StringBuilder();

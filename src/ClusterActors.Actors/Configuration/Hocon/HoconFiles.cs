@@ -3,13 +3,13 @@ using ClusterActors.Protocol;
 
 namespace ClusterActors.Actors.Configuration.Hocon;
 
-/// <summary>Reads a file and the files it includes, each relative to the one that names it.</summary>
+/// <summary>Reads a file and its includes. An include path is relative to the including file.</summary>
 internal sealed class HoconFiles
 {
-    // With all files that it includes. A large configuration has some ten thousand bytes; who names a log or a disk image by mistake is answered at once.
+    // The total for all files. A large configuration has tens of kilobytes; a log or disk image passed by accident fails fast.
     private const int MaxBytes = 1024 * 1024;
 
-    // Files that include files: people go one or two deep. A link to its own directory has a new name at each step.
+    // Real includes are one or two levels deep. A symbolic link to its own directory yields a new name at every level.
     private const int MaxDepth = 32;
 
     private readonly Stack<string> _open = new();
@@ -17,11 +17,11 @@ internal sealed class HoconFiles
     private byte[] _buffer = [];
     private int _bytes;
 
-    /// <summary>The first names of all substitutions.</summary>
+    /// <summary>The first path segment of every substitution.</summary>
     public IReadOnlySet<string> Mentioned => _mentioned;
 
-    /// <summary>The file with what it includes.</summary>
-    /// <param name="file">Path as the operator gave it, which is also its name in mistakes.</param>
+    /// <summary>Reads a file with its includes.</summary>
+    /// <param name="file">The path as the operator gave it. Error messages use the same form.</param>
     /// <exception cref="HoconSyntaxException">A file cannot be read, or includes itself.</exception>
     public HoconSection Read(string file) => Read(file, [], new HoconOrigin(file, 0));
 
@@ -57,13 +57,13 @@ internal sealed class HoconFiles
         {
             throw new HoconSyntaxException(origin, Directory.Exists(full)
                 ? $"{file} is a directory, not a file"
-                : $"the file {file} cannot be read: {failure.Message.TrimEnd('.')}{(_open.Count > 0 ? "; a file that is included must be there, if only empty" : "")}");
+                : $"the file {file} cannot be read: {failure.Message.TrimEnd('.')}{(_open.Count > 0 ? "; an included file must exist, even if it is empty" : "")}");
         }
 
         _bytes += count;
         return count <= left
             ? bytes[..count]
-            : throw new HoconSyntaxException(origin, $"with {file} the configuration has more than {SettingText.Of(MaxBytes)}, which is the most it may have");
+            : throw new HoconSyntaxException(origin, $"with {file} the configuration exceeds the size limit of {SettingText.Of(MaxBytes)}");
     }
 
     private static string FullPath(string file, HoconOrigin origin)

@@ -2,20 +2,19 @@ using System.Collections.Immutable;
 
 namespace ClusterActors.Actors.Configuration.Hocon;
 
-/// <summary>A value of a configuration with the place it was written at.</summary>
+/// <summary>A configuration value with its source location.</summary>
 /// <remarks>
-/// What a parser gives can hold substitutions, which mean something only once every file and option is read: <see cref="HoconReference"/>,
-/// <see cref="HoconJoin"/>, <see cref="HoconAppend"/> and <see cref="HoconOver"/>. <see cref="HoconResolver"/> puts values in their place.
+/// Parser output can contain <see cref="HoconReference"/>, <see cref="HoconJoin"/>, <see cref="HoconAppend"/> and
+/// <see cref="HoconOver"/> nodes. <see cref="HoconResolver"/> replaces them after all files and options are read.
 /// </remarks>
-/// <param name="Origin">Where it was written.</param>
 internal abstract record HoconNode(HoconOrigin Origin)
 {
-    /// <summary>The value as it is quoted in a sentence about it.</summary>
+    /// <summary>The value as shown in error messages.</summary>
     public abstract string Display { get; }
 
     /// <summary>
-    /// What a name has that is given <paramref name="above"/> after <paramref name="below"/>: sections are merged, other values replace what was there, and
-    /// a value with substitutions keeps it, since it may refer to it or turn out to be nothing.
+    /// Assigns <paramref name="above"/> after <paramref name="below"/>. Sections are merged, and other values replace the
+    /// earlier one. A value with substitutions keeps the earlier one, because it may refer to it or be undefined.
     /// </summary>
     public static HoconNode Over(HoconNode? below, HoconNode above) => (below, above) switch
     {
@@ -28,42 +27,40 @@ internal abstract record HoconNode(HoconOrigin Origin)
     };
 }
 
-/// <summary>The word <c>null</c>: no value, so that the default holds.</summary>
-/// <param name="Origin">Where it was written.</param>
+/// <summary>The literal <c>null</c>. It means no value, so the default applies.</summary>
 internal sealed record HoconNull(HoconOrigin Origin) : HoconNode(Origin)
 {
     public override string Display => "null";
 }
 
 /// <summary>A substitution, <c>${name}</c> or <c>${?name}</c>.</summary>
-/// <param name="Name">As it was written, which is also the name of an environment variable.</param>
-/// <param name="Paths">Where the value may stand, from the root: first within the file that was included, then in all of the configuration.</param>
-/// <param name="IsOptional">Whether there may be no such value.</param>
-/// <param name="Origin">Where it was written.</param>
+/// <param name="Name">The name as written. Also used to look up an environment variable.</param>
+/// <param name="Paths">The absolute paths to try: first within the included file, then from the root.</param>
+/// <param name="IsOptional">Whether the value may be undefined.</param>
+/// <param name="Origin">The source location.</param>
 internal sealed record HoconReference(string Name, ImmutableArray<ImmutableArray<string>> Paths, bool IsOptional, HoconOrigin Origin) : HoconNode(Origin)
 {
     public override string Display => IsOptional ? $"${{?{Name}}}" : $"${{{Name}}}";
 }
 
-/// <summary>Values that stand side by side: texts are joined, lists too, sections are merged.</summary>
-/// <param name="Pieces">At least two, blanks between them included.</param>
-/// <param name="Origin">Where the first was written.</param>
+/// <summary>
+/// A concatenation of at least two pieces, including the whitespace between them. Strings and lists are joined, and sections
+/// are merged.
+/// </summary>
 internal sealed record HoconJoin(ImmutableArray<HoconNode> Pieces, HoconOrigin Origin) : HoconNode(Origin)
 {
     public override string Display => string.Concat(Pieces.Select(piece => piece.Display));
 }
 
-/// <summary>What <c>+=</c> adds to a list.</summary>
-/// <param name="Item">The element.</param>
-/// <param name="Origin">Where it was written.</param>
+/// <summary>An element that <c>+=</c> appends to a list.</summary>
 internal sealed record HoconAppend(HoconNode Item, HoconOrigin Origin) : HoconNode(Origin)
 {
     public override string Display => Item.Display;
 }
 
-/// <summary>A value together with what the same name had before.</summary>
-/// <param name="Above">The later value, itself no <see cref="HoconOver"/>.</param>
-/// <param name="Below">The earlier one.</param>
+/// <summary>A value together with the previous value of the same name.</summary>
+/// <param name="Above">The later value. Never a <see cref="HoconOver"/>.</param>
+/// <param name="Below">The earlier value.</param>
 internal sealed record HoconOver(HoconNode Above, HoconNode Below) : HoconNode(Above.Origin)
 {
     public override string Display => Above.Display;
@@ -82,27 +79,21 @@ internal sealed record HoconOver(HoconNode Above, HoconNode Below) : HoconNode(A
 }
 
 /// <summary>A list in square brackets.</summary>
-/// <param name="Items">Its elements in order.</param>
-/// <param name="Origin">Where it was written.</param>
 internal sealed record HoconList(ImmutableArray<HoconNode> Items, HoconOrigin Origin) : HoconNode(Origin)
 {
     public override string Display => $"[{string.Join(", ", Items.Select(item => item.Display))}]";
 
-    /// <summary>Whether it is what it is whatever else is configured.</summary>
+    /// <summary>Whether the list is independent of the rest of the configuration.</summary>
     public bool IsSettled => Items.All(item => item is HoconScalar or HoconNull or HoconList { IsSettled: true });
 }
 
-/// <summary>Text, number, time, size or switch: which of them is decided by the setting that reads it.</summary>
-/// <param name="Text">The text without quotes.</param>
-/// <param name="Origin">Where it was written.</param>
+/// <summary>A string, number, duration, size or boolean, without quotes. The setting that reads it determines the type.</summary>
 internal sealed record HoconScalar(string Text, HoconOrigin Origin) : HoconNode(Origin)
 {
     public override string Display => Text.Length == 0 ? "\"\"" : Text;
 }
 
-/// <summary>A section in braces. Immutable: layering files gives a new section.</summary>
-/// <param name="Members">Its members by name; names are case-sensitive.</param>
-/// <param name="Origin">Where it was first written.</param>
+/// <summary>An immutable section in braces. Member names are case-sensitive. The origin is its first occurrence.</summary>
 internal sealed record HoconSection(ImmutableSortedDictionary<string, HoconNode> Members, HoconOrigin Origin)
     : HoconNode(Origin)
 {
@@ -111,7 +102,7 @@ internal sealed record HoconSection(ImmutableSortedDictionary<string, HoconNode>
     public static HoconSection Empty(HoconOrigin origin) =>
         new(ImmutableSortedDictionary.Create<string, HoconNode>(StringComparer.Ordinal), origin);
 
-    /// <summary>The value at a path of names, or <see langword="null"/> where nothing is written.</summary>
+    /// <summary>Returns the value at a path, or <see langword="null"/> if there is none.</summary>
     public HoconNode? Find(ReadOnlySpan<string> path)
     {
         HoconNode? node = this;
@@ -123,7 +114,9 @@ internal sealed record HoconSection(ImmutableSortedDictionary<string, HoconNode>
         return node;
     }
 
-    /// <summary>This section with <paramref name="value"/> at <paramref name="path"/>, over what is there (<see cref="HoconNode.Over"/>).</summary>
+    /// <summary>
+    /// Assigns <paramref name="value"/> at <paramref name="path"/> by the rules of <see cref="HoconNode.Over"/>.
+    /// </summary>
     public HoconSection With(ReadOnlySpan<string> path, HoconNode value)
     {
         var present = Members.GetValueOrDefault(path[0]);
@@ -143,7 +136,7 @@ internal sealed record HoconSection(ImmutableSortedDictionary<string, HoconNode>
         return this with { Members = Members.SetItem(path[0], value) };
     }
 
-    /// <summary>Both sections merged; where both have a value, that of <paramref name="above"/> wins.</summary>
+    /// <summary>Merges two sections. On a conflict, <paramref name="above"/> wins.</summary>
     public HoconSection Under(HoconSection above)
     {
         var merged = this;
@@ -156,9 +149,9 @@ internal sealed record HoconSection(ImmutableSortedDictionary<string, HoconNode>
     }
 }
 
-/// <summary>Where a value was written, so that a mistake can be found.</summary>
-/// <param name="Source">File as the operator named it, or <c>--set key=value</c>.</param>
-/// <param name="Line">Line, from 1; 0 where the source has no lines.</param>
+/// <summary>The source location of a value, for error messages.</summary>
+/// <param name="Source">The file as the operator named it, or <c>--set key=value</c>.</param>
+/// <param name="Line">The one-based line; 0 if the source has no lines.</param>
 internal readonly record struct HoconOrigin(string Source, int Line)
 {
     public override string ToString() => Line > 0 ? $"{Source} line {Line}" : Source;

@@ -3,26 +3,26 @@ using System.Text;
 
 namespace ClusterActors.Actors.Configuration.Hocon;
 
-/// <summary>What a text has around it.</summary>
-/// <param name="Within">Section that the text is included in, from the root; empty for the file that a node is started with.</param>
-/// <param name="Include">Gives the section of an included file: its name, <see cref="Within"/> for it, and where it was named.</param>
-/// <param name="Mentioned">Takes the first name of every substitution.</param>
+/// <summary>The context in which a text is parsed.</summary>
+/// <param name="Within">The path of the section that includes the text; empty for the main file.</param>
+/// <param name="Include">Reads an included file, given its name, its <see cref="Within"/> and the location of the
+/// include.</param>
+/// <param name="Mentioned">Collects the first path segment of every substitution.</param>
 internal sealed record HoconSurroundings(
     ImmutableArray<string> Within, Func<string, ImmutableArray<string>, HoconOrigin, HoconSection> Include, ISet<string> Mentioned)
 {
-    /// <summary>Nothing; a text that includes a file is refused.</summary>
+    /// <summary>An empty context, which rejects includes.</summary>
     public static HoconSurroundings None =>
-        new([], (_, _, origin) => throw new HoconSyntaxException(origin, "nothing is included here"), new HashSet<string>(StringComparer.Ordinal));
+        new([], (_, _, origin) => throw new HoconSyntaxException(origin, "include is not allowed here"), new HashSet<string>(StringComparer.Ordinal));
 }
 
-/// <summary>
-/// Reads HOCON strictly, and says the line of what it cannot read.
-/// </summary>
+/// <summary>A strict HOCON parser that reports the line of each error.</summary>
 /// <remarks>
-/// Akka's own parser, the only library there is, is not used for files: it takes a missing brace or quote silently, loses what stood there at <c>+=</c>, loops
-/// for ever in an unclosed list and at <c>a = ${a} [2]</c>, knows no environment variables, and names no line. Different from the HOCON specification: a colon
-/// needs no quotes inside a value; a file that is included must exist, and is relative to the one that names it in every form; an environment variable that is
-/// set but empty counts as not set.
+/// Akka's parser, the only available library, is not used for files. It silently accepts a missing brace or quote, loses the
+/// previous value at <c>+=</c>, loops forever on an unclosed list and on <c>a = ${a} [2]</c>, ignores environment variables,
+/// and reports no line numbers.
+/// This parser differs from the HOCON specification in three ways. A colon in a value needs no quotes. An included file must
+/// exist and is always relative to the including file. An empty environment variable counts as unset.
 /// </remarks>
 internal sealed class HoconParser
 {
@@ -45,9 +45,9 @@ internal sealed class HoconParser
 
     /// <summary>Reads a whole text.</summary>
     /// <param name="text">The text, whose lines end with LF.</param>
-    /// <param name="source">Its name in mistakes.</param>
-    /// <param name="surroundings">What it has around it.</param>
-    /// <returns>Its section, with substitutions as they were written (<see cref="HoconResolver"/>).</returns>
+    /// <param name="source">The name of the text in error messages.</param>
+    /// <param name="surroundings">The context of the text.</param>
+    /// <returns>The root section, with unresolved substitutions (see <see cref="HoconResolver"/>).</returns>
     /// <exception cref="HoconSyntaxException">The text cannot be read.</exception>
     public static HoconSection Parse(string text, string source, HoconSurroundings surroundings)
     {
@@ -55,8 +55,8 @@ internal sealed class HoconParser
         return parser.ParseRoot(new HoconOrigin(source, 0));
     }
 
-    /// <summary>Reads a single value, as an option of the command line has it.</summary>
-    /// <exception cref="HoconSyntaxException">The text is not just a value.</exception>
+    /// <summary>Parses a single value, such as that of a command-line option.</summary>
+    /// <exception cref="HoconSyntaxException">The text is not exactly one value.</exception>
     public static HoconNode ParseValue(string text, HoconOrigin origin)
     {
         var parser = new HoconParser(text, origin, HoconSurroundings.None);
@@ -65,7 +65,7 @@ internal sealed class HoconParser
         return parser._cursor.AtEnd ? value with { Origin = origin } : throw parser._cursor.Error("expected a single value");
     }
 
-    /// <summary>The names of a path. A dot between quotes parts none.</summary>
+    /// <summary>Splits a path at the dots that are outside quotes.</summary>
     public static ImmutableArray<string> SplitPath(string text)
     {
         var names = ImmutableArray.CreateBuilder<string>();
@@ -98,10 +98,10 @@ internal sealed class HoconParser
         var opened = _cursor.Here;
         var root = ParseMembers(_surroundings.Within, origin, _cursor.TryTake("{") ? opened : null);
         _cursor.SkipLines();
-        return _cursor.AtEnd ? root : throw _cursor.Error($"'{_cursor.Current}' stands after the end of the configuration");
+        return _cursor.AtEnd ? root : throw _cursor.Error($"unexpected '{_cursor.Current}' after the end of the configuration");
     }
 
-    /// <summary>Members up to the closing brace, which is taken, or to the end of a text without outer braces.</summary>
+    /// <summary>Parses members through the closing brace, or to the end of a text without outer braces.</summary>
     private HoconSection ParseMembers(ImmutableArray<string> path, HoconOrigin origin, HoconOrigin? opened)
     {
         var section = HoconSection.Empty(origin);
@@ -169,14 +169,14 @@ internal sealed class HoconParser
         else if (_cursor.Current != '{')
         {
             var name = string.Join('.', names);
-            var wide = name.IndexOfAny(FullWidthSigns) is >= 0 and var at ? $"; {name[at]} is none of them, as a Chinese or Japanese keyboard writes it" : string.Empty;
+            var wide = name.IndexOfAny(FullWidthSigns) is >= 0 and var at ? $"; {name[at]} is a full-width character from a Chinese or Japanese keyboard; use the ASCII character" : string.Empty;
             throw _cursor.Error($"expected '=', ':' or '{{' after {SettingText.Short(name)}{wide}");
         }
 
         return section.With(names.ToArray(), ParseValue(full, inList: false));
     }
 
-    /// <summary>What stands behind <c>include</c>; <see langword="null"/> where that is only the name of a setting.</summary>
+    /// <summary>Parses the file name after <c>include</c>. Returns null if "include" is only the name of a setting.</summary>
     private string? ParseFileName()
     {
         _cursor.SkipLines();
@@ -195,7 +195,7 @@ internal sealed class HoconParser
         }
 
         return _cursor.TryTake("url", () => TryTakeParenthesis("(")) || _cursor.TryTake("classpath", () => TryTakeParenthesis("("))
-            ? throw _cursor.Error("only files are included: include \"name\", include file(\"name\") or include required(\"name\")")
+            ? throw _cursor.Error("only files can be included; use include \"name\", include file(\"name\") or include required(\"name\")")
             : null;
     }
 
@@ -205,7 +205,7 @@ internal sealed class HoconParser
         return _cursor.TryTake(parenthesis);
     }
 
-    /// <summary>What stands right of <c>=</c> or in a list: pieces of text, lists, sections and substitutions side by side.</summary>
+    /// <summary>Parses a value after <c>=</c> or in a list: a concatenation of text, lists, sections and substitutions.</summary>
     private HoconNode ParseValue(ImmutableArray<string> path, bool inList)
     {
         _cursor.SkipBlanks();
@@ -291,12 +291,12 @@ internal sealed class HoconParser
     private bool EndsValue(bool inList) =>
         _cursor.AtEnd || _cursor.Current is '\n' or ',' or '}' || (inList && _cursor.Current == ']') || _cursor.AtComment;
 
-    /// <summary>Plain text with the blanks inside it; blanks before the end of the value are not part of it.</summary>
+    /// <summary>Reads unquoted text. Keeps inner whitespace and drops whitespace at the end of the value.</summary>
     private string TakePlain(bool inList)
     {
         if (TypographicQuotes.Contains(_cursor.Current, StringComparison.Ordinal))
         {
-            throw _cursor.Error($"{_cursor.Current} is no quote of a configuration, as a word processor or a web page makes it; write \"");
+            throw _cursor.Error($"{_cursor.Current} is a typographic quote from a word processor or a web page; write \"");
         }
 
         var plain = new StringBuilder();
@@ -312,7 +312,7 @@ internal sealed class HoconParser
             plain.Append(_cursor.Read());
         }
 
-        // HOCON starts a comment here, and would cut an address short without a word.
+        // In HOCON this starts a comment, which would silently truncate a URL.
         if (_cursor.StartsWith("//") && !isBlank && !HoconCursor.IsBlank(plain[^1]))
         {
             throw _cursor.Error("a value with '//' needs quotes");

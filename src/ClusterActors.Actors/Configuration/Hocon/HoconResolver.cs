@@ -3,21 +3,21 @@ using System.Collections.Immutable;
 namespace ClusterActors.Actors.Configuration.Hocon;
 
 /// <summary>
-/// Puts values in the place of substitutions, once every file and option is read. A substitution takes the last value of its name; one that leads back to the
-/// name whose value it is part of takes what that name had before, as in <c>a = ${a} [3]</c>.
+/// Resolves substitutions after all files and options are read. A substitution gets the last value of its name. A
+/// self-reference gets the previous value, as in <c>a = ${a} [3]</c>.
 /// </summary>
 internal sealed class HoconResolver
 {
-    // Values that refer to values that refer to others: people write a few, and the stack bears some thousand.
+    // Real chains of references are a few levels deep. The stack could hold a few thousand.
     private const int MaxDepth = 200;
 
-    // Forty lines that each repeat the one above twice would fill any memory.
+    // Forty lines that each repeat the previous one twice would exhaust memory.
     private const int MaxExpansion = 1024 * 1024;
 
     private readonly HoconSection _root;
     private readonly Func<string, string?> _environment;
 
-    // What a value turned out to be, and where to look on for one that is being found out: what the same name had before.
+    // The resolved nodes, and for each node being resolved, the previous value of its name.
     private readonly Dictionary<HoconNode, HoconNode?> _found = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<HoconNode, HoconNode?> _underWay = new(ReferenceEqualityComparer.Instance);
     private int _depth;
@@ -29,14 +29,14 @@ internal sealed class HoconResolver
         _environment = environment;
     }
 
-    /// <summary>The configuration without substitutions.</summary>
+    /// <summary>Returns the configuration with all substitutions resolved.</summary>
     /// <param name="root">The whole configuration.</param>
-    /// <param name="environment">Gives an environment variable, or <see langword="null"/>.</param>
+    /// <param name="environment">Returns an environment variable, or <see langword="null"/>.</param>
     /// <exception cref="HoconSyntaxException">A substitution has no value, or values cannot be joined.</exception>
     public static HoconSection Resolve(HoconSection root, Func<string, string?> environment) =>
         new HoconResolver(root, environment).SettleMembers(root);
 
-    /// <summary>A value with all that is in it; <see langword="null"/> where only optional substitutions without a value stand.</summary>
+    /// <summary>Resolves a value recursively. Returns null if it consists only of undefined optional substitutions.</summary>
     private HoconNode? ResolveNode(HoconNode node)
     {
         Expand(1, node.Origin);
@@ -79,7 +79,7 @@ internal sealed class HoconResolver
         return list with { Items = items };
     }
 
-    /// <summary>What a value is, whose members or elements may still have substitutions.</summary>
+    /// <summary>Resolves the top level of a value. Its members or elements may still contain substitutions.</summary>
     private HoconNode? Find(HoconNode node)
     {
         if (node is HoconScalar or HoconNull or HoconList or HoconSection)
@@ -94,7 +94,7 @@ internal sealed class HoconResolver
             HoconJoin join => Join(join),
             HoconAppend append => Append(null, [append.Item], append.Origin),
             HoconOver layers => Layer(layers),
-            _ => throw new InvalidOperationException($"{node.GetType().Name} is no value."),
+            _ => throw new InvalidOperationException($"{node.GetType().Name} is not a value."),
         };
         _underWay.Remove(node);
         _depth--;
@@ -111,7 +111,7 @@ internal sealed class HoconResolver
                 return found is HoconSection ? found : found with { Origin = reference.Origin };
         }
 
-        // A file of variables that was saved on Windows leaves the CR of its line ends in them, and Docker the quotes.
+        // An env file saved on Windows leaves a trailing CR in each value, and Docker keeps the quotes.
         var value = _environment(reference.Name)?.Trim();
         value = value is ['"', .. var quoted, '"'] ? quoted : value;
         if (value is { Length: > 0 })
@@ -170,7 +170,7 @@ internal sealed class HoconResolver
             null or HoconNull => [.. added],
             HoconList list => [.. list.Items, .. added],
             HoconScalar => [present, .. added],
-            _ => throw new HoconSyntaxException(origin, "'+=' adds to a list, and there is a section"),
+            _ => throw new HoconSyntaxException(origin, "'+=' appends to a list, but the current value is a section"),
         };
         Expand(items.Length, origin);
         return new HoconList(items, origin);
@@ -182,7 +182,7 @@ internal sealed class HoconResolver
             return null;
         var pieces = join.Pieces.Select(Find).Where(piece => piece is not (null or HoconNull)).Cast<HoconNode>().ToList();
 
-        // Between sections or lists a blank says nothing.
+        // Whitespace between sections or lists is not significant.
         var values = pieces.Where(piece => !IsBlank(piece)).ToList();
         if (values.TrueForAll(value => value is HoconScalar))
             return Text(pieces, join.Origin);
@@ -211,13 +211,13 @@ internal sealed class HoconResolver
     private void Descend(HoconOrigin origin)
     {
         if (++_depth > MaxDepth)
-            throw new HoconSyntaxException(origin, $"substitutions lead more than {MaxDepth} values deep; one may contain itself");
+            throw new HoconSyntaxException(origin, $"substitutions nest more than {MaxDepth} levels deep; check for one that contains itself");
     }
 
     private void Expand(int amount, HoconOrigin origin)
     {
         _expansion += amount;
         if (_expansion > MaxExpansion)
-            throw new HoconSyntaxException(origin, $"with its substitutions the configuration has more than {MaxExpansion} values and characters; one may repeat itself");
+            throw new HoconSyntaxException(origin, $"substitutions expand the configuration to more than {MaxExpansion} values and characters; check for one that repeats itself");
     }
 }

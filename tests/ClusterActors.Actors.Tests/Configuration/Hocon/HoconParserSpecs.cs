@@ -134,7 +134,7 @@ public class HoconParserSpecs
 
             var mistake = Assert.Throws<HoconSyntaxException>(() => Parse(string.Join('\n', lines.Prepend(first.Replace("{{", "{", StringComparison.Ordinal).Replace("}}", "}", StringComparison.Ordinal)))));
 
-            Assert.Equal("with its substitutions the configuration has more than 1048576 values and characters; one may repeat itself", mistake.Message);
+            Assert.Equal("substitutions expand the configuration to more than 1048576 values and characters; check for one that repeats itself", mistake.Message);
             Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 500_000_000);
         }
     }
@@ -144,7 +144,7 @@ public class HoconParserSpecs
         [Theory]
         [InlineData("a = 1\nb {\n c = 1", 2, "the '{' opened here is never closed")]
         [InlineData("a = 1\n}\nb = 2", 2, "'}' cannot start a name")]
-        [InlineData("{ a = 1 }\nb = 2", 2, "'b' stands after the end of the configuration")]
+        [InlineData("{ a = 1 }\nb = 2", 2, "unexpected 'b' after the end of the configuration")]
         [InlineData("a = [1,\n2\n", 1, "the '[' opened here is never closed")]
         [InlineData("a = [1\nb = 2 }", 2, "a value with '=' needs quotes")]
         [InlineData("a = \"x\nb = 1", 1, "the quote opened here is not closed on its line")]
@@ -153,18 +153,18 @@ public class HoconParserSpecs
         [InlineData("= 3", 1, "'=' cannot start a name")]
         [InlineData("a. = 3", 1, "'=' cannot start a name")]
         [InlineData("a 1", 1, "expected '=', ':' or '{' after a 1")]
-        [InlineData("a \uFF1D 1", 1, "expected '=', ':' or '{' after a \uFF1D 1; \uFF1D is none of them, as a Chinese or Japanese keyboard writes it")]
+        [InlineData("a \uFF1D 1", 1, "expected '=', ':' or '{' after a \uFF1D 1; \uFF1D is a full-width character from a Chinese or Japanese keyboard; use the ASCII character")]
         [InlineData("a = [1,,2]", 1, "expected a value; write \"\" for an empty one")]
         [InlineData("a = [1] [2] x", 1, "'x' does not belong here, expected a comma or the end of the line")]
-        [InlineData("a = \u201Cx\u201D", 1, "\u201C is no quote of a configuration, as a word processor or a web page makes it; write \"")]
-        [InlineData("a { b = 1 }\na += 2", 2, "'+=' adds to a list, and there is a section")]
+        [InlineData("a = \u201Cx\u201D", 1, "\u201C is a typographic quote from a word processor or a web page; write \"")]
+        [InlineData("a { b = 1 }\na += 2", 2, "'+=' appends to a list, but the current value is a section")]
         [InlineData("b = 1\na = ${a}", 2, "a refers to itself")]
         [InlineData("a = ${b}\nb = ${a}", 2, "a refers to itself")]
         [InlineData("a = [${a}]", 1, "a refers to itself")]
-        [InlineData("a = 1\na { b = ${a} }", 2, "substitutions lead more than 200 values deep; one may contain itself")]
-        [InlineData("include \"x\"", 1, "nothing is included here")]
+        [InlineData("a = 1\na { b = ${a} }", 2, "substitutions nest more than 200 levels deep; check for one that contains itself")]
+        [InlineData("include \"x\"", 1, "include is not allowed here")]
         [InlineData("include file(\"x\"", 1, "'file(' is not closed")]
-        [InlineData("include url(\"http://127.0.0.1/x\")", 1, "only files are included: include \"name\", include file(\"name\") or include required(\"name\")")]
+        [InlineData("include url(\"http://127.0.0.1/x\")", 1, "only files can be included; use include \"name\", include file(\"name\") or include required(\"name\")")]
         [InlineData("a =\n\nb = 1", 3, "a value with '=' needs quotes")]
         [InlineData("a = # nothing\n", 2, "expected a value; write \"\" for an empty one")]
         [InlineData("a { b = }", 1, "expected a value; write \"\" for an empty one")]
