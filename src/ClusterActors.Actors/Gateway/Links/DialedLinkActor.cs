@@ -13,18 +13,18 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// A link this node dialed to a manager: sends the handshake and, once it is answered, the reports; hands the manager's commands
-/// to the executor and sends its answers.
+/// A link that this node dialed to a manager. After the handshake it sends reports, passes the manager's commands to the
+/// executor, and sends the replies.
 /// </summary>
 internal sealed class DialedLinkActor : DialedActor
 {
-    // With more of them unanswered the manager is not read: what it sends waits in its socket.
+    // At this many unanswered commands, reading pauses and further ones wait in the socket.
     private const int MostOwed = 16;
 
-    // A manager that does not read gets no further reports. The answer to a command, which leaves in a moment, is less.
+    // A manager that does not read gets no further reports. A command reply that is about to be flushed is smaller than this.
     private const int MostPending = 4 * 1024;
 
-    // Questions are few, and somebody waits for each.
+    // Requests get a higher limit, because they are rare and a caller waits for each.
     private const int MostPendingWithQuestions = 64 * 1024;
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
@@ -51,18 +51,18 @@ internal sealed class DialedLinkActor : DialedActor
     }
 
     /// <param name="connection">The connection.</param>
-    /// <param name="settings">Limits and times.</param>
-    /// <param name="protocol">How to speak to this manager.</param>
-    /// <param name="dialer">Hears <see cref="LinkEvents"/>.</param>
-    /// <param name="authority">Hears what is said about authority, and judges commands; <see langword="null"/>: this server takes none.</param>
-    /// <param name="name">Name of the far end.</param>
+    /// <param name="settings">Limits and timeouts.</param>
+    /// <param name="protocol">The protocol to use with this manager.</param>
+    /// <param name="dialer">Receives <see cref="LinkEvents"/>.</param>
+    /// <param name="authority">Receives leadership messages and checks commands; null if this server accepts no commands.</param>
+    /// <param name="name">The peer's name.</param>
     public static Props Props(
         Connection connection, GatewaySettings settings, DialProtocol protocol, IActorRef dialer, IActorRef? authority, string name) =>
         Akka.Actor.Props.Create(() => new DialedLinkActor(connection, settings, protocol, Request(settings, protocol), dialer, authority, name));
 
     protected override bool IsBusy => _owed.Count > 0;
 
-    // The manager answers every report, so its silence is noticed without a ping.
+    // The manager replies to every report, so no ping is needed to detect silence.
     protected override bool ProbesIdle => false;
 
     protected override void OnAnswered(HandshakeResponse response)
@@ -78,7 +78,7 @@ internal sealed class DialedLinkActor : DialedActor
         _awaitsAnswer = false;
         Connection.SetDeadline(null);
         if (kind == FrameEventKind.Binary)
-            Connection.Output.WriteMessage(Reply.Failed(FailureCode.BadRequest, "commands come in text messages, not binary ones"));
+            Connection.Output.WriteMessage(Reply.Failed(FailureCode.BadRequest, "commands must be text messages, not binary ones"));
         else if (MessageReader.TryRead(payload, out var message, out var refusal))
             HandleMessage(message!);
         else if (_toCshBBrain)
@@ -90,7 +90,7 @@ internal sealed class DialedLinkActor : DialedActor
     protected override void OnDeadline()
     {
         if (IsOpen && _awaitsAnswer)
-            CloseWith(CloseCode.GoingAway, $"the manager said nothing for {Settings.LinkTimeout.TotalSeconds:0.#} s");
+            CloseWith(CloseCode.GoingAway, $"the manager sent nothing for {Settings.LinkTimeout.TotalSeconds:0.#} s");
         else
             base.OnDeadline();
     }
@@ -129,7 +129,7 @@ internal sealed class DialedLinkActor : DialedActor
 
     private static HandshakeRequest Request(GatewaySettings settings, DialProtocol protocol)
     {
-        // What an existing CshBBrain server says of itself, where the far end is to be spoken to like one (section 5).
+        // If the peer is treated as a CshBBrain server, send the host in that server's form (PROTOCOL.md section 5).
         var host = protocol.IsCshBBrain || settings.ClusterEndpoint is not { } own
             ? settings.Host
             : new HostAndPort(settings.Host, own.Port).ToString();
@@ -150,16 +150,16 @@ internal sealed class DialedLinkActor : DialedActor
     private void RefuseEcho()
     {
         Handshake = HandshakeEnd.NotCshBBrain;
-        Refused("the manager is no CshBBrain server, although it did not answer at first");
+        Refused("the manager is not a CshBBrain server, although it did not answer at first");
     }
 
     private void Send(ServerReport report)
     {
-        // An existing CshBBrain manager sends clients to whoever reports the fewest, also to port 0.
+        // A CshBBrain manager sends clients to the worker that reports the fewest, even if its port is 0.
         if (_toCshBBrain && report.Port == 0)
         {
             if (!_isHeldBack)
-                _log.Info("Nothing is reported to the existing CshBBrain (Java) manager at {Remote} as long as no business port is open: it would send clients to port 0", Connection.Remote);
+                _log.Info("Not reporting to the existing CshBBrain (Java) manager at {Remote} until a client port is open, because it would send clients to port 0", Connection.Remote);
             _isHeldBack = true;
             return;
         }
@@ -177,8 +177,8 @@ internal sealed class DialedLinkActor : DialedActor
         }
         else if (_toCshBBrain)
         {
-            // It answers nothing that it does not know (PROTOCOL.md section 5).
-            ask.Asker.Tell(new LinkEvents.Answered(ask.Request.Seq!, Reply.Failed(FailureCode.UnknownAction, "an existing CshBBrain server is not asked")));
+            // A CshBBrain server does not reply to unknown actions (PROTOCOL.md section 5).
+            ask.Asker.Tell(new LinkEvents.Answered(ask.Request.Seq!, Reply.Failed(FailureCode.UnknownAction, "an existing CshBBrain server does not support this request")));
         }
         else
         {
@@ -203,7 +203,7 @@ internal sealed class DialedLinkActor : DialedActor
         if (message is Reply { Seq: { } seq } answer && seq.StartsWith(QuestionsActor.SeqPrefix, StringComparison.Ordinal))
             _asker.Tell(new LinkEvents.Answered(seq, answer));
         else if (message is Reply { Code: FailureCode.DuplicateNode } duplicate)
-            _log.Warning("The manager at {Remote} says: {Reason}", Connection.Remote, Wording.Quote(duplicate.Msg ?? "", Wording.SentenceCharacters));
+            _log.Warning("The manager at {Remote} reports: {Reason}", Connection.Remote, Wording.Quote(duplicate.Msg ?? "", Wording.SentenceCharacters));
         else if (message is Reply { IsDone: false } failed)
             Complain("The manager at {Remote} refused a report: {Code} {Reason}", Connection.Remote, failed.Code!, Wording.Quote(failed.Msg ?? "", Wording.SentenceCharacters));
         else if (message is not Reply)
@@ -216,7 +216,7 @@ internal sealed class DialedLinkActor : DialedActor
         if (request is CommandRequest command && _duty is not null)
             _duty.Tell(new CommandEvents.Received(command, _manager, _toCshBBrain));
         else
-            Answer(request, Reply.Failed(FailureCode.UnknownAction, "this server takes no such command") with { Seq = request.Seq });
+            Answer(request, Reply.Failed(FailureCode.UnknownAction, "this server does not support this command") with { Seq = request.Seq });
     }
 
     private void Answer(Message request, Reply reply)
@@ -235,30 +235,31 @@ internal sealed class DialedLinkActor : DialedActor
         if (CshBBrainCompat.TryReadFailure(payload, out var reason))
             Complain("The manager at {Remote} refused a report: {Reason}", Connection.Remote, Wording.Quote(reason!, Wording.SentenceCharacters));
         else
-            Complain("The manager at {Remote} sent something that is no message", Connection.Remote);
+            Complain("The manager at {Remote} sent an invalid message", Connection.Remote);
     }
 
-    // What a manager refuses once it refuses each second.
+    // Throttled, because a manager that refuses one report refuses one every second.
     private void Complain(string line, params object[] values) =>
         LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, $"{line} {Connection.Remote}", line, values);
 }
 
 /// <summary>
-/// What the next handshake with a manager says: <c>Protocol:Clusters</c>, or <c>Protocol:Protocol</c> after that was not
-/// answered (PROTOCOL.md section 5). A manager that was only slow must not be reported to like an old one for the life of a
-/// link: one that turns out to be none is asked as <c>Clusters</c> again first.
+/// The protocol of the next handshake with a manager: <c>Protocol:Clusters</c>, or <c>Protocol:Protocol</c> if that got no
+/// response (PROTOCOL.md section 5). A manager that was only slow must not be treated as a CshBBrain server for the life of
+/// the link, so if its echo shows that it is not one, <c>Clusters</c> is tried again first.
 /// </summary>
 /// <param name="Name">The protocol name to send.</param>
-/// <param name="TakesAnyEcho">Whether a far end that answers only to <c>Protocol</c> is taken even though its echo is not the one of a CshBBrain server.</param>
+/// <param name="TakesAnyEcho">Whether to accept a peer that responds only to <c>Protocol</c> but does not echo like a
+/// CshBBrain server.</param>
 internal sealed record DialProtocol(string Name, bool TakesAnyEcho)
 {
-    /// <summary>Before anything is known of the manager.</summary>
+    /// <summary>The protocol of the first attempt.</summary>
     public static DialProtocol First { get; } = new(HandshakeRequest.Clusters, TakesAnyEcho: false);
 
-    /// <summary>Whether an existing CshBBrain server is assumed at the far end.</summary>
+    /// <summary>Whether the peer is assumed to be a CshBBrain server.</summary>
     public bool IsCshBBrain => Name == HandshakeRequest.CshBBrain;
 
-    /// <summary>What to send after a handshake that led to no link.</summary>
+    /// <summary>Returns the protocol to use after a failed handshake.</summary>
     public DialProtocol After(HandshakeEnd end) => end switch
     {
         HandshakeEnd.Unanswered => this with { Name = IsCshBBrain ? HandshakeRequest.Clusters : HandshakeRequest.CshBBrain },
@@ -266,21 +267,22 @@ internal sealed record DialProtocol(string Name, bool TakesAnyEcho)
         _ => this,
     };
 
-    /// <summary>What to send after a link is lost: another server may live there by then.</summary>
+    /// <summary>Returns the protocol to use after a link is lost. Another server may have the address by then.</summary>
     public DialProtocol AfterLink() => this with { TakesAnyEcho = false };
 }
 
-/// <summary>How a handshake with a manager went.</summary>
+/// <summary>The outcome of a handshake with a manager.</summary>
 internal enum HandshakeEnd
 {
-    /// <summary>It was done, or refused in words: the manager understood it.</summary>
+    /// <summary>The manager understood the handshake and either accepted it or refused it with a reason.</summary>
     Understood,
 
-    /// <summary>The far end took the connection and did not answer.</summary>
+    /// <summary>The peer accepted the connection but did not respond.</summary>
     Unanswered,
 
     /// <summary>
-    /// It was done as with an existing CshBBrain server, but the echo shows that the manager is none (PROTOCOL.md section 1.2).
+    /// The CshBBrain handshake succeeded, but the echo shows that the manager is not a CshBBrain server (PROTOCOL.md section
+    /// 1.2).
     /// </summary>
     NotCshBBrain,
 }

@@ -7,24 +7,25 @@ using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway.Links;
 
-/// <summary>What is said about authority on one link, in both directions (PROTOCOL.md section 4.5).</summary>
-/// <param name="authority">Hears what comes; null where this node takes no part.</param>
+/// <summary>Sends and receives the leadership messages of one link (PROTOCOL.md section 4.5).</summary>
+/// <param name="authority">Receives incoming messages; null if this node takes no part in leadership.</param>
 /// <param name="connection">The link's connection.</param>
-/// <param name="accepted">Whether the far end dialed.</param>
+/// <param name="accepted">Whether the peer dialed the link.</param>
 internal sealed class LeadershipCodec(IActorRef? authority, Connection connection, bool accepted)
 {
-    // A far end that does not read gets no more: each of these is said again.
+    // Messages to a peer that does not read are dropped. The protocol resends all of them.
     private const int MostPending = 64 * 1024;
 
     private const int StandingAction = 69;
 
-    // Our own replies to it, and those of others, are told apart from answers to commands by it: of a server, too, that knows no registers yet.
+    // Distinguishes replies to these messages from command replies, including errors from a server without register support.
     private const string NewsSeq = "authority";
 
-    /// <summary>Writes what is to be said.</summary>
-    /// <param name="message">What the link's actor was told.</param>
-    /// <param name="isCshBBrain">Whether the far end is an existing CshBBrain server: it is told nothing. It would answer nothing, and the oldest of them fail at the frame behind one that they do not answer.</param>
-    /// <returns>Whether it was about authority; also when it was not written because the far end does not read.</returns>
+    /// <summary>Sends a message if it is a leadership message.</summary>
+    /// <param name="message">A message that the link's actor received.</param>
+    /// <param name="isCshBBrain">Nothing is sent to a CshBBrain server. It would not reply, and the oldest versions fail at
+    /// the frame after an unanswered one.</param>
+    /// <returns>Whether it was a leadership message, even if it was dropped.</returns>
     public bool TrySend(object message, bool isCshBBrain)
     {
         Message? said = message switch
@@ -43,8 +44,7 @@ internal sealed class LeadershipCodec(IActorRef? authority, Connection connectio
         return true;
     }
 
-    /// <summary>Hands on what came.</summary>
-    /// <returns>Whether it was about authority.</returns>
+    /// <summary>Forwards a received leadership message. Returns false for any other message.</summary>
     public bool TryHandle(Message message, IActorRef link)
     {
         switch (message)

@@ -9,27 +9,26 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// Reads the parameters of a note about management authority (PROTOCOL.md section 4.5). It never throws: what is missing or wrong is
-/// read as something harmless, and <see cref="Reason"/> says that nothing of it may be used.
+/// Reads the parameters of a leadership note (PROTOCOL.md section 4.5). It never throws. A missing or invalid parameter
+/// returns a placeholder and sets <see cref="Reason"/>, after which no value may be used.
 /// </summary>
 internal sealed class LeadershipFields(AuthorityNote note)
 {
-    /// <summary>The largest whole number: every peer can hold it exactly, in a floating-point number too.</summary>
+    /// <summary>The largest integer that every peer can represent exactly, even as a floating-point number.</summary>
     public const long MaxNumber = 1L << 53;
 
     private static readonly string Text = $"1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters";
     private static readonly string Entry = $"number:id, the number from 1 to {LeadershipLists.MaxIncarnation} and the id of {Text}";
 
-    /// <summary>The first thing that is wrong: parameter, value, and what is allowed; <see langword="null"/> while nothing is.</summary>
+    /// <summary>The first error, with the parameter, its value and the allowed values; null if there is none.</summary>
     public string? Reason { get; private set; }
 
-    /// <summary>Whether there is a parameter of that name.</summary>
     public bool Has(string name) => note.Find(name) is not null;
 
-    /// <summary>Who says it: <c>from</c> and <c>run</c>.</summary>
+    /// <summary>Reads the sender from <c>from</c> and <c>run</c>.</summary>
     public ManagerRun From() => new(Name("from"), Name("run"));
 
-    /// <summary><c>set</c>: version and hash.</summary>
+    /// <summary>Reads the version and hash from <c>set</c>.</summary>
     public VoterSetId Set()
     {
         if (Find("set", "version:hash") is not { } text)
@@ -45,7 +44,7 @@ internal sealed class LeadershipFields(AuthorityNote note)
         return default;
     }
 
-    /// <summary>A text of 1-128 bytes: an address, a node id, an id of a run.</summary>
+    /// <summary>Reads a name of 1-128 bytes, such as an address, a node id or a run id.</summary>
     public string Name(string name)
     {
         if (Find(name, Text) is not { } text)
@@ -55,10 +54,8 @@ internal sealed class LeadershipFields(AuthorityNote note)
         return text;
     }
 
-    /// <summary>The same, where it may be left out.</summary>
     public string? NameOrNull(string name) => Has(name) ? Name(name) : null;
 
-    /// <summary>A whole number.</summary>
     public long Number(string name, long min = 0, long max = MaxNumber)
     {
         var allowed = $"a whole number from {min} to {max}";
@@ -70,17 +67,16 @@ internal sealed class LeadershipFields(AuthorityNote note)
         return min;
     }
 
-    /// <summary>The same, where it may be left out.</summary>
     public long? NumberOrNull(string name) => Has(name) ? Number(name) : null;
 
-    /// <summary>0 or 1.</summary>
+    /// <summary>Reads 0 or 1.</summary>
     public bool Flag(string name) => Number(name, max: 1) == 1;
 
-    /// <summary>Milliseconds.</summary>
+    /// <summary>Reads a duration in milliseconds.</summary>
     public TimeSpan Time(string name, TimeSpan min, TimeSpan max) =>
         TimeSpan.FromMilliseconds(Number(name, (long)min.TotalMilliseconds, (long)max.TotalMilliseconds));
 
-    /// <summary>One of some words.</summary>
+    /// <summary>Reads one of the given keywords and returns its meaning.</summary>
     public T Word<T>(string name, ImmutableArray<(string Word, T Meaning)> words)
     {
         var allowed = "one of " + string.Join(", ", words.Select(pair => pair.Word));
@@ -96,7 +92,6 @@ internal sealed class LeadershipFields(AuthorityNote note)
         return words[0].Meaning;
     }
 
-    /// <summary>One incarnation.</summary>
     public Incarnation Incarnation(string name)
     {
         if (Find(name, Entry) is not { } text)
@@ -106,7 +101,7 @@ internal sealed class LeadershipFields(AuthorityNote note)
         return incarnation;
     }
 
-    /// <summary><c>table</c>: the incarnations that somebody knows.</summary>
+    /// <summary>Reads the sender's known incarnations from <c>table</c>.</summary>
     public IncarnationTable Table()
     {
         var allowed = $"at most {LeadershipLists.MaxEntries} entries address=number:id, each address once";
@@ -118,7 +113,6 @@ internal sealed class LeadershipFields(AuthorityNote note)
         return IncarnationTable.Empty;
     }
 
-    /// <summary><c>registers</c>: some registers, as a voter keeps them.</summary>
     public ImmutableArray<Register> Registers()
     {
         const string Allowed = "name=epoch:revision:value, each name once, a value where the revision is not 0";
@@ -130,7 +124,7 @@ internal sealed class LeadershipFields(AuthorityNote note)
         return [];
     }
 
-    /// <summary><c>voters</c> and <c>lease</c>: the set of voters that <c>set</c> names; <see langword="null"/> once anything is wrong.</summary>
+    /// <summary>Reads <c>voters</c> and <c>lease</c>, which must match <c>set</c>. Returns null after any error.</summary>
     public VoterSet? Voters(VoterSetId id)
     {
         const string Allowed = "1 to 7 different addresses";
@@ -148,7 +142,7 @@ internal sealed class LeadershipFields(AuthorityNote note)
     {
         if (voters.Id == id)
             return voters;
-        Wrong("set", Show(id), $"{Show(voters.Id)}, which these voters and this lease make");
+        Wrong("set", Show(id), $"{Show(voters.Id)}, the id of these voters and this lease");
         return null;
 
         static string Show(VoterSetId id) => string.Create(CultureInfo.InvariantCulture, $"{id.Version}:{id.Hash}");

@@ -9,13 +9,13 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Gateway.Links;
 
-/// <summary>Makes of a note that came (actions 60-69 and 49, PROTOCOL.md sections 4.5 and 4.8) what management authority understands.</summary>
+/// <summary>Parses leadership notes (actions 60-69 and 49, PROTOCOL.md sections 4.5 and 4.8). The input is untrusted.</summary>
 internal static class LeadershipMessageReader
 {
-    /// <summary>Reads a note of 60-68 or 49.</summary>
-    /// <param name="note">What came, from anyone.</param>
-    /// <param name="reason">What is wrong with it, for a reply <see cref="FailureCode.BadRequest"/>.</param>
-    /// <returns>The message; <see langword="null"/> when anything is wrong with it.</returns>
+    /// <summary>
+    /// Parses action 60-68 or 49. If the note is invalid, returns null and the reason for a
+    /// <see cref="FailureCode.BadRequest"/>.
+    /// </summary>
     public static LeadershipMessage? Read(AuthorityNote note, out string? reason)
     {
         var fields = new LeadershipFields(note);
@@ -35,14 +35,14 @@ internal static class LeadershipMessageReader
             AuthorityNote.RegisterAction => ReadOfRegisters(fields, from, set),
             _ => null,
         };
-        reason = fields.Reason ?? (message is null ? $"action {note.Action} is none of 49 and 60-68" : null);
+        reason = fields.Reason ?? (message is null ? $"action {note.Action} is not 49 or 60-68" : null);
         return reason is null ? message : null;
     }
 
-    /// <summary>Reads a note of 69.</summary>
-    /// <param name="note">What came, from anyone.</param>
-    /// <param name="reason">What is wrong with it, for a reply <see cref="FailureCode.BadRequest"/>.</param>
-    /// <returns>What a node tells of itself; <see langword="null"/> when anything is wrong with it.</returns>
+    /// <summary>
+    /// Parses a node's status (action 69). If the note is invalid, returns null and the reason for a
+    /// <see cref="FailureCode.BadRequest"/>.
+    /// </summary>
     public static VoterStanding? ReadStanding(AuthorityNote note, out string? reason)
     {
         var fields = new LeadershipFields(note);
@@ -125,25 +125,25 @@ internal static class LeadershipMessageReader
 }
 
 /// <summary>
-/// The lists inside values of actions 60-69 (PROTOCOL.md section 4.5): a table is <c>address=number:id,address=number:id</c>, voters are
-/// <c>address,address</c>. In an address and an id <c>% , =</c> are written <c>%XX</c>; a reader splits first and decodes after.
+/// The list formats of actions 60-69 (PROTOCOL.md section 4.5). A table is <c>address=number:id,address=number:id</c>, and
+/// voters are <c>address,address</c>. In addresses and ids, <c>% , =</c> are escaped as <c>%XX</c>. Split first, then
+/// decode.
 /// </summary>
 internal static class LeadershipLists
 {
-    /// <summary>Most entries of a table.</summary>
+    /// <summary>The maximum number of entries in a table.</summary>
     public const int MaxEntries = 16;
 
-    /// <summary>The highest number of an incarnation, so that those who count on from it have room.</summary>
+    /// <summary>The highest incarnation number. It leaves room to increment without overflow.</summary>
     public const int MaxIncarnation = 1_000_000_000;
 
-    /// <summary>Writes a table; an empty one is empty.</summary>
+    /// <summary>Writes a table. An empty table is an empty string.</summary>
     public static string Write(IncarnationTable table) =>
         string.Join(',', table.Entries.Select(entry => $"{Encode(entry.Key)}={entry.Value.Number.ToString(CultureInfo.InvariantCulture)}:{Encode(entry.Value.Id)}"));
 
-    /// <summary>Writes voters.</summary>
     public static string Write(ImmutableArray<string> voters) => string.Join(',', voters.Select(Encode));
 
-    /// <summary>Reads a table; <see langword="null"/> when it is none, is too long, or names a voter twice.</summary>
+    /// <summary>Reads a table. Returns null if it is malformed, too long, or lists a voter twice.</summary>
     public static IncarnationTable? ReadTable(string text)
     {
         var table = IncarnationTable.Empty;
@@ -164,7 +164,7 @@ internal static class LeadershipLists
         return table;
     }
 
-    /// <summary>Reads voters; <see langword="null"/> when one of them is no address.</summary>
+    /// <summary>Reads voters. Returns null if an address is invalid.</summary>
     public static ImmutableArray<string>? ReadVoters(string text)
     {
         var voters = ImmutableArray.CreateBuilder<string>();
@@ -178,11 +178,7 @@ internal static class LeadershipLists
         return voters.ToImmutable();
     }
 
-    /// <summary>Reads <c>number:id</c>.</summary>
-    /// <param name="text">The text.</param>
-    /// <param name="readId">Reads the id; <see langword="null"/> when it is none.</param>
-    /// <param name="incarnation">What was read.</param>
-    /// <returns>Whether it is one.</returns>
+    /// <summary>Reads <c>number:id</c>. <paramref name="readId"/> parses the id and returns null if it is invalid.</summary>
     public static bool TryReadIncarnation(string text, Func<string, string?> readId, out Incarnation incarnation)
     {
         incarnation = default;
@@ -193,7 +189,7 @@ internal static class LeadershipLists
         return true;
     }
 
-    /// <summary>Reads a whole number of digits alone, from 0 to <paramref name="max"/>.</summary>
+    /// <summary>Reads a digits-only integer from 0 to <paramref name="max"/>.</summary>
     public static bool TryReadNumber(ReadOnlySpan<char> text, long max, out long number)
     {
         number = 0;
@@ -202,16 +198,16 @@ internal static class LeadershipLists
             && number <= max;
     }
 
-    /// <summary>Reads a text that stands in a list, where it must be a name (<see cref="CommandRequest.IsName"/>).</summary>
+    /// <summary>Decodes a list item that must be a name (<see cref="CommandRequest.IsName"/>).</summary>
     public static string? ReadName(string text) => Decode(text) is { } name && CommandRequest.IsName(name) ? name : null;
 
-    /// <summary>Writes a text so that it can stand in a list.</summary>
+    /// <summary>Escapes a list item.</summary>
     public static string Encode(string text) => text
         .Replace("%", "%25", StringComparison.Ordinal)
         .Replace(",", "%2C", StringComparison.Ordinal)
         .Replace("=", "%3D", StringComparison.Ordinal);
 
-    /// <summary>Reads it again; <see langword="null"/> when it is none.</summary>
+    /// <summary>Unescapes a list item. Returns null if it is malformed.</summary>
     public static string? Decode(string text)
     {
         if (!text.Contains('%', StringComparison.Ordinal))

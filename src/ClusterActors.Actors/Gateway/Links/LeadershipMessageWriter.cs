@@ -7,11 +7,12 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Gateway.Links;
 
-/// <summary>Makes a note (actions 60-69 and 49, PROTOCOL.md sections 4.5 and 4.8) of what management authority says to another node.</summary>
+/// <summary>Serializes leadership messages as notes (actions 60-69 and 49, PROTOCOL.md sections 4.5 and 4.8).</summary>
 internal static class LeadershipMessageWriter
 {
-    /// <summary>Writes a message as a note of 60-68 or 49.</summary>
-    /// <exception cref="ArgumentException">It is a <see cref="WorkerRequest.Command"/>, which travels as the command itself.</exception>
+    /// <summary>Writes a message as action 60-68 or 49.</summary>
+    /// <exception cref="ArgumentException">The message is a <see cref="WorkerRequest.Command"/>, which is sent as the
+    /// command itself.</exception>
     public static AuthorityNote Write(LeadershipMessage message) => message switch
     {
         VoterRequest.PreVote ask => Note(60, ask, Number("n", ask.Seq), Number("epoch", ask.Epoch), Number("released", ask.Released)),
@@ -49,10 +50,10 @@ internal static class LeadershipMessageWriter
             Text("to", taken.Run),
             Number("epoch", taken.Epoch),
             Number("promised", taken.Promised)),
-        _ => throw new ArgumentException($"{message.GetType().Name} has no form as a note.", nameof(message)),
+        _ => throw new ArgumentException($"{message.GetType().Name} cannot be written as a note.", nameof(message)),
     };
 
-    /// <summary>Writes what a node tells of itself, as a note of 69.</summary>
+    /// <summary>Writes a node's status as action 69.</summary>
     public static AuthorityNote Write(VoterStanding standing) => Note(
         69,
         new ManagerRun(standing.Address, standing.Run),
@@ -150,14 +151,14 @@ internal static class LeadershipMessageWriter
     private static Parameter Incarnation(string name, Incarnation value) =>
         Text(name, string.Create(CultureInfo.InvariantCulture, $"{value.Number}:{value.Id}"));
 
-    // Rounded up: what is left is over only when it is, and silence is never cut short.
+    // Round up, so that a remaining time is zero only when it has expired and a silent period is never shortened.
     private static Parameter Time(string name, TimeSpan value) => Number(name, (long)Math.Ceiling(value.TotalMilliseconds));
 
     private static TimeSpan Left(TimeSpan time) =>
         TimeSpan.FromTicks(Math.Clamp(time.Ticks, 0, LeadershipSettings.MaxLease.Ticks));
 }
 
-/// <summary>The words of actions 49 and 60-69 (PROTOCOL.md sections 4.8 and 4.5) and what they stand for.</summary>
+/// <summary>The keywords of actions 49 and 60-69 (PROTOCOL.md sections 4.8 and 4.5) and their meanings.</summary>
 internal static class LeadershipWords
 {
     public const string Confirm = "confirm";
@@ -180,7 +181,7 @@ internal static class LeadershipWords
     public static readonly ImmutableArray<(string Word, string Meaning)> RegisterKinds =
         [.. new[] { Read, Write, Settle, Page, Taken }.Select(kind => (kind, kind))];
 
-    /// <summary>Parameter <c>refused</c> of action 64; it is left out for a yes.</summary>
+    /// <summary>Parameter <c>refused</c> of action 64. It is omitted if the request is granted.</summary>
     public static readonly ImmutableArray<(string Word, VoterRefusal Meaning)> Refusals =
     [
         ("not-admitted", VoterRefusal.NotAdmitted),

@@ -12,19 +12,19 @@ using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway.Links;
 
-/// <summary>Who may say what to this server, and by which secrets he proves it (PROTOCOL.md section 6).</summary>
-/// <param name="Security">The secrets, and whether they are asked for.</param>
-/// <param name="CshBBrainPeers">Where existing CshBBrain servers of the fleet are, which cannot prove it.</param>
+/// <summary>Defines which messages need which scope, and which secret proves each scope (PROTOCOL.md section 6).</summary>
+/// <param name="Security">The secrets, and whether they are required.</param>
+/// <param name="CshBBrainPeers">The networks of the fleet's CshBBrain servers, which cannot authenticate.</param>
 internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPNetwork> CshBBrainPeers)
 {
-    /// <summary>Of a fleet without a secret: everybody may say everything.</summary>
+    /// <summary>The policy of a fleet without a secret, which allows everything.</summary>
     public static AccessPolicy Open { get; } = new(
         new SecuritySettings { Secret = null, OperatorSecret = null, ViewerSecret = null, AnonymousView = true, Insecure = true }, []);
 
-    /// <summary>Whether a link must prove what it is before it is treated so.</summary>
+    /// <summary>Whether links must authenticate.</summary>
     public bool AsksForProof => Security.AsksForProof;
 
-    /// <summary>What those know who have a scope; <see langword="null"/> where there is no secret, and for who proves nothing.</summary>
+    /// <summary>Returns the secret of a scope; null if none is configured or the scope is anonymous.</summary>
     public SharedSecret? SecretOf(AccessScope scope) => scope switch
     {
         AccessScope.Node => Security.Secret,
@@ -33,21 +33,20 @@ internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPN
         _ => null,
     };
 
-    /// <summary>By what a server proves who it is; <see langword="null"/> where there is no secret.</summary>
-    /// <param name="node">Its node id.</param>
+    /// <summary>Returns the key with which a node authenticates; null if no secret is configured.</summary>
     public AccessKey? KeyOf(string node) => Security.Secret is { } secret ? new AccessKey(secret, AccessScope.Node, node) : null;
 
     /// <summary>Whether an existing CshBBrain server at this address belongs to the fleet.</summary>
     public bool Knows(IPAddress address) =>
         !AsksForProof || CshBBrainPeers.Any(network => network.Contains(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address));
 
-    /// <summary>Looks at the answer of a server that was dialed.</summary>
-    /// <param name="sent">The request of the handshake.</param>
-    /// <param name="response">The answer.</param>
-    /// <param name="node">Node id of this server.</param>
-    /// <param name="far">The far end.</param>
-    /// <param name="proof">What is to be sent first; <see langword="null"/>: nothing.</param>
-    /// <returns>Why the far end is not to be trusted; <see langword="null"/> when it is.</returns>
+    /// <summary>Verifies the handshake response of a dialed server.</summary>
+    /// <param name="sent">The handshake request.</param>
+    /// <param name="response">The handshake response.</param>
+    /// <param name="node">This server's node id.</param>
+    /// <param name="far">The connection to the peer.</param>
+    /// <param name="proof">The proof to send as the first message, if any.</param>
+    /// <returns>Why the peer is not trusted, or null if it is.</returns>
     public string? WhyNot(HandshakeRequest sent, HandshakeResponse response, string node, Connection far, out AuthenticateRequest? proof)
     {
         proof = null;
@@ -55,20 +54,20 @@ internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPN
         {
             return key.TryAnswer(sent, challenge, far.TlsOutcome?.Binding ?? "", out proof) || !AsksForProof
                 ? null
-                : "it does not know the secret of this server; security.secretFile must hold the same on both";
+                : "it does not know the secret of this server; security.secretFile must contain the same secret on both";
         }
 
         if (response.IsCshBBrain)
-            return Knows(far.Remote.Address) ? null : "it is an existing CshBBrain server, which cannot prove that it belongs to the fleet; compat.peers must name its address";
-        return AsksForProof ? "it does not prove that it belongs to the fleet; security.secretFile must hold the same on both" : null;
+            return Knows(far.Remote.Address) ? null : "it is an existing CshBBrain server, which cannot prove that it belongs to the fleet; compat.peers must list its address";
+        return AsksForProof ? "it does not prove that it belongs to the fleet; security.secretFile must contain the same secret on both" : null;
     }
 
-    /// <summary>The least that who says this must have proven.</summary>
+    /// <summary>Returns the minimum scope required to send a message.</summary>
     public AccessScope Needed(Message message) => message switch
     {
         AllocateRequest { Explain: false } or Reply => AccessScope.Anonymous,
 
-        // Events tell who ordered what, and from where.
+        // Events reveal the sender and source address of commands.
         ViewRequest { Events: > 0 } => AccessScope.Viewer,
         AllocateRequest or ViewRequest => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
         CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest => AccessScope.Operator,
@@ -77,7 +76,9 @@ internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPN
     };
 }
 
-/// <summary>Knows what the far end of an accepted link has proven to be (PROTOCOL.md section 6), and refuses what it may not say here.</summary>
+/// <summary>
+/// Tracks the authenticated scope of an accepted link and refuses unauthorized messages (PROTOCOL.md section 6).
+/// </summary>
 internal sealed class LinkAuthenticator(RequestContext context, Connection connection, ILoggingAdapter log, LogThrottle throttle)
 {
     private readonly AccessPolicy _policy = context.Settings.Access;
@@ -86,18 +87,17 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     private bool _isCshBBrain;
     private bool _hasTried;
 
-    /// <summary>What the answer to the handshake says about it; <see langword="null"/>: nothing.</summary>
+    /// <summary>The challenge to send in the handshake response, if any.</summary>
     public AccessChallenge? Challenge { get; private set; }
 
-    /// <summary>Whether it is a server of this fleet, as far as that has to be proven.</summary>
+    /// <summary>Whether the peer counts as a server of this fleet. Always true if authentication is off.</summary>
     public bool IsNode => _scope == AccessScope.Node;
 
-    /// <summary>Whether the far end has proven nothing where proofs are asked for.</summary>
+    /// <summary>Whether authentication is on and the peer has not authenticated.</summary>
     public bool IsAnonymous => _scope == AccessScope.Anonymous;
 
     private string Binding => connection.TlsOutcome?.Binding ?? "";
 
-    /// <summary>The far end has shaken hands.</summary>
     public void HandleHandshake(HandshakeRequest request)
     {
         _request = request;
@@ -105,28 +105,28 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
         if (_isCshBBrain && _policy.Knows(connection.Remote.Address))
             _scope = AccessScope.Node;
         else if (_isCshBBrain)
-            log.Warning("The CshBBrain server at {Remote} is not taken for one of this fleet: compat.peers does not name its address", connection.Remote);
+            log.Warning("The CshBBrain server at {Remote} is not accepted as a member of this fleet: compat.peers does not list its address", connection.Remote);
         if (_policy.SecretOf(request.Auth) is not { } secret)
             return;
         var nonce = AccessProof.CreateNonce();
         Challenge = new AccessChallenge(nonce, AccessProof.OfListener(secret, request.Key, nonce, Binding));
     }
 
-    /// <summary>Answers a proof. Each link has one try.</summary>
+    /// <summary>Verifies a proof and replies. Each link gets one attempt.</summary>
     public void CheckProof(AuthenticateRequest proof)
     {
         var reason = WhyNot(proof);
         _hasTried = true;
         if (reason is null && proof.Scope > _scope)
             _scope = proof.Scope;
-        var reply = reason is null ? Reply.Done() : Reply.Failed(FailureCode.NotAuthorized, $"the proof is not taken: {reason}");
+        var reply = reason is null ? Reply.Done() : Reply.Failed(FailureCode.NotAuthorized, $"authentication failed: {reason}");
         connection.Output.WriteMessage(reply with { Seq = proof.Seq });
     }
 
-    /// <summary>Refuses what the far end may not say here; what is an order is noted in the log.</summary>
-    /// <param name="message">What it said.</param>
-    /// <param name="goodbye">Why the link is to be closed, where more of the same would follow.</param>
-    /// <returns>Whether it is refused.</returns>
+    /// <summary>Refuses an unauthorized message, and audits it if it is a command.</summary>
+    /// <param name="message">The received message.</param>
+    /// <param name="goodbye">The reason to close the link, set if more such messages would follow.</param>
+    /// <returns>Whether the message was refused.</returns>
     public bool Refuses(Message message, out string? goodbye)
     {
         goodbye = null;
@@ -138,7 +138,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
         if (IsOrder(message))
             Audit(message, reason);
 
-        // An existing CshBBrain server never comes back (section 5).
+        // A CshBBrain server never reconnects (PROTOCOL.md section 5), so its link stays open.
         else if (isUnproven && needed == AccessScope.Node && !_isCshBBrain)
             throttle.Log(log, LogLevel.InfoLevel, $"server {connection.Remote.Address}", "Refused the server at {Remote}: {Reason}", connection.Remote, goodbye = reason);
         return true;
@@ -149,20 +149,20 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
 
     private static string WhatIsMissing(AccessScope needed) => needed switch
     {
-        AccessScope.Node => "only a server of this fleet may say this; it proves that it is one by security.secretFile",
-        AccessScope.Operator => "only an operator may ask for this; he proves that he is one by the secret of the operators (--secret-file)",
-        _ => "the fleet is shown only to who proves that he may see it, by a secret (--secret-file)",
+        AccessScope.Node => "only a server of this fleet may send this message; authenticate with the secret in security.secretFile",
+        AccessScope.Operator => "only an operator may send this request; authenticate with the operator secret (--secret-file)",
+        _ => "viewing the fleet requires authentication; provide a secret (--secret-file)",
     };
 
-    /// <summary>What is not for this port, or not for an existing CshBBrain server, whatever it has proven.</summary>
+    /// <summary>Returns why a message is not allowed on this port or from a CshBBrain server, regardless of scope.</summary>
     private string? WhyNotHere(Message message) => message switch
     {
-        _ when IsOrder(message) && !context.IsClusterPort => "commands are not taken on a business port; send them to the cluster port of a manager",
-        _ when IsOrder(message) && _isCshBBrain => "an existing CshBBrain server may report and be commanded, and may not command others",
-        ClusterQuery when !context.IsClusterPort => "this is asked on the cluster port of a server",
+        _ when IsOrder(message) && !context.IsClusterPort => "commands are not accepted on a client port; send them to the cluster port of a manager",
+        _ when IsOrder(message) && _isCshBBrain => "an existing CshBBrain server may send reports and receive commands, but may not send commands",
+        ClusterQuery when !context.IsClusterPort => "send this query to the cluster port of a server",
         RegisterRequest when !context.IsClusterPort || _isCshBBrain || context.Authority is null =>
-            "registers are for servers, on the cluster port of the holder of management authority",
-        ExchangeRequest when !context.IsClusterPort => "business data is exchanged over the cluster port",
+            "registers are available only to servers, on the leader's cluster port",
+        ExchangeRequest when !context.IsClusterPort => "handler data is exchanged only over the cluster port",
         BackupStreamRequest when _isCshBBrain => "an existing CshBBrain server has no backups",
         _ => null,
     };
@@ -170,11 +170,11 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     private string? WhyNot(AuthenticateRequest proof)
     {
         if (_hasTried)
-            return "there was one on this link before";
+            return "this link has already sent a proof";
         if (Challenge is null || _request!.Auth != proof.Scope)
-            return "the handshake did not ask for it (Auth), or this server has no such secret";
+            return "the handshake did not request this scope (Auth), or this server has no secret for it";
         var expected = AccessProof.OfDialer(_policy.SecretOf(proof.Scope)!, proof.Scope, _request.Key, Challenge.Nonce, proof.Node, Binding);
-        return AccessProof.AreEqual(proof.Proof, expected) ? null : "who knows the secret would have given another";
+        return AccessProof.AreEqual(proof.Proof, expected) ? null : "the proof does not match the secret";
     }
 
     private void Audit(Message order, string reason)

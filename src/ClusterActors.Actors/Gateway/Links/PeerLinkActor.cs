@@ -9,8 +9,8 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// A link this node dialed to another worker for backup messages (PROTOCOL.md section 4.10): shakes hands, asks for the stream of one origin, and
-/// belongs to its owner once that is granted.
+/// A replication link that this node dialed to another worker (PROTOCOL.md section 4.10). It performs the handshake and
+/// requests the stream of one store. Once that is granted, it delivers messages to the actor that uses the stream.
 /// </summary>
 internal sealed class PeerLinkActor : DialedActor
 {
@@ -19,28 +19,27 @@ internal sealed class PeerLinkActor : DialedActor
     private bool _granted;
 
     public PeerLinkActor(Connection connection, GatewaySettings settings, PeerLinkCommands.Dial dial, IActorRef owner, IActorRef dialer)
-        : base(connection, settings, settings.ToPeer(), "the far end", dialer)
+        : base(connection, settings, settings.ToPeer(), "the peer", dialer)
     {
         _dial = dial;
         _owner = owner;
     }
 
-    /// <param name="connection">The connection.</param>
-    /// <param name="settings">Limits and times.</param>
-    /// <param name="dial">What is wanted.</param>
-    /// <param name="owner">Hears <see cref="PeerLinkEvents"/> once the link is open.</param>
-    /// <param name="dialer">Hears <see cref="LinkEvents"/>.</param>
+    /// <summary>
+    /// <paramref name="owner"/> receives <see cref="PeerLinkEvents"/> once the link is open. <paramref name="dialer"/>
+    /// receives <see cref="LinkEvents"/>.
+    /// </summary>
     public static Props Props(Connection connection, GatewaySettings settings, PeerLinkCommands.Dial dial, IActorRef owner, IActorRef dialer) =>
         Akka.Actor.Props.Create(() => new PeerLinkActor(connection, settings, dial, owner, dialer));
 
-    // Before the stream is granted there is a deadline, and with it silence is looked for.
+    // A deadline detects a silent peer until the stream is granted, and the stream does so afterwards.
     protected override bool ProbesIdle => false;
 
     protected override void OnAnswered(HandshakeResponse response)
     {
         if (response.IsCshBBrain)
         {
-            Refused("an existing CshBBrain server keeps no copies");
+            Refused("an existing CshBBrain server stores no replicas");
             return;
         }
 
@@ -79,10 +78,10 @@ internal sealed class PeerLinkActor : DialedActor
 }
 
 /// <summary>
-/// Counts what has come on a link and is not dealt with, so that an owner that is slow stops the far end and not this node's memory. The link adds on its
-/// loop; the owner gives back on its own thread, and wakes the link only if that has stopped reading.
+/// Counts a link's unprocessed bytes, so that a slow consumer applies backpressure to the peer instead of filling memory.
+/// The link adds bytes on its event loop. The consumer releases them on its own thread, and wakes the link only if it has
+/// stopped reading.
 /// </summary>
-/// <param name="link">The link's actor.</param>
 internal sealed class PeerIntake(IActorRef link)
 {
     private const int Most = 8 * 1024 * 1024;
@@ -90,19 +89,20 @@ internal sealed class PeerIntake(IActorRef link)
     private long _bytes;
     private int _isFull;
 
-    /// <summary>Something has come.</summary>
-    /// <returns>Whether there is room for more; if not, the link is told <see cref="PeerLinkCommands.ReadOn"/> once half of it is free.</returns>
+    /// <summary>Counts received bytes.</summary>
+    /// <returns>Whether there is room for more. If not, the link receives <see cref="PeerLinkCommands.ReadOn"/> once half is
+    /// free.</returns>
     public bool TryAdd(int bytes)
     {
         if (Interlocked.Add(ref _bytes, bytes) <= Most)
             return true;
 
-        // Whoever gives back after this line sees the flag; what was given back before is seen below.
+        // A release after this line sees the flag. A release before it is seen by the read below.
         Interlocked.Exchange(ref _isFull, 1);
         return MayReadOn(Interlocked.Read(ref _bytes));
     }
 
-    /// <summary>Something is dealt with.</summary>
+    /// <summary>Releases bytes that have been processed.</summary>
     public void GiveBack(int bytes)
     {
         if (MayReadOn(Interlocked.Add(ref _bytes, -bytes)))
@@ -113,14 +113,12 @@ internal sealed class PeerIntake(IActorRef link)
 }
 
 /// <summary>
-/// The backup messages of one link, in both directions (PROTOCOL.md section 4.10).
+/// Sends and receives the replication messages of one link (PROTOCOL.md section 4.10). <paramref name="owner"/> receives
+/// <see cref="PeerLinkEvents"/>.
 /// </summary>
-/// <param name="connection">The link's connection.</param>
-/// <param name="link">The link's actor.</param>
-/// <param name="owner">Hears <see cref="PeerLinkEvents"/>.</param>
 internal sealed class PeerStream(Connection connection, IActorRef link, IActorRef owner)
 {
-    // An owner may have 16 MiB of records under way; small ones weigh twice as much with their parameters.
+    // A primary may have 16 MiB of records in flight. Parameters double the size of small records.
     private const int MostPending = 2 * BackupMessage.MaxBytes;
 
     private readonly BackupMessageReader _reader = new();
@@ -128,21 +126,22 @@ internal sealed class PeerStream(Connection connection, IActorRef link, IActorRe
     private readonly PeerIntake _intake = new(link);
     private bool _ended;
 
-    /// <summary>Whether the owner has so much to deal with that nothing more is read.</summary>
+    /// <summary>Whether reading is paused because the consumer's backlog is full.</summary>
     public bool IsFull { get; private set; }
 
-    /// <summary>Bounds of a connection that carries such a stream.</summary>
-    /// <param name="usual">Those of every connection.</param>
-    /// <param name="timeout">How long the far end may read nothing.</param>
+    /// <summary>
+    /// Returns the connection limits for a stream. <paramref name="timeout"/> is how long the peer may go without reading.
+    /// </summary>
     public static ConnectionSettings Bounds(ConnectionSettings usual, TimeSpan timeout) =>
         usual with { OutputHighWater = MostPending, OutputLimit = MostPending, SlowConsumerTimeout = timeout, CountsInTotals = false };
 
-    /// <summary>Hands a message to the owner.</summary>
-    /// <returns>What is wrong with it, if anything: the link is to be closed then.</returns>
+    /// <summary>
+    /// Delivers a message to the consumer. Returns an error if the message is invalid; the link must then be closed.
+    /// </summary>
     public string? Deliver(FrameEventKind kind, ReadOnlySpan<byte> payload)
     {
         BackupMessage? message = null;
-        var reason = "this link carries backup messages, which are binary, and no text";
+        var reason = "this link accepts only binary backup messages, not text";
         if (kind == FrameEventKind.Text || _reader.Read(payload, out message, out reason) == ReadStatus.Violation)
             return reason;
 
@@ -151,21 +150,21 @@ internal sealed class PeerStream(Connection connection, IActorRef link, IActorRe
         return null;
     }
 
-    /// <summary>The owner has dealt with enough of what came.</summary>
+    /// <summary>Resumes reading after the consumer has caught up.</summary>
     public void ReadOn()
     {
         IsFull = false;
         connection.ResumeReading();
     }
 
-    /// <summary>Sends a message, unless the link is ending.</summary>
+    /// <summary>Sends a message, unless the link is closing.</summary>
     public void Send(BackupMessage message)
     {
         if (!_ended && !connection.IsClosing)
             _writer.Write(connection.Output, message);
     }
 
-    /// <summary>The link is over; said to the owner once.</summary>
+    /// <summary>Notifies the consumer, once, that the link has closed.</summary>
     public void End(string reason)
     {
         if (_ended)

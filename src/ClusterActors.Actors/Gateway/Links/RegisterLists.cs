@@ -11,12 +11,12 @@ namespace ClusterActors.Actors.Gateway.Links;
 /// </summary>
 internal static class RegisterLists
 {
-    /// <summary>Writes them; none is empty.</summary>
+    /// <summary>Writes registers. An empty list is an empty string.</summary>
     public static string Write(ImmutableArray<Register> registers) => string.Join(',', registers.Select(register => string.Create(
         CultureInfo.InvariantCulture,
         $"{LeadershipLists.Encode(register.Name)}={register.Epoch}:{register.Revision}:{LeadershipLists.Encode(register.Value ?? "")}")));
 
-    /// <summary>Reads them; <see langword="null"/> when one of them is none, or stands there twice.</summary>
+    /// <summary>Reads registers. Returns null if one is malformed or listed twice.</summary>
     public static ImmutableArray<Register>? Read(string text)
     {
         if (text.Length == 0)
@@ -58,12 +58,11 @@ internal static class WorkerLists
     private const string Settled = "settled";
     private const string Workers = "workers";
 
-    /// <summary>The reply.</summary>
     public static Reply Write(bool settled, IEnumerable<LivingWorker> workers) => Reply.Done(
         new Parameter(Settled, settled ? "1" : "0"),
         new Parameter(Workers, string.Join(',', workers.Select(worker => $"{LeadershipLists.Encode(worker.Node)}={LeadershipLists.Encode(worker.Address)}"))));
 
-    /// <summary>Reads a reply that is done; <see langword="null"/> when anything is wrong with it.</summary>
+    /// <summary>Reads a successful reply. Returns null if it is malformed.</summary>
     public static (bool Settled, ImmutableArray<LivingWorker> Workers)? Read(Reply reply)
     {
         if (reply.Find(Settled) is not ("0" or "1") || reply.Find(Workers) is not { } text)

@@ -6,20 +6,22 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// The reports that the links of one lane have for the manager. The first one after a pause goes at once; those that come within some milliseconds behind it
-/// go together, since waking the manager for each report of ten thousand workers costs more than all else that is done for it.
+/// Batches the reports that one lane's links pass to the manager. The first report is sent immediately and starts a pause.
+/// Reports that arrive during the pause are sent together, because with ten thousand workers, waking the manager for each
+/// report costs more than processing it.
 /// </summary>
-/// <remarks>Used on the thread of the lane alone. The link whose report begins a pause ends it: after <see cref="Pause"/>, or with itself.</remarks>
+/// <remarks>
+/// Used only on the lane's thread. The link that starts a pause ends it, after <see cref="Pause"/> or when it stops.
+/// </remarks>
 internal sealed class ReportOutbox
 {
-    /// <summary>The longest that a report waits for others.</summary>
+    /// <summary>The maximum time that a report waits in a batch.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly List<ManagerEvents.ReportFrom> _gathered = [];
     private bool _isPausing;
 
-    /// <summary>Hands on a report, now or with those that follow.</summary>
-    /// <returns>Whether a pause begins with it.</returns>
+    /// <summary>Sends a report or adds it to the batch. Returns true if it starts a pause.</summary>
     public bool Add(IActorRef manager, ManagerEvents.ServerReported report, IActorRef link)
     {
         if (_isPausing)
@@ -32,14 +34,14 @@ internal sealed class ReportOutbox
         return _isPausing = true;
     }
 
-    /// <summary>The pause is over.</summary>
+    /// <summary>Ends the pause and sends the batch.</summary>
     public void EndPause(IActorRef manager)
     {
         _isPausing = false;
         SendGathered(manager);
     }
 
-    /// <summary>Hands on what was gathered, so that what is said next comes behind it.</summary>
+    /// <summary>Sends the batch, so that the next message to the manager cannot overtake it.</summary>
     public void SendGathered(IActorRef manager)
     {
         if (_gathered is [var (report, link)])
@@ -55,6 +57,5 @@ internal sealed class ReportOutboxes
 {
     private readonly ConcurrentDictionary<int, ReportOutbox> _ofLanes = new();
 
-    /// <summary>The one of a lane.</summary>
     public ReportOutbox Of(int lane) => _ofLanes.GetOrAdd(lane, static _ => new ReportOutbox());
 }

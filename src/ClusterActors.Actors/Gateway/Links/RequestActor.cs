@@ -15,34 +15,34 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// An accepted connection that carries requests for the manager: a link to the cluster port (PROTOCOL.md sections 1 to 5), or a
-/// client of a manager-only server's business port (section 7). Each request is answered once and in order. On a link that reports,
-/// commands of the manager go the other way (section 4.4), one at a time.
+/// An accepted connection that carries requests for the manager: a link to the cluster port (PROTOCOL.md sections 1 to 5),
+/// or a client on the client port of a manager-only server (section 7). Each request gets one reply, in order. On a
+/// reporting link the manager's commands travel in the other direction, one at a time (section 4.4).
 /// </summary>
 internal sealed class RequestActor : AcceptedActor, IWithTimers
 {
-    /// <summary>The next report may be handed on now.</summary>
+    /// <summary>The next report may be forwarded now.</summary>
     private sealed record ReportDue : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static ReportDue Instance { get; } = new();
     }
 
-    /// <summary>Reports of other links were to wait for a moment, and that is over.</summary>
+    /// <summary>The batching pause that this link started has ended.</summary>
     private sealed record PauseOver : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static PauseOver Instance { get; } = new();
     }
 
-    /// <summary>Nothing has come on the link since it was opened.</summary>
+    /// <summary>The link has received nothing since it was opened.</summary>
     private sealed record StillSilent : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static StillSilent Instance { get; } = new();
     }
 
-    // Old clients open a link in the same way and ask at once.
+    // Old clients open a link in the same way as a Java server, but send a request immediately.
     private static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(1);
 
-    // The longest that who proves nothing may ask for: an allocation with a key of 256 characters and 16 workers to avoid, all of it written in escapes.
+    // The largest anonymous request: an allocation with a 256-character key and 16 workers to avoid, fully escaped.
     private const int MostUnproven = 16 * 1024;
 
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(10);
@@ -82,10 +82,12 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    // Whoever has reported here has reported to a manager.
+    // Not null once the link has reported, because only a manager accepts reports.
     private IActorRef Manager => _context.Manager.Current!;
 
-    /// <summary>The manager, to be told something that must not overtake a report.</summary>
+    /// <summary>
+    /// Flushes the batched reports and returns the manager. Use it for messages that must not overtake a report.
+    /// </summary>
     private IActorRef ManagerAfterReports
     {
         get
@@ -100,7 +102,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
 
     protected override bool IsBusy => _desk.IsWaiting || _exchanges.IsWaiting;
 
-    // An existing CshBBrain server is silent for a minute at first and chokes on a ping (PROTOCOL.md section 5).
+    // A CshBBrain server is silent for its first minute and fails on a ping (PROTOCOL.md section 5).
     protected override bool ProbesIdle => _server?.Kind != PeerKind.CshBBrain;
 
     protected override int MaxMessageBytes => _access.IsAnonymous ? Math.Min(MostUnproven, Settings.MaxMessageBytes) : Settings.MaxMessageBytes;
@@ -131,7 +133,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
 
     protected override void OnOpeningRefused(bool late, string reason)
     {
-        // Other servers read the refusal and dial again; an existing CshBBrain server does neither.
+        // Other servers read the refusal and reconnect. A CshBBrain server does neither.
         if (late && _relay is not null)
         {
             const string Line = "Refused a connection from {Remote} to port {Port}: {Reason}. If it is an existing CshBBrain (Java) server, restart it: it does not dial again by itself";
@@ -164,7 +166,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
 
     protected override void OnReadEnd() => HandOnReport();
 
-    // At once, since a far end that is slow to close its side must not be allocated to until it has.
+    // Notify the manager immediately, so that no client is allocated to a peer that is slow to finish closing.
     protected override void OnFarEndClosed()
     {
         HandOnReport();
@@ -271,7 +273,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
     {
         _relay!.Add(report.Report);
 
-        // They do not look at the answer, and the oldest of them fail for good at the next frame behind it (PROTOCOL.md section 5).
+        // Java servers ignore the reply, and the oldest versions fail permanently at the frame after it (PROTOCOL.md section 5).
         if (_warning is { } warning)
             Connection.Output.WriteMessage(Reply.Failed(FailureCode.DuplicateNode, warning) with { Seq = report.Seq });
         else if (!_isJava || report.Seq is not null)
@@ -281,11 +283,11 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
 
     private void Send(CommandRequest command)
     {
-        // The manager hears of the end of a link, and knows then that no reply comes.
+        // The manager is notified when the link closes, and then expects no reply.
         if (!IsOpen || Connection.IsClosing || _toldClosed)
             return;
 
-        // The last look before it leaves: this process may have slept since it was decided.
+        // The final check before sending (A4). The process may have been paused since the decision.
         if (!_context.Gate.MayAct(command.Epoch))
         {
             Manager.Tell(new ManagerEvents.CommandAnswered(_server!.Link, LeadershipReplies.NotAuthority(_context.Gate) with { Seq = command.Seq }));
@@ -309,13 +311,13 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
     {
         if (_command is not { } command || _toldClosed || (command.Seq is { } seq && seq != reply.Seq))
         {
-            Log.Debug("A reply on link {Link} answers nothing that was asked", _server!.Link);
+            Log.Debug("A reply on link {Link} matches no pending command", _server!.Link);
             return;
         }
 
         _command = null;
 
-        // A report from before the change must not come after the news of it.
+        // A report from before the command must not arrive after the command's result.
         if (_relay!.Hurry() is { } report)
             ManagerAfterReports.Tell(new ManagerEvents.ServerReported(_server!, report));
         ManagerAfterReports.Tell(new ManagerEvents.CommandAnswered(_server!.Link, reply));
@@ -369,7 +371,8 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
         Connection.ResumeReading();
         CloseWhenIdle();
 
-        // Not with the end of the round: what the gate has let pass must not lie here when the process is stopped (A4).
+        // Flush now, not at the end of the loop iteration. What passed the gate must not be buffered if the process is
+        // paused (A4).
         if (answer is ManagerQueries.AllocationGranted)
             Connection.FlushOutput();
         return true;
@@ -386,11 +389,11 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
         if (request is BackupStreamRequest && _isUsed)
         {
             Connection.Output.WriteMessage(
-                Reply.Failed(FailureCode.NotAuthorized, "a link for backups carries nothing else; open one for it") with { Seq = request.Seq });
+                Reply.Failed(FailureCode.NotAuthorized, "a link for backups cannot carry other messages; open a new link for the backup stream") with { Seq = request.Seq });
             return;
         }
 
-        // What the link said before its question is known when that is answered.
+        // The manager must see this link's earlier reports before it answers the request.
         HandOnReport();
         if (_context.Manager.Current is { } manager)
             _reports.SendGathered(manager);
@@ -403,7 +406,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
 
     private void Refuse(ManagerEvents.ReportRefused refused)
     {
-        // An existing CshBBrain server would never come back (PROTOCOL.md section 5); its next report is another chance.
+        // A CshBBrain server would never reconnect (PROTOCOL.md section 5), so keep the link and wait for its next report.
         if (_server!.Kind == PeerKind.CshBBrain)
         {
             Log.Debug("A report on link {Link} was refused: {Reason}", refused.Link, refused.Reason);
@@ -416,20 +419,19 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
     }
 }
 
-/// <summary>What every connection that carries requests for the manager shares.</summary>
-/// <param name="Settings">Limits and times.</param>
-/// <param name="Manager">The manager of this node, when it is one or becomes one.</param>
-/// <param name="Places">How many such connections may be open at once.</param>
-/// <param name="IsClusterPort">
-/// The cluster port takes reports and no HTTP; the business port of a manager-only server takes HTTP and no reports.
-/// </param>
-/// <param name="Time">Clock.</param>
-/// <param name="Gate">Says at any moment whether this node may act as holder of management authority.</param>
-/// <param name="Authority">The authority of this node; null for a lone server.</param>
-/// <param name="Cluster">What to answer when this node is asked which Akka.Cluster lives.</param>
-/// <param name="Gateway">Hears <see cref="GatewayEvents.ClusterTold"/>.</param>
-/// <param name="Backup">Hears <see cref="PeerLinkEvents.Offered"/>; null where no copies are kept.</param>
-/// <param name="Exchange">Hears <see cref="ExchangeLinkEvents.Came"/>; null where no business code runs.</param>
+/// <summary>The dependencies shared by all connections that carry requests for the manager.</summary>
+/// <param name="Settings">Limits and timeouts.</param>
+/// <param name="Manager">This node's manager, which can be started on demand.</param>
+/// <param name="Places">Limits the number of concurrent connections.</param>
+/// <param name="IsClusterPort">The cluster port accepts reports but not HTTP. A manager-only server's client port does the
+/// reverse.</param>
+/// <param name="Time">The clock.</param>
+/// <param name="Gate">Checks whether this node may act as leader.</param>
+/// <param name="Authority">The leadership actor; null for a standalone server.</param>
+/// <param name="Cluster">The reply to a query for the running Akka.Cluster.</param>
+/// <param name="Gateway">Receives <see cref="GatewayEvents.ClusterTold"/>.</param>
+/// <param name="Backup">Receives <see cref="PeerLinkEvents.Offered"/>; null if this node stores no replicas.</param>
+/// <param name="Exchange">Receives <see cref="ExchangeLinkEvents.Came"/>; null if this node runs no handler.</param>
 internal sealed record RequestContext(
     GatewaySettings Settings,
     ManagerOnDemand Manager,
@@ -443,9 +445,9 @@ internal sealed record RequestContext(
     IActorRef? Backup,
     IActorRef? Exchange)
 {
-    /// <summary>How clients of the business port are encrypted; <see langword="null"/>: not at all.</summary>
+    /// <summary>The TLS settings of the client port; null without TLS.</summary>
     public PortTls? Tls { get; init; }
 
-    /// <summary>What links have for the manager.</summary>
+    /// <summary>The report batches for the manager.</summary>
     public ReportOutboxes Reports { get; } = new();
 }

@@ -11,13 +11,13 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// The link of a server that is manager and worker to itself: both ends of it, without a connection. Reports of the worker go to the manager, commands of the
-/// manager to the worker, and what this server asks the holder of management authority to itself. States: Linked (left by <see cref="LinkEvents.Leave"/>) and
-/// Leaving (ends with the actor, once the worker has answered every command).
+/// The in-process link of a server that is both manager and worker. It passes reports to the manager, commands to the
+/// worker, and this server's requests for the leader to this server itself.
 /// </summary>
+/// <remarks>After <see cref="LinkEvents.Leave"/> it stops as soon as the worker has replied to every command.</remarks>
 internal sealed class SelfLinkActor : UntypedActor, IWithTimers
 {
-    /// <summary>The next report may be handed on now.</summary>
+    /// <summary>The next report may be forwarded now.</summary>
     private sealed record ReportDue : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static ReportDue Instance { get; } = new();
@@ -51,13 +51,13 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <param name="address">Where this server would dial itself: by that it is called in the log.</param>
-    /// <param name="name">Its name among the voters.</param>
-    /// <param name="plan">The gateway, with a manager and an authority.</param>
+    /// <param name="address">The address at which this server would dial itself. Used in the log.</param>
+    /// <param name="name">This server's name among the voters.</param>
+    /// <param name="plan">The gateway's options. They must include a manager and a leadership actor.</param>
     public static Props Props(HostAndPort address, string name, GatewayPlan plan) =>
         Akka.Actor.Props.Create(() => new SelfLinkActor(address, name, plan));
 
-    // A question that fails is not answered, and given up by who asked.
+    // A failed request gets no reply, and its caller times out.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
     protected override void PreStart()
@@ -134,7 +134,7 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
         {
             _registers.IsSecond = taken.IsSecond;
             if (taken.Warning is { } warning)
-                _log.Warning("The manager at {Remote} says: {Reason}", _address, Wording.Quote(warning, Wording.SentenceCharacters));
+                _log.Warning("The manager at {Remote} reports: {Reason}", _address, Wording.Quote(warning, Wording.SentenceCharacters));
         }
         else if (receipt is ManagerEvents.ReportRefused refused)
         {
@@ -147,11 +147,11 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
 
     private void Send(CommandRequest command)
     {
-        // The manager hears of the end of the link, and knows then that no reply comes.
+        // The manager is notified when the link closes, and then expects no reply.
         if (_isLeaving)
             return;
 
-        // The last look before it leaves: this process may have slept since it was decided.
+        // The final check before sending (A4). The process may have been paused since the decision.
         if (!_plan.Gate.MayAct(command.Epoch))
         {
             _manager.Tell(new ManagerEvents.CommandAnswered(_server.Link, LeadershipReplies.NotAuthority(_plan.Gate) with { Seq = command.Seq }));
@@ -164,7 +164,7 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
 
     private void HandleAnswer(Reply reply)
     {
-        // A report from before the change must not come after the news of it.
+        // A report from before the command must not arrive after the command's result.
         if (_relay.Hurry() is { } report)
             _manager.Tell(new ManagerEvents.ServerReported(_server, report));
         _manager.Tell(new ManagerEvents.CommandAnswered(_server.Link, reply));
@@ -189,8 +189,8 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
 }
 
 /// <summary>
-/// Asks the manager of this node one question of this node, and answers as a link to another server does. It ends with the answer, or when who asked has given
-/// up.
+/// Sends one request from this node to its own manager and replies as a remote link would. It stops after the reply or the
+/// caller's timeout.
 /// </summary>
 internal sealed class OwnQuestionActor : UntypedActor
 {
@@ -207,10 +207,10 @@ internal sealed class OwnQuestionActor : UntypedActor
         _gate = gate;
     }
 
-    /// <param name="ask">The question, and who asks.</param>
-    /// <param name="from">Address of this server.</param>
-    /// <param name="manager">The manager of this node.</param>
-    /// <param name="gate">Says whether the answer may still leave.</param>
+    /// <param name="ask">The request and its caller.</param>
+    /// <param name="from">This server's address.</param>
+    /// <param name="manager">This node's manager.</param>
+    /// <param name="gate">Checks whether the reply may still be sent.</param>
     public static Props Props(LinkEvents.Ask ask, string from, IActorRef manager, LeadershipGate gate) =>
         Akka.Actor.Props.Create(() => new OwnQuestionActor(ask, from, manager, gate));
 
@@ -223,7 +223,7 @@ internal sealed class OwnQuestionActor : UntypedActor
         }
         else
         {
-            Answer(Reply.Failed(FailureCode.UnknownAction, "this server is not asked this") with { Seq = _ask.Request.Seq });
+            Answer(Reply.Failed(FailureCode.UnknownAction, "this server does not support this request") with { Seq = _ask.Request.Seq });
         }
     }
 

@@ -12,21 +12,21 @@ using Google.Protobuf;
 
 namespace ClusterActors.Actors.Gateway.Remote;
 
-/// <summary>One connection between two members, as Akka.Remote wants it: messages, each behind its length in four bytes, the lowest first.</summary>
+/// <summary>An Akka.Remote connection between two members. Each message has a four-byte little-endian length prefix.</summary>
 internal sealed class FleetAssociation : AssociationHandle
 {
     private const int LengthBytes = 4;
 
-    /// <summary>Messages that wait to be sent at most; Akka keeps further ones until there is room.</summary>
+    /// <summary>The capacity of the send queue. Akka buffers further messages until there is room.</summary>
     private const int MostWaiting = 1000;
 
-    /// <summary>Bytes from which what waits is no longer put together.</summary>
+    /// <summary>Queued messages are batched into one write until it reaches this size in bytes.</summary>
     private const int FullWrite = 16 * 1024;
 
-    /// <summary>Akka takes a new connection over at once, or never, when it has given up meanwhile.</summary>
+    /// <summary>Akka attaches its listener to a new connection immediately, or never if it has given up meanwhile.</summary>
     private static readonly TimeSpan TakeoverLimit = TimeSpan.FromSeconds(15);
 
-    /// <summary>Time in which both ends close after one has begun to.</summary>
+    /// <summary>The time allowed for both sides to close after one has started.</summary>
     private static readonly TimeSpan GoodbyeLimit = TimeSpan.FromSeconds(2);
 
     private readonly Socket _socket;
@@ -35,11 +35,6 @@ internal sealed class FleetAssociation : AssociationHandle
     private readonly Channel<ByteString> _output = Channel.CreateBounded<ByteString>(new BoundedChannelOptions(MostWaiting) { SingleReader = true });
     private readonly TaskCompletionSource _leaving = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <param name="socket">The connection.</param>
-    /// <param name="stream">TLS on it, proven.</param>
-    /// <param name="local">This member.</param>
-    /// <param name="remote">The other one.</param>
-    /// <param name="maxBytes">Longest message that is taken.</param>
     public FleetAssociation(Socket socket, SslStream stream, Address local, Address remote, int maxBytes)
         : base(local, remote)
     {
@@ -50,7 +45,7 @@ internal sealed class FleetAssociation : AssociationHandle
 
     public override bool Write(ByteString payload) => _output.Writer.TryWrite(payload);
 
-    /// <summary>What was written before is still sent.</summary>
+    /// <summary>Closes the connection after sending the queued messages.</summary>
     [Obsolete("Akka calls the one that takes a reason, which calls this one.")]
     public override void Disassociate()
     {
@@ -58,7 +53,7 @@ internal sealed class FleetAssociation : AssociationHandle
         _leaving.TrySetResult();
     }
 
-    /// <summary>Moves messages until one end closes.</summary>
+    /// <summary>Sends and receives messages until one side closes.</summary>
     public async Task RunAsync()
     {
         var (sending, receiving) = (SendAsync(), ReceiveAsync());
@@ -70,7 +65,7 @@ internal sealed class FleetAssociation : AssociationHandle
         }
         catch (TimeoutException)
         {
-            // The far end takes nothing any more, or does not close.
+            // The peer has stopped reading or does not close.
         }
         finally
         {
@@ -99,7 +94,7 @@ internal sealed class FleetAssociation : AssociationHandle
                 await _stream.WriteAsync(buffer.WrittenMemory).ConfigureAwait(false);
             }
 
-            // Closed outright, the connection would be reset by what the far end still sends, and lose what is on its way there.
+            // Only half-close. After a full close, further data from the peer would reset the connection and lose data in flight.
             _socket.Shutdown(SocketShutdown.Send);
         }
         catch (Exception failure) when (IsEnd(failure))
@@ -119,7 +114,7 @@ internal sealed class FleetAssociation : AssociationHandle
         }
         catch (Exception failure) when (IsEnd(failure))
         {
-            // Whether it ended well is for Akka to know: its last message is a goodbye.
+            // Akka detects a clean close itself, by its final disassociate message.
         }
         finally
         {
@@ -141,20 +136,20 @@ internal sealed class FleetAssociation : AssociationHandle
     }
 }
 
-/// <summary>Says who was turned away on the port of Akka.Remote: each address once a minute, and not more addresses than anyone reads.</summary>
+/// <summary>
+/// Logs connections refused on the Akka.Remote port: each address once a minute, for a limited number of addresses.
+/// </summary>
 internal sealed class Refusals(ILoggingAdapter log, TimeProvider time)
 {
-    /// <summary>Lines a minute at most.</summary>
+    /// <summary>The maximum number of lines per minute.</summary>
     public const int MostLines = 100;
 
-    /// <summary>Time for which an address is not named again.</summary>
+    /// <summary>The minimum interval between two lines for one address.</summary>
     public static readonly TimeSpan Silence = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<IPAddress, long> _named = [];
 
-    /// <summary>Somebody was turned away.</summary>
-    /// <param name="from">His address.</param>
-    /// <param name="reason">What it did, in words.</param>
+    /// <summary>Logs a refusal. <paramref name="reason"/> is a human-readable fragment that follows "it".</summary>
     public void Add(IPAddress from, string reason)
     {
         var now = time.GetTimestamp();

@@ -9,14 +9,14 @@ using ClusterActors.Transport.Tls;
 namespace ClusterActors.Actors.Gateway.Remote;
 
 /// <summary>
-/// TLS in which each end accepts the other only with the <see cref="FleetKey"/>. Part of the setup of an actor system, where <see cref="FleetTransport"/> finds it.
+/// Mutual TLS that accepts only a peer with the <see cref="FleetKey"/>. <see cref="FleetTransport"/> reads it from the actor
+/// system's setup.
 /// </summary>
 internal sealed class FleetTls : Setup
 {
     private readonly SslStreamCertificateContext _own;
     private readonly byte[] _publicKey;
 
-    /// <param name="secret">What the servers of the fleet know.</param>
     public FleetTls(SharedSecret secret)
     {
         using var key = FleetKey.Derive(secret);
@@ -24,7 +24,6 @@ internal sealed class FleetTls : Setup
         _own = OwnCertificate.Of(key);
     }
 
-    /// <summary>For who is dialed.</summary>
     public SslServerAuthenticationOptions Server => new()
     {
         ServerCertificateContext = _own,
@@ -32,10 +31,9 @@ internal sealed class FleetTls : Setup
         RemoteCertificateValidationCallback = HasKey,
         CertificateChainPolicy = CertificateRules.Offline,
         AllowRenegotiation = false,
-        AllowTlsResume = false, // each connection is proven anew
+        AllowTlsResume = false, // authenticate every connection
     };
 
-    /// <summary>For who dials.</summary>
     public SslClientAuthenticationOptions Client => new()
     {
         TargetHost = "cluster-actors",
@@ -46,28 +44,31 @@ internal sealed class FleetTls : Setup
         AllowTlsResume = false,
     };
 
-    /// <summary>Names, dates and issuers are not looked at: TLS has made sure that the far end has the private key, which only the fleet can derive.</summary>
+    /// <summary>
+    /// Ignores names, dates and issuers. TLS has verified that the peer has the private key, which only the fleet can
+    /// derive.
+    /// </summary>
     private bool HasKey(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
         certificate is X509Certificate2 { PublicKey: var key } && key.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(_publicKey);
 }
 
 /// <summary>
-/// The key by which the members of the fleet's Akka.Cluster know each other: each derives the same one from the secret that they share, so that nobody
-/// has to hand out certificates.
+/// The key with which Akka.Cluster members authenticate each other. Each derives the same key from the shared secret, so no
+/// certificates have to be distributed.
 /// </summary>
 internal static class FleetKey
 {
     private const string Use = "ClusterActors Akka.Remote key 1";
 
-    // 128 bits more than the order has, so that no key is likelier than another (FIPS 186-5, A.2.1).
+    // 128 bits longer than the order, to avoid bias (FIPS 186-5, A.2.1).
     private const int SeedBytes = 48;
     private const int KeyBytes = 32;
 
-    // Of the curve P-256 (SP 800-186, 3.2.1.3).
+    // The order of curve P-256 (SP 800-186, 3.2.1.3).
     private static readonly BigInteger Order = new(
         Convert.FromHexString("FFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551"), isUnsigned: true, isBigEndian: true);
 
-    /// <summary>The key. Its public half is computed by the cryptography of the system.</summary>
+    /// <summary>Derives the private key. The platform's cryptography library computes the public key.</summary>
     public static ECDsa Derive(SharedSecret secret)
     {
         var seed = new BigInteger(secret.DeriveKey(Use, SeedBytes), isUnsigned: true, isBigEndian: true);

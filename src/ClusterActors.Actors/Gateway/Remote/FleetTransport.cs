@@ -11,24 +11,24 @@ using Akka.Remote.Transport;
 namespace ClusterActors.Actors.Gateway.Remote;
 
 /// <summary>
-/// What Akka.Remote sends and hears through in a fleet that has a secret: <see cref="FleetTls"/> on TCP. Takes the place of Akka's own transport and
-/// finds its addresses, ports and longest message in the same section, <c>akka.remote.dot-netty.tcp</c>.
+/// The Akka.Remote transport of a fleet that has a secret: <see cref="FleetTls"/> over TCP. It replaces Akka's transport and
+/// reads addresses, ports and the frame size from the same section, <c>akka.remote.dot-netty.tcp</c>.
 /// </summary>
 /// <remarks>
-/// Akka's own TLS ends the whole actor system when one whom it dials does not complete the handshake: a server with another secret, or one that is
-/// killed at the wrong moment, would take down everyone who knows its address.
+/// Akka's own TLS terminates the whole actor system if a dialed peer does not complete the handshake. A server with another
+/// secret, or one killed at the wrong moment, would take down every member that knows its address.
 /// </remarks>
 internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposable
 {
-    /// <summary>Connections from others that are being proven at once; the next one takes the place of the oldest.</summary>
+    /// <summary>The maximum number of concurrent inbound handshakes. A further one evicts the oldest.</summary>
     private const int MostUnproven = 256;
 
-    /// <summary>What Akka puts around a message of <c>maximum-frame-size</c>.</summary>
+    /// <summary>Akka's overhead on top of <c>maximum-frame-size</c>, in bytes.</summary>
     private const int Envelope = 1024;
 
     private const string Unproven = "has not proven that it knows the secret in security.secretFile";
 
-    /// <summary>Time to connect and to prove; shorter than Akka waits for it.</summary>
+    /// <summary>The timeout to connect and authenticate. It is shorter than Akka's own.</summary>
     private static readonly TimeSpan ProofLimit = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
@@ -77,7 +77,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     public override bool IsResponsibleFor(Address remote) => true;
 
     /// <summary>Connects to another member.</summary>
-    /// <exception cref="InvalidAssociationException">He cannot be reached, or does not know the secret.</exception>
+    /// <exception cref="InvalidAssociationException">The member is unreachable or does not know the secret.</exception>
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
@@ -98,7 +98,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
         }
     }
 
-    /// <summary>Closes the port, and the connections once they have sent what waits; they take no longer than that is worth.</summary>
+    /// <summary>Closes the port, and closes each connection after it has sent its queue or timed out.</summary>
     public override async Task<bool> Shutdown()
     {
         Dispose();
@@ -126,7 +126,8 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     }
 
     /// <summary>
-    /// Takes one connection after the other, until the port is closed. None waits for another: strangers who say nothing could keep members out.
+    /// Accepts connections until the port is closed. Handshakes run concurrently, so that idle unauthenticated peers cannot
+    /// block members.
     /// </summary>
     private async Task AcceptAsync(Socket listening)
     {
@@ -145,8 +146,9 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
             }
             catch (SocketException failure)
             {
-                // The process is short of file descriptors, for one, which its other ports tell. Who waits in the backlog is taken later.
-                _log.Debug("The port of Akka.Remote takes nobody at the moment: {Reason}", failure.Message);
+                // For example, the process is out of file descriptors, which its other ports report. The backlog is accepted
+                // later.
+                _log.Debug("The Akka.Remote port cannot accept connections at the moment: {Reason}", failure.Message);
                 await Task.Delay(Pause).ConfigureAwait(false);
             }
         }
@@ -164,12 +166,12 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
             var stream = StreamOn(socket);
             await stream.AuthenticateAsServerAsync(_tls.Server, limit.Token).ConfigureAwait(false);
             if (!Leaves(place, socket))
-                return; // another one has taken its place and closed it
+                return; // a newer connection has evicted and closed this one
             owner.Notify(new InboundAssociation(Open(socket, stream, ToAddress(from.Address.ToString(), from.Port))));
         }
         catch (Exception)
         {
-            // Whatever a stranger can bring about here is his own affair.
+            // A failure caused by an unauthenticated peer must affect only its own connection.
             Leaves(place, socket);
             socket.Dispose();
             if (from is not null)
