@@ -98,7 +98,7 @@ public class ConfigurationLoaderSpecs
             var file = files.Write("node.hocon", "include \"many.hocon\"");
 
             Assert.EndsWith(
-                "large.hocon the configuration has more than 1MiB, which is the most it may have.",
+                "large.hocon the configuration exceeds the size limit of 1MiB.",
                 Assert.Single(Loading.Errors(() => Loading.File(file, []))).Sentence,
                 StringComparison.Ordinal);
         }

@@ -39,7 +39,7 @@ public static class AkkaClusterSpecs
             fleet.Start("m");
             await fleet.SeesAsync("m", "w1", MemberState.Up);
             Assert.Equal(0, fleet.Formed);
-            Assert.DoesNotContain("no member of the Akka.Cluster any more", fleet["w1"].Output, StringComparison.Ordinal);
+            Assert.DoesNotContain("no longer a member of the Akka.Cluster", fleet["w1"].Output, StringComparison.Ordinal);
         }
 
         [Fact]
@@ -78,7 +78,7 @@ public static class AkkaClusterSpecs
 
             await fleet.WritesAsync("w1", $"member w1 at akka.ssl.tcp://cluster-actors@127.0.0.1:{fleet.AkkaPortOf("w1")} is Up");
             await fleet.SeesAsync("m", "w1", MemberState.Up);
-            Assert.DoesNotContain("no member of the Akka.Cluster any more", fleet["m"].Output, StringComparison.Ordinal);
+            Assert.DoesNotContain("no longer a member of the Akka.Cluster", fleet["m"].Output, StringComparison.Ordinal);
         }
     }
 
@@ -180,7 +180,7 @@ public static class AkkaClusterSpecs
             var cluster = Akka.Cluster.Cluster.Get(system);
             await cluster.JoinSeedNodesAsync([AddressOf(fleet, "m")]).WaitAsync(Eventually.Limit);
             cluster.Down(AddressOf(fleet, node));
-            await fleet.WritesAsync(node, "This server is no member of the Akka.Cluster any more: the others did not hear from it");
+            await fleet.WritesAsync(node, "This server is no longer a member of the Akka.Cluster: the other members could not reach it");
             await cluster.LeaveAsync().WaitAsync(Eventually.Limit);
             await system.Terminate().WaitAsync(Eventually.Limit);
         }

@@ -58,8 +58,8 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
     }
 
     [Theory]
-    [InlineData(null, "refused (not-authorized): only an operator may ask for this")]
-    [InlineData("viewers --viewer", "refused (not-authorized): only an operator may ask for this")]
+    [InlineData(null, "refused (not-authorized): only an operator may send this request")]
+    [InlineData("viewers --viewer", "refused (not-authorized): only an operator may send this request")]
     [InlineData("viewers", "does not know the secret that was given as one of its operators")]
     [InlineData("servers", "does not know the secret that was given as one of its operators")]
     [InlineData("others", "does not know the secret that was given as one of its operators")]
@@ -84,7 +84,7 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
         var (code, console) = await CallAsync([call[0], "worker-1", .. call[1..], "--secret-file", fleet.FileOf("viewers"), "--viewer"]);
 
         Assert.Equal(ExitCodes.Failed, code);
-        Assert.Contains("refused (not-authorized): only an operator may ask for this", console.Errors, StringComparison.Ordinal);
+        Assert.Contains("refused (not-authorized): only an operator may send this request", console.Errors, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
 
     [Theory]
     [InlineData("others", "it does not know the secret of this server")]
-    [InlineData(null, "only a server of this fleet may say this")]
+    [InlineData(null, "only a server of this fleet may send this message")]
     public async Task A_server_without_the_secret_is_none_of_it(string? secret, string reason)
     {
         string[] settings = secret is null ? [] : [$"security.secretFile={fleet.FileOf(secret)}"];

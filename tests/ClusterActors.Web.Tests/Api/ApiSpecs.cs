@@ -43,7 +43,7 @@ public sealed class ApiSpecs
     [InlineData("/api/v1/servers/nobody/commands", """{"command":"drain"}""", 404, "unknown-node", "")]
     [InlineData("/api/v1/servers/node-1/disconnect", "{}", 400, "bad-request", "client, address or user must be there")]
     [InlineData("/api/v1/servers/node-1/disconnect", """{"client":7}""", 404, "unknown-client", "")]
-    [InlineData("/api/v1/authority", """{"node":"nobody"}""", 404, "unknown-node", "no server 'nobody' that could hold authority")]
+    [InlineData("/api/v1/authority", """{"node":"nobody"}""", 404, "unknown-node", "no server 'nobody' that could become leader")]
     [InlineData("/api/v1/dances", "{}", 404, "unknown-action", "There is no POST /api/v1/dances here")]
     public async Task What_is_wrong_is_said(string path, string json, int status, string code, string beginning)
     {

@@ -57,7 +57,7 @@ public sealed class JavaManagerSpecs
         using var java = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([java.Port], $"port = []\n{Hasty}");
         using var link = await LinkAsync(java);
-        await node.HasLoggedAsync("as long as no business port is open: it would send clients to port 0");
+        await node.HasLoggedAsync("until a client port is open, because it would send clients to port 0");
         var port = FreePort.Next();
 
         await link.SendTextAsync($"action=7&port={port}");

@@ -150,7 +150,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
         {
             Assert.Equal(("not-authorized", "p"), (reply["code"], reply["seq"]));
 
-            Assert.Contains("there was one on this link before", (await link.AskAsync(Guard.ProofOf(asked, "x")))["msg"], StringComparison.Ordinal);
+            Assert.Contains("this link has already sent a proof", (await link.AskAsync(Guard.ProofOf(asked, "x")))["msg"], StringComparison.Ordinal);
             Assert.Equal("not-authorized", (await link.AskAsync(Command))["code"]);
         }
     }

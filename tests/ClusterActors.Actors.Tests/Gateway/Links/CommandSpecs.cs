@@ -41,7 +41,7 @@ public sealed class CommandSpecs : IAsyncLifetime
 
         var refused = await @operator.AskAsync("action=2&count=2&node=w-1&seq=t_1");
         Assert.Equal(("unreachable", "t_1"), (refused["code"], refused["seq"]));
-        Assert.Contains("has not acknowledged this holder", refused["msg"], StringComparison.Ordinal);
+        Assert.Contains("has not acknowledged this leader", refused["msg"], StringComparison.Ordinal);
 
         await worker.JoinAsync();
         await @operator.SendTextAsync("action=2&count=2&node=w-1&seq=t_2");

@@ -102,7 +102,7 @@ public sealed class DialSpecs
         while (last.Opcode == Wire.TextOpcode)
             last = await silent.ReadAsync();
 
-        Assert.Equal((1001, "the manager said nothing for 1 s"), (last.CloseCode, last.CloseReason));
+        Assert.Equal((1001, "the manager sent nothing for 1 s"), (last.CloseCode, last.CloseReason));
         using var next = await manager.LinkAsync();
         await ManagerStub.TakeReportAsync(next);
     }

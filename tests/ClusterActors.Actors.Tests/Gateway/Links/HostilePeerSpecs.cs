@@ -19,7 +19,7 @@ public sealed class HostilePeerSpecs : IAsyncLifetime
     [Theory]
     [InlineData(Wire.BinaryOpcode, "garbage", "a backup message begins with a line of parameters")]
     [InlineData(Wire.BinaryOpcode, "action=46&ownership=4&check=00000000\n", "check '00000000' must be ")]
-    [InlineData(Wire.TextOpcode, "action=9", "this link carries backup messages, which are binary, and no text")]
+    [InlineData(Wire.TextOpcode, "action=9", "this link accepts only binary backup messages, not text")]
     public async Task Whatever_is_no_backup_message_ends_the_link(int opcode, string payload, string reason)
     {
         var (peer, copy) = await OpenAsync();

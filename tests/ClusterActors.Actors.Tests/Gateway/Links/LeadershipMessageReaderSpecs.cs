@@ -93,7 +93,7 @@ public class LeadershipMessageReaderSpecs
         { 15, "voters", "a:1,b:2,", "must be 1 to 7 different addresses" },
         { 15, "voters", string.Join(',', Enumerable.Range(0, 100_000)), "must be 1 to 7 different addresses" },
         { 15, "voters", "a:1,b:2,c:3", $"must be 7:" },                                     // not those that the set names
-        { 15, "lease", "5001", "which these voters and this lease make" },
+        { 15, "lease", "5001", "the id of these voters and this lease" },
         { 15, "lease", "1999", "lease '1999' must be a whole number from 2000 to 300000" },
         { 15, "lease", null, "action 68 needs lease" },
         { 16, "kind", "told", "kind 'told' must be one of read, write, settle, page, taken" },
@@ -171,7 +171,7 @@ public class LeadershipMessageReaderSpecs
 
         Assert.Null(LeadershipMessageReader.Read(standing, out var reason));
         Assert.Null(LeadershipMessageReader.ReadStanding(standing with { Action = 68 }, out var other));
-        Assert.Equal(("action 69 is none of 49 and 60-68", "action 68 is not 69"), (reason, other));
+        Assert.Equal(("action 69 is not 49 or 60-68", "action 68 is not 69"), (reason, other));
     }
 
     [Property(MaxTest = 2000)]

@@ -74,7 +74,7 @@ public sealed class PeerDialSpecs : IAsyncLifetime
         await ManagerStub.AnswerAsync(far, await ManagerStub.ReadRequestAsync(far), protocol: "clusters");
         far.FinishSending();
 
-        Assert.Equal("an existing CshBBrain server keeps no copies", (await asker.NextAsync<PeerLinkEvents.Failed>()).Message.Reason);
+        Assert.Equal("an existing CshBBrain server stores no replicas", (await asker.NextAsync<PeerLinkEvents.Failed>()).Message.Reason);
     }
 
     [Fact]

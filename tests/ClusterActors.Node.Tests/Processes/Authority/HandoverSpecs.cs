@@ -98,7 +98,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
 
     /// <summary>The epoch at which a server has released authority to this one, if any has since an epoch.</summary>
     private long? Released(FleetMember target, long since) => Cluster.All
-        .SelectMany(member => Regex.Matches(member.Newest, $"hands management authority over to {target.Node}; it commands no more at epoch (\\d+)"))
+        .SelectMany(member => Regex.Matches(member.Newest, $"hands leadership over to {target.Node} and sends no more commands at epoch (\\d+)"))
         .Select(line => (long?)long.Parse(line.Groups[1].Value, CultureInfo.InvariantCulture))
         .Where(epoch => epoch >= since)
         .Max();

@@ -48,7 +48,7 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
 
         await victim.StartAsync();
 
-        await HasLoggedAsync(victim, "knows it by an earlier ballot, which is lost");
+        await HasLoggedAsync(victim, "knows an earlier ballot of it, which was lost");
         await IsReadmittedAsync(victim);
     }
 
