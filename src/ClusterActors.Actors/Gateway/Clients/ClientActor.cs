@@ -158,6 +158,9 @@ internal sealed class ClientActor : AcceptedActor
 
     protected override void Judge(Peer peer, ReadOnlySpan<byte> opening)
     {
+        // The client has reached this worker, even if it is refused below.
+        if (peer.Lease is { } lease)
+            _context.Worker.Tell(new WorkerEvents.LeaseClaimed(lease));
         if (_context.Gatekeeper is not { } gatekeeper)
         {
             Accept(peer);
@@ -175,8 +178,6 @@ internal sealed class ClientActor : AcceptedActor
         _isWebSocket = peer is Peer.Web;
         _handle.Compresses = peer is Peer.Web { Upgrade.Compresses: true };
         _heartbeatSeconds = peer.HeartbeatSeconds;
-        if (peer.Lease is { } lease)
-            _context.Worker.Tell(new WorkerEvents.LeaseClaimed(lease));
     }
 
     protected override void OnOpened()

@@ -1,10 +1,36 @@
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Actors.Worker;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients;
 
 /// <summary>The allocation that a client presents when it connects (PROTOCOL.md sections 1.1, 4.2 and 7).</summary>
 public sealed class LeaseSpecs
 {
+    private sealed class ClosedGate : IBusinessHandler, IClientGate
+    {
+        public ValueTask<ClientAdmission> AdmitAsync(ClientRequest request, CancellationToken cancellation) =>
+            ValueTask.FromResult(ClientAdmission.Refuse("members only"));
+
+        public void OnMessage(IClient client, in ClientMessage message) => Assert.Fail("No client is admitted.");
+    }
+
+    [Fact]
+    public async Task A_client_that_the_gate_refuses_has_still_reached_the_worker()
+    {
+        using var manager = new ManagerStub();
+        await using var node = await TestNode.StartWorkerAsync([manager.Port], handler: new ClosedGate());
+        using var link = await manager.LinkAsync();
+        using var client = await FramePeer.ConnectAsync(node.BusinessPort);
+
+        await client.Tcp.SendAsync(Wire.Request(lease: "refused"));
+
+        Assert.Contains("members only", await client.ReadToEndAsync(), StringComparison.Ordinal);
+        string? leases = null;
+        for (var reports = 0; leases is null && reports < 300; reports++)
+            leases = (await ManagerStub.TakeReportAsync(link)).Find("leases");
+        Assert.Equal("refused", leases);
+    }
+
     [Fact]
     public async Task Leases_of_the_header_and_of_the_query_are_told_once_in_the_next_report()
     {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;
 
@@ -8,6 +9,7 @@ namespace ClusterActors.Actors.Gateway.Clients.Dispatch;
 /// The client whose calls this thread is running. It lets <see cref="ClientHandle.Send"/> write replies without a lock or a
 /// hop, and remembers the thread's own execution context.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The buffer is emptied whenever a scope ends.")]
 internal sealed class HandlerScope
 {
     [ThreadStatic]
