@@ -103,11 +103,13 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
 
     private void Expire()
     {
-        (_pending, var late) = _pending.Expire(Now);
+        // Read the clock once: by a second reading the next deadline may have passed, and a timer rejects a negative delay.
+        var now = Now;
+        (_pending, var late) = _pending.Expire(now);
         foreach (var question in late)
             question.Fail($"the holder of management authority did not answer within {_patience.TotalSeconds:0.#} s");
         if (!_pending.IsEmpty)
-            Timers.StartSingleTimer(nameof(Late), Late.Instance, _pending.NextDue - Now);
+            Timers.StartSingleTimer(nameof(Late), Late.Instance, _pending.NextDue - now);
     }
 
     /// <summary>A manager that cannot be asked, or whose answer is late or cannot be read, tells nobody anything.</summary>

@@ -9,6 +9,16 @@ namespace ClusterActors.Actors.Tests.Gateway.Links;
 /// <summary>Whatever the holder of authority says, or does not, each question is answered once.</summary>
 public sealed class QuestionsActorSpecs : IAsyncLifetime
 {
+    /// <summary>Advances by one millisecond at every reading.</summary>
+    private sealed class SteppingClock : TimeProvider
+    {
+        private long _milliseconds;
+
+        public override long TimestampFrequency => 1000;
+
+        public override long GetTimestamp() => Interlocked.Increment(ref _milliseconds);
+    }
+
     private static readonly GatewayCommands.AskRegister Read = new(new RegisterQuery.Read(7, "x"));
 
     private readonly ActorSystem _system = ActorSystem.Create("questions");
@@ -58,6 +68,17 @@ public sealed class QuestionsActorSpecs : IAsyncLifetime
 
         Assert.StartsWith("no holder", await ReasonAsync(), StringComparison.Ordinal);
         Assert.Equal(0, _asker.Waiting);
+    }
+
+    [Fact]
+    public async Task A_deadline_that_passes_between_two_clock_readings_still_fails_its_request()
+    {
+        // The first timeout check finds half a millisecond left. The next reading is past the deadline.
+        var questions = _system.ActorOf(QuestionsActor.Props(new SteppingClock(), TimeSpan.FromMilliseconds(1.5)));
+
+        Ask(questions, Read);
+
+        Assert.Contains("did not answer", await ReasonAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
