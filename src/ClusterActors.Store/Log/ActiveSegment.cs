@@ -33,9 +33,10 @@ internal sealed class ActiveSegment : IDisposable
     /// <param name="before">The last record of the log.</param>
     /// <param name="segmentBytes">The usual size.</param>
     /// <param name="groupBytes">Bytes that must fit in.</param>
+    /// <param name="previous">The active segment, which is closed once the new file has its space.</param>
     /// <exception cref="LogNoRoomException">There is no room for it; nothing has changed.</exception>
     /// <exception cref="LogFailedException">The disk refused.</exception>
-    public static ActiveSegment Create(ILogDisk disk, LogPoint before, long segmentBytes, int groupBytes)
+    public static ActiveSegment Create(ILogDisk disk, LogPoint before, long segmentBytes, int groupBytes, ActiveSegment? previous = null)
     {
         Span<byte> id = stackalloc byte[16];
         RandomNumberGenerator.Fill(id);
@@ -46,6 +47,9 @@ internal sealed class ActiveSegment : IDisposable
         {
             file.Write(header.Write(), 0);
             file.Sync();
+
+            // An empty previous segment has the same name, and Windows cannot replace an open file.
+            previous?.Dispose();
             disk.Rename(unfinished, header.Name);
             disk.SyncNames();
             return new ActiveSegment(file, new Segment(header), before.Sequence);

@@ -52,18 +52,9 @@ internal sealed class LogDisk(string path) : ILogDisk
         }
     }
 
-    public ILogFile Open(string name)
-    {
-        try
-        {
-            const FileShare Share = FileShare.ReadWrite | FileShare.Delete;
-            return new LogFile(PathOf(name), File.OpenHandle(PathOf(name), FileMode.Open, FileAccess.ReadWrite, Share));
-        }
-        catch (Exception failure) when (IsRefusal(failure))
-        {
-            throw new LogFailedException("open", PathOf(name), failure);
-        }
-    }
+    public ILogFile Open(string name) => Open(name, FileAccess.ReadWrite);
+
+    public ILogFile OpenRead(string name) => Open(name, FileAccess.Read);
 
     public void Rename(string from, string to) => Run("rename", PathOf(from), () => File.Move(PathOf(from), PathOf(to), overwrite: true));
 
@@ -83,6 +74,18 @@ internal sealed class LogDisk(string path) : ILogDisk
 
     /// <summary>Whether an exception is how the system says that it cannot.</summary>
     public static bool IsRefusal(Exception failure) => failure is IOException or UnauthorizedAccessException;
+
+    private LogFile Open(string name, FileAccess access)
+    {
+        try
+        {
+            return new LogFile(PathOf(name), File.OpenHandle(PathOf(name), FileMode.Open, access, FileShare.ReadWrite | FileShare.Delete));
+        }
+        catch (Exception failure) when (IsRefusal(failure))
+        {
+            throw new LogFailedException("open", PathOf(name), failure);
+        }
+    }
 
     private static void Run(string operation, string path, Action action)
     {
@@ -112,10 +115,13 @@ internal interface ILogDisk
     /// <summary>Creates a file of that many zeros, whose space is reserved; replaces one of that name.</summary>
     ILogFile Create(string name, long bytes);
 
-    /// <summary>Opens a file that is there.</summary>
+    /// <summary>Opens an existing file for reading and writing. Windows fails if the file is already open for writing.</summary>
     ILogFile Open(string name);
 
-    /// <summary>Renames a file; replaces one of the new name.</summary>
+    /// <summary>Opens an existing file for reading only. The file may be open for writing at the same time.</summary>
+    ILogFile OpenRead(string name);
+
+    /// <summary>Renames a file and replaces any file of the new name. Windows fails if the replaced file is open.</summary>
     void Rename(string from, string to);
 
     /// <summary>Deletes a file.</summary>

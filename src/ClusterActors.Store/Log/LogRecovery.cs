@@ -54,7 +54,7 @@ internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long commit
 
     private string? ReadHeader(string name, out SegmentHeader header)
     {
-        using var file = disk.Open(name);
+        using var file = disk.OpenRead(name);
         Span<byte> bytes = stackalloc byte[SegmentHeader.Bytes];
         bytes = bytes[..file.Read(bytes, 0)];
         if (SegmentHeader.WhyTooNew(bytes) is { } tooNew)
@@ -66,7 +66,7 @@ internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long commit
 
     private LogOpening.Damaged? ReadOlder(SegmentHeader header, SegmentHeader next)
     {
-        using var file = disk.Open(header.Name);
+        using var file = disk.OpenRead(header.Name);
         var scan = SegmentScan.Run(file, header);
         if (scan.Segment.Last != next.Before)
         {
@@ -163,7 +163,7 @@ internal sealed class LogCutting(ILogDisk disk)
     {
         if (last < segment.Header.First)
             return SegmentHeader.Bytes;
-        using var file = disk.Open(segment.Name);
+        using var file = disk.OpenRead(segment.Name);
         using var reader = new SegmentReader(file, segment.Header.Id, segment.Near(last));
         while (true)
         {
@@ -180,11 +180,14 @@ internal sealed class LogCutting(ILogDisk disk)
     /// <param name="end">Where it ends.</param>
     public ActiveSegment Shorten(Segment segment, long end)
     {
-        using var old = disk.Open(segment.Name);
+        using var old = disk.OpenRead(segment.Name);
         var file = disk.Create(segment.Name + ActiveSegment.Unfinished, old.Length);
         try
         {
             Copy(old, file, end);
+
+            // Windows cannot replace an open file.
+            old.Dispose();
             file.Sync();
             disk.Rename(segment.Name + ActiveSegment.Unfinished, segment.Name);
             disk.SyncNames();

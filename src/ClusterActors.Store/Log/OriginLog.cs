@@ -141,7 +141,7 @@ public sealed class OriginLog : IDisposable
         var reading = new LogReading(_disk, maxBytes, Index.Last.Sequence);
         for (var i = SegmentOf(sequence); i < _segments.Count && !reading.IsDone; i++)
         {
-            using var file = _disk.Open(_segments[i].Name);
+            using var file = _disk.OpenRead(_segments[i].Name);
             reading.Add(file, _segments[i], Math.Max(sequence, _segments[i].Header.First));
         }
 
@@ -233,8 +233,7 @@ public sealed class OriginLog : IDisposable
             Index = Index with { Durable = Index.Last.Sequence };
         }
 
-        var next = ActiveSegment.Create(_disk, Index.Last, _options.SegmentBytes, groupBytes);
-        _active.Dispose();
+        var next = ActiveSegment.Create(_disk, Index.Last, _options.SegmentBytes, groupBytes, previous: _active);
 
         // One that holds nothing was replaced: the new one has its name.
         if (_active.Segment.Last == _active.Segment.Header.Before)

@@ -39,6 +39,8 @@ internal sealed class SimulatedDisk : ILogDisk
 
     public ILogFile Open(string name) => _names[name];
 
+    public ILogFile OpenRead(string name) => _names[name];
+
     public void Rename(string from, string to)
     {
         Step("rename");
