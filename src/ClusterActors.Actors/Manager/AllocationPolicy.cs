@@ -169,9 +169,14 @@ internal static class Allocation
 
         var current = state.ExpireLeases(now);
         ImmutableArray<string> impossible = request.IsSecure ? [.. WithoutTls(current.Registry)] : [];
+
+        // A key or an origin selects its own worker, and a client that names unreachable workers needs no guess.
+        var (claims, skipped) = key is null && request is { Origin: null, Avoid.IsEmpty: true }
+            ? current.Claims.TakeMissed(request.From, now)
+            : (current.Claims, []);
         var (next, choice) = request.Origin is { } origin
             ? (current, DataOwners.Choose(current, origin, now))
-            : AllocationPolicy.Choose(current, key, Avoided(current, request, key, now), impossible, now, random);
+            : AllocationPolicy.Choose(current, key, request.Avoid.AddRange(skipped), impossible, now, random);
         if (request.IsSecure && choice is { Chosen.IsSecure: false })
             choice = null;
         ImmutableArray<AllocationCandidate> explain =
@@ -185,7 +190,7 @@ internal static class Allocation
         var token = newToken();
         var (port, url) = worker.NextDoor(request.IsSecure);
         var granted = new AllocationGranted(worker.Node, worker.Server.Ip, port, token, next.Settings.LeaseTime, explain) { Url = url };
-        return new(next.Hold(worker, token, request.From, now), granted, choice);
+        return new((next with { Claims = claims }).Hold(worker, token, request.From, skipped, now), granted, choice);
     }
 
     private static IEnumerable<string> WithoutTls(ServerRegistry registry) =>
@@ -193,12 +198,6 @@ internal static class Allocation
 
     private static string NoTls(ImmutableArray<string> without) =>
         $"no worker can take a client that must come over TLS: {without[0]}{(without.Length > 1 ? " and others take" : " takes")} none (tls or publicAddress in the configuration of the worker)";
-
-    /// <summary>
-    /// What the client says that it could not connect to. One that does not say so may have tried all the same, but a key means the same worker each time.
-    /// </summary>
-    private static ImmutableArray<string> Avoided(ManagerState state, Allocate request, string? key, TimeSpan now) =>
-        key is null && request.Avoid.IsEmpty ? [.. state.Claims.MissedBy(request.From, now)] : request.Avoid;
 
     /// <summary>Counts instead of looking: the registry keeps how many servers are of each standing.</summary>
     private static string WhyNone(ServerRegistry registry)

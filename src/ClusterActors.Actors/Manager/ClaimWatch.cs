@@ -8,7 +8,8 @@ namespace ClusterActors.Actors.Manager;
 /// <param name="Node">The worker.</param>
 /// <param name="From">Address of the client; empty when it is not known.</param>
 /// <param name="GivenAt">On the manager's clock.</param>
-internal readonly record struct AwaitedClaim(string Token, string Node, string From, TimeSpan GivenAt);
+/// <param name="Skipped">Workers that were skipped for this lease because of earlier unclaimed leases.</param>
+internal readonly record struct AwaitedClaim(string Token, string Node, string From, TimeSpan GivenAt, ImmutableArray<string> Skipped);
 
 /// <summary>A worker that a client did not get to.</summary>
 /// <param name="Node">The worker.</param>
@@ -23,8 +24,9 @@ internal readonly record struct MissedWorker(string Node, TimeSpan At);
 /// <para>A claimed lease, or any other client that has come, is a sign: the worker is good again at once. A lease that is not claimed in time speaks against
 /// a worker only when other workers were reached meanwhile, since there are clients that ask and never come. Existing CshBBrain servers tell of no
 /// leases, so nothing is concluded about them.</para>
-/// <para>The address of a client whose lease was not claimed is remembered for a while: when it asks again without naming the worker (PROTOCOL.md
-/// section 4.2, <c>avoid</c>) it is sent somewhere else. A claim from the same address ends that.</para>
+/// <para>A client may retry without naming the worker that it could not reach (PROTOCOL.md section 4.2, <c>avoid</c>). So each unclaimed lease makes
+/// one later request from the same address skip that worker. It is only one request, because many clients can share an address. If the new lease
+/// is not claimed either, the next request skips both workers.</para>
 /// </remarks>
 internal sealed record ClaimWatch
 {
@@ -34,7 +36,7 @@ internal sealed record ClaimWatch
     // Who asks from more addresses than these is not helped by memory; it bounds what strangers can have the manager keep.
     private const int MaxAddresses = 10_000;
 
-    private const int MaxMissedPerAddress = 8;
+    private const int MaxMissedPerAddress = 16;
 
     private static readonly TimeSpan RememberFor = TimeSpan.FromSeconds(30);
 
@@ -58,9 +60,16 @@ internal sealed record ClaimWatch
     public ClaimWatch Await(AwaitedClaim claim) =>
         this with { Awaited = Awaited.Enqueue(claim), Open = Open.SetItem(claim.Token, claim.From) };
 
-    /// <summary>The workers that clients of this address did not get to lately.</summary>
-    public IEnumerable<string> MissedBy(string from, TimeSpan now) =>
-        Missed.TryGetValue(from, out var missed) ? missed.Where(worker => now - worker.At < RememberFor).Select(worker => worker.Node) : [];
+    /// <summary>Returns the workers that the next request from an address skips, and uses up one unclaimed lease of each.</summary>
+    public (ClaimWatch Next, ImmutableArray<string> Nodes) TakeMissed(string from, TimeSpan now)
+    {
+        if (!Missed.TryGetValue(from, out var missed))
+            return (this, []);
+        var recent = missed.RemoveAll(worker => now - worker.At >= RememberFor);
+        var used = recent.DistinctBy(worker => worker.Node).ToImmutableArray();
+        var rest = used.Aggregate(recent, (workers, worker) => workers.Remove(worker));
+        return (this with { Missed = rest.IsEmpty ? Missed.Remove(from) : Missed.SetItem(from, rest) }, [.. used.Select(worker => worker.Node)]);
+    }
 
     /// <summary>Takes what a report tells of clients that have come.</summary>
     /// <param name="state">The state before.</param>
@@ -123,7 +132,7 @@ internal sealed record ClaimWatch
 
     private static ManagerState Miss(ManagerState state, ServerEntry worker, AwaitedClaim claim, TimeSpan now)
     {
-        state = state with { Claims = state.Claims.Remember(claim.From, worker.Node, now) with { UnclaimedCount = state.Claims.UnclaimedCount + 1 } };
+        state = state with { Claims = state.Claims.Remember(claim.From, claim.Skipped.Add(worker.Node), now) with { UnclaimedCount = state.Claims.UnclaimedCount + 1 } };
         var since = worker.UnclaimedSince ?? claim.GivenAt;
         var others = state.Claims.LastSign is { } sign && sign > since;
         var next = worker with { UnclaimedSince = since, Unclaimed = worker.Unclaimed + (others ? 1 : 0) };
@@ -132,12 +141,12 @@ internal sealed record ClaimWatch
         return state.Put(next, now);
     }
 
-    private ClaimWatch Remember(string from, string node, TimeSpan now)
+    private ClaimWatch Remember(string from, ImmutableArray<string> nodes, TimeSpan now)
     {
         if (from.Length == 0 || (Missed.Count >= MaxAddresses && !Missed.ContainsKey(from)))
             return this;
-        var others = Missed.GetValueOrDefault(from, []).Where(worker => worker.Node != node).TakeLast(MaxMissedPerAddress - 1);
-        return this with { Missed = Missed.SetItem(from, [.. others, new MissedWorker(node, now)]) };
+        var missed = Missed.GetValueOrDefault(from, []).Concat(nodes.Distinct().Select(node => new MissedWorker(node, now)));
+        return this with { Missed = Missed.SetItem(from, [.. missed.TakeLast(MaxMissedPerAddress)]) };
     }
 
     private static ImmutableDictionary<string, ImmutableArray<MissedWorker>> Without(

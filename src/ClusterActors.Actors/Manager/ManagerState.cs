@@ -94,11 +94,12 @@ internal sealed record ManagerState
     /// <param name="worker">The worker.</param>
     /// <param name="token">What the client presents.</param>
     /// <param name="from">Address of the client; empty when it is not known.</param>
+    /// <param name="skipped">Workers that were skipped because of unclaimed leases of that address.</param>
     /// <param name="now">On the manager's clock.</param>
-    public ManagerState Hold(ServerEntry worker, string token, string from, TimeSpan now)
+    public ManagerState Hold(ServerEntry worker, string token, string from, ImmutableArray<string> skipped, TimeSpan now)
     {
         var lease = new Lease(token, worker.Node, now + Settings.LeaseTime);
-        return (this with { LeasesByExpiry = LeasesByExpiry.Enqueue(lease), Claims = Claims.Await(new AwaitedClaim(token, worker.Node, from, now)) })
+        return (this with { LeasesByExpiry = LeasesByExpiry.Enqueue(lease), Claims = Claims.Await(new AwaitedClaim(token, worker.Node, from, now, skipped)) })
             .Put(worker with { Leases = worker.Leases.Add(token), Rotation = worker.Rotation + 1 }, now);
     }
 

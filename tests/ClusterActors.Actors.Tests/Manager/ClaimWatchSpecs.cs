@@ -36,8 +36,49 @@ public sealed class ClaimWatchSpecs
 
         Assert.Equal("near", _manager.Grant(from: "10.1.1.1").Node);
         Assert.Equal("far", _manager.Grant(from: "10.1.1.2").Node);
-        Pass(31);
+        Pass(35);
         Assert.Equal("far", _manager.Grant(from: "10.1.1.1").Node);
+    }
+
+    [Fact]
+    public void One_unused_lease_does_not_send_all_clients_of_an_address_to_one_worker()
+    {
+        _near = 0;
+        Report();
+        _manager.Grant(from: "10.1.1.1");
+        Pass(11);
+
+        var nodes = Enumerable.Range(0, 20).Select(_ => _manager.Grant(from: "10.1.1.1").Node).ToArray();
+
+        Assert.Equal(10, nodes.Count(node => node == "far"));
+    }
+
+    [Fact]
+    public void Each_unused_lease_redirects_one_request()
+    {
+        for (var client = 0; client < 2; client++)
+            Assert.False(Connect("10.1.1.1"));
+        Pass(4);
+
+        Assert.Equal([true, true, false], Enumerable.Range(0, 3).Select(_ => Connect("10.1.1.1")));
+    }
+
+    [Fact]
+    public void A_client_that_only_retries_gets_past_two_unreachable_workers()
+    {
+        var nodes = new List<string>();
+        for (var attempt = 0; attempt < 3; attempt++)
+        {
+            _manager.Report(3, AWorker("also-far", max: 1000));
+            nodes.Add(_manager.Grant(from: "10.1.1.1").Node);
+            for (var second = 0; second < 4; second++)
+            {
+                Pass(1);
+                _manager.Report(3, AWorker("also-far", max: 1000));
+            }
+        }
+
+        Assert.Equal(["also-far", "far", "near"], nodes.Order());
     }
 
     [Fact]
@@ -80,13 +121,12 @@ public sealed class ClaimWatchSpecs
     [Fact]
     public void Status_asks_about_a_worker_to_which_no_client_has_ever_come_as_soon_as_one_did_not_get_there()
     {
-        // Whoever tries a new fleet from one machine is sent there once in half a minute.
         Assert.False(Connect("10.1.1.1"));
         Pass(4);
         Assert.True(Connect("10.1.1.1"));
         Pass(1);
         Assert.False(Connect("10.1.1.2"));
-        Assert.True(Connect("10.1.1.1"));
+        Assert.True(Connect("10.1.1.1", "far"));
         Pass(4);
 
         Assert.Equal(
