@@ -7,6 +7,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
+using ClusterActors.Transport.Dialing;
 
 namespace ClusterActors.Client;
 
@@ -63,22 +64,17 @@ internal sealed class FramedConnection : IAsyncDisposable
     /// <summary>Bytes that arrived ahead of the first frame, for the handshake.</summary>
     public ReceiveBuffer Received => _received;
 
-    /// <summary>Opens a TCP connection.</summary>
-    /// <exception cref="LinkException">There is none to be had.</exception>
+    /// <summary>Opens a TCP connection to the first address of the host that accepts one.</summary>
+    /// <exception cref="SocketException">The name cannot be resolved, or every address failed.</exception>
     public static async Task<FramedConnection> ConnectAsync(
         ServerAddress address, FrameRules rules, TimeSpan closeTimeout, TimeProvider time, CancellationToken cancellation)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = await AddressRace.ConnectAsync(address.Host, address.Port, cancellation);
         try
         {
+            socket.NoDelay = true;
             NoticeGoneMachines(socket);
-            await socket.ConnectAsync(address.Host, address.Port, cancellation);
             return new FramedConnection(socket, rules, closeTimeout, time);
-        }
-        catch (SocketException failure)
-        {
-            socket.Dispose();
-            throw new LinkException(SocketWords.Of(failure));
         }
         catch
         {

@@ -1,11 +1,13 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Net;
 using System.Net.Sockets;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Transport.Dialing;
 
 namespace ClusterActors.Client;
 
@@ -43,8 +45,14 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     // More addresses than a client meets; so many are kept so that it does not grow for ever.
     private const int MostRemembered = 1000;
 
+    // Long enough for a healthy manager to complete an encrypted handshake.
+    private static readonly TimeSpan ManagerAttemptDelay = TimeSpan.FromSeconds(1);
+
     private readonly FrameRules _rules = FrameRules.Link with { MaxMessageBytes = maxMessageBytes };
     private ImmutableHashSet<ServerAddress> _webSocketsOnly = [];
+
+    /// <summary>Returns the addresses of a manager's host, in the order in which to try them.</summary>
+    public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = AddressRace.ResolveAsync;
 
     /// <summary>Dials a cluster port.</summary>
     /// <param name="address">The far end.</param>
@@ -52,7 +60,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="LinkException">There is no connection to be had.</exception>
     public Task<FramedConnection> DialAsync(ServerAddress address, TimeSpan limit, CancellationToken cancellation) =>
-        DialAsync(address, url: null, Claim.None, key is null ? [Form.Clusters, Form.CshBBrain] : [Form.Clusters], limit, cancellation);
+        WithinAsync(limit, (progress, end) => DialManagerAsync(address, limit, progress, end), cancellation);
 
     /// <summary>Dials a business port, or what stands before it.</summary>
     /// <param name="worker">The worker.</param>
@@ -65,9 +73,9 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         var address = worker.Dialed;
         var claim = new Claim(lease, settings.Token is null ? null : await settings.Token(cancellation));
         if (worker.Url is not null)
-            return await DialAsync(address, worker.Url, claim, [Form.WebSocket], limit, cancellation);
+            return await DialWithAsync([Form.WebSocket]);
         var isKnown = _webSocketsOnly.Contains(address);
-        var connection = await DialAsync(address, url: null, claim, isKnown ? [Form.WebSocket, Form.Worker] : [Form.Worker, Form.WebSocket], limit, cancellation);
+        var connection = await DialWithAsync(isKnown ? [Form.WebSocket, Form.Worker] : [Form.Worker, Form.WebSocket]);
         if (connection.IsWebSocket != isKnown)
         {
             _ = ImmutableInterlocked.Update(
@@ -75,23 +83,58 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         }
 
         return connection;
+
+        Task<FramedConnection> DialWithAsync(Form[] forms) =>
+            WithinAsync(limit, (progress, end) => DialFormsAsync(address, worker.Url, claim, forms, progress, end), cancellation);
     }
 
-    private async Task<FramedConnection> DialAsync(
-        ServerAddress address, Uri? url, Claim claim, Form[] forms, TimeSpan limit, CancellationToken cancellation)
+    private async Task<FramedConnection> WithinAsync(
+        TimeSpan limit, Func<Progress, CancellationToken, Task<FramedConnection>> dial, CancellationToken cancellation)
     {
         using var over = new CancellationTokenSource(limit, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancellation);
-        var (progress, dials) = (new Progress(), new List<Task<FramedConnection?>>());
+        var progress = new Progress();
+        try
+        {
+            return await dial(progress, end.Token);
+        }
+        catch (SocketException failure)
+        {
+            throw new LinkException(SocketWords.Of(failure));
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new LinkException(FormattableString.Invariant($"{progress.Missing} within {limit.TotalSeconds:0.##} s"));
+        }
+    }
+
+    /// <summary>
+    /// Races whole handshakes, because one name may stand for several managers and a frozen one still accepts connections.
+    /// Workers are raced for the TCP connection only: a second handshake would present the lease and the token twice.
+    /// </summary>
+    private async Task<FramedConnection> DialManagerAsync(ServerAddress manager, TimeSpan limit, Progress progress, CancellationToken cancellation)
+    {
+        Form[] forms = key is null ? [Form.Clusters, Form.CshBBrain] : [Form.Clusters];
+        var addresses = await Resolve(manager.Host, cancellation);
+        var share = limit / Math.Max(1, addresses.Length);
+        return await AddressRace.RunAsync(
+            addresses,
+            share > TimeSpan.Zero && share < ManagerAttemptDelay ? share : ManagerAttemptDelay,
+            (address, stop) => DialFormsAsync(manager with { Host = address.ToString() }, url: null, Claim.None, forms, progress, stop),
+            connection => connection.Abort(),
+            cancellation);
+    }
+
+    private async Task<FramedConnection> DialFormsAsync(
+        ServerAddress address, Uri? url, Claim claim, Form[] forms, Progress progress, CancellationToken cancellation)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var dials = new List<Task<FramedConnection?>>();
         FramedConnection? found = null;
         try
         {
             found = await DialInTurnAsync((form, told) => TryDialAsync(address, url, form, claim, told, end.Token), forms, progress, dials, end.Token);
             return found ?? throw new LinkException("takes connections and closes them without an answer to the handshake (is this its port?)");
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            throw new LinkException(FormattableString.Invariant($"{progress.Missing} within {limit.TotalSeconds:0.##} s"));
         }
         finally
         {
@@ -136,7 +179,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
             if (await dial is { } late && late != unless)
                 late.Abort();
         }
-        catch (Exception failure) when (failure is LinkException or OperationCanceledException)
+        catch (Exception failure) when (failure is LinkException or SocketException or OperationCanceledException)
         {
             // It came to nothing, which is what is wanted now.
         }

@@ -13,7 +13,15 @@ public sealed class Dialer(ListenSettings settings, TimeProvider time)
 {
     private const int LongestPauseMilliseconds = 32;
 
-    /// <summary>Connects to a host and port; tries every address the name stands for, IPv6 and IPv4.</summary>
+    /// <summary>Returns the addresses of a host, in the order in which to try them.</summary>
+    internal Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = AddressRace.ResolveAsync;
+
+    /// <summary>Index of the address to try first, modulo the number of addresses.</summary>
+    internal int FirstAddress { get; init; }
+
+    /// <summary>
+    /// Connects to a host and port. If the name has several addresses, the next one is tried when one fails or stays silent for 250 ms.
+    /// </summary>
     /// <param name="host">Name or address.</param>
     /// <param name="port">Port.</param>
     /// <param name="timeout">How long it may take.</param>
@@ -24,21 +32,14 @@ public sealed class Dialer(ListenSettings settings, TimeProvider time)
     {
         using var limit = new CancellationTokenSource(timeout, time);
         using var end = cancellation.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), limit);
-        var addresses = IPAddress.TryParse(host, out var only) ? [only] : await Dns.GetHostAddressesAsync(host, limit.Token).ConfigureAwait(false);
-        var error = SocketError.HostNotFound;
-        foreach (var address in addresses)
-        {
-            try
-            {
-                return await ConnectAsync(new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, port), limit.Token).ConfigureAwait(false);
-            }
-            catch (SocketException failure)
-            {
-                error = failure.SocketErrorCode;
-            }
-        }
-
-        throw new SocketException((int)error);
+        var addresses = await Resolve(host, limit.Token).ConfigureAwait(false);
+        var first = FirstAddress % Math.Max(1, addresses.Length);
+        return await AddressRace.RunAsync(
+            [.. addresses[first..], .. addresses[..first]],
+            AddressRace.AttemptDelay,
+            (address, stop) => ConnectAsync(new IPEndPoint(address, port), stop),
+            socket => socket.Dispose(),
+            limit.Token).ConfigureAwait(false);
     }
 
     private static void Begin(Socket socket, IPEndPoint endpoint)

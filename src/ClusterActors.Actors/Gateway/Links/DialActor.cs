@@ -35,10 +35,12 @@ internal sealed class DialActor : UntypedActor, IWithTimers
     private readonly Func<Connection, IActorRef, Props> _link;
     private readonly GatewayPlan _plan;
     private readonly bool _isForReserved;
+    private readonly int _firstAddress;
     private LinkEvents.Ended _end = Failure("this server is leaving");
 
-    public DialActor(HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayPlan plan, bool isForReserved)
+    public DialActor(HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayPlan plan, bool isForReserved, int firstAddress)
     {
+        _firstAddress = firstAddress;
         _isForReserved = isForReserved;
         _address = address;
         _link = link;
@@ -51,11 +53,13 @@ internal sealed class DialActor : UntypedActor, IWithTimers
     /// <param name="link">Props of the connection's actor, a <see cref="DialedActor"/>, for the actor that dials.</param>
     /// <param name="plan">The gateway.</param>
     /// <param name="isForReserved">Whether the reserved loop is to serve the link.</param>
-    public static Props Props(HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayPlan plan, bool isForReserved = false) =>
-        Akka.Actor.Props.Create(() => new DialActor(address, link, plan, isForReserved));
+    /// <param name="firstAddress">Index of the address to try first, if the name has several.</param>
+    public static Props Props(
+        HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayPlan plan, bool isForReserved = false, int firstAddress = 0) =>
+        Akka.Actor.Props.Create(() => new DialActor(address, link, plan, isForReserved, firstAddress));
 
     protected override void PreStart() =>
-        new Dialer(_plan.Settings.Listen, _plan.Time)
+        new Dialer(_plan.Settings.Listen, _plan.Time) { FirstAddress = _firstAddress }
             .ConnectAsync(_address.Host, _address.Port, _plan.Settings.HandshakeTimeout, _stopping.Token)
             .PipeTo(Self, success: socket => new Connected(socket), failure: error => Failure(Explain(error)));
 

@@ -31,6 +31,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     private IActorRef _link = ActorRefs.Nobody;
     private long _linkedAt;
     private string? _lastFailure;
+    private int _firstAddress;
     private string? _lossLogged;
     private long _lossLoggedAt;
     private bool _isRepeating;
@@ -67,7 +68,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
                 Link(opened);
                 break;
             case LinkEvents.Ended ended:
-                _protocol = _protocol.After(ended.Handshake);
+                ChooseNextAttempt(ended.Handshake);
                 Wait(ended.Reason);
                 break;
             case LinkEvents.Leave:
@@ -152,8 +153,21 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     {
         var (plan, protocol, name) = (_plan, _protocol, _address.ToString());
         Context.ActorOf(DialActor.Props(
-            _address, (connection, dialer) => DialedLinkActor.Props(connection, plan.Settings, protocol, dialer, plan.Authority, name), plan));
+            _address, (connection, dialer) => DialedLinkActor.Props(connection, plan.Settings, protocol, dialer, plan.Authority, name), plan, firstAddress: _firstAddress));
         Become(Dialing);
+    }
+
+    /// <summary>
+    /// Tries the other handshake at the same address, or else starts with the next address of the name. A frozen process
+    /// accepts connections, so it would win the race between the addresses every time.
+    /// </summary>
+    private void ChooseNextAttempt(HandshakeEnd handshake)
+    {
+        var next = _protocol.After(handshake);
+        var triesOtherHandshake = handshake == HandshakeEnd.NotCshBBrain || (next.IsCshBBrain && !_protocol.IsCshBBrain);
+        if (!triesOtherHandshake)
+            _firstAddress++;
+        _protocol = next;
     }
 
     private void Link(LinkEvents.Opened opened)
