@@ -48,9 +48,14 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private readonly Dictionary<string, IActorRef> _copies = [];
     private readonly HashSet<string> _released = [];
 
-    // What this worker owns at this moment, and what it knows to be owned by another one, of which it may hold a copy.
+    // Origins whose primary store is open here.
     private readonly HashSet<string> _owned = [];
-    private readonly HashSet<string> _idle = [];
+
+    // Origins whose primary here is fenced or replaced, so that this worker may hold a replica for the next primary.
+    private readonly HashSet<string> _demoted = [];
+
+    // Links from the next primary that wait until the fenced primary has seeded the replica.
+    private readonly Dictionary<string, PeerLinkEvents.Offered> _seeding = [];
     private BackupEvents.BackupPeersKnown _known = new([], IsSettled: false);
     private bool _isReady;
     private IActorRef _gateway = ActorRefs.Nobody;
@@ -135,19 +140,26 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 break;
             case PrimaryEvents.Owned owned:
                 // Whoever owns the data has no copy of it beside it.
-                _idle.Remove(owned.Origin);
+                _demoted.Remove(owned.Origin);
                 _owned.Add(owned.Origin);
                 Release(owned.Origin);
 
                 // It serves nobody before it has copies, and would hear of the others a moment later.
                 _origins[owned.Origin].Tell(_known);
                 break;
+            case PrimaryEvents.Fenced fenced:
+                _demoted.Add(fenced.Origin);
+                break;
+            case PrimaryEvents.Closed closed:
+                _owned.Remove(closed.Origin);
+                break;
+            case PrimaryEvents.SeedingEnded seeded:
+                EndSeeding(seeded.Origin);
+                break;
             case PrimaryEvents.Lost lost when lost.Origin == _plan.Node:
-                _owned.Remove(lost.Origin);
-                _idle.Add(lost.Origin);
+                _demoted.Add(lost.Origin);
                 break;
             case PrimaryEvents.Lost lost:
-                _owned.Remove(lost.Origin);
                 _plan.Stores.Remove(lost.Origin);
                 Context.Stop(_origins[lost.Origin]);
                 break;
@@ -167,6 +179,8 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 break;
             case PrimaryEnded ended:
                 _origins.Remove(ended.Origin);
+                _demoted.Remove(ended.Origin);
+                EndSeeding(ended.Origin);
                 break;
             case GatewayEvents.WorkersAnswered or GatewayEvents.WorkersUnavailable:
                 break;
@@ -209,6 +223,8 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     }
 
     private DiskPlan Disk(string folder, long memory) => new(Path.Combine(_plan.Directory, folder), _plan.SegmentBytes, Math.Max(MinMemory, memory));
+
+    private DiskPlan ReplicaDisk(string origin) => Disk(Path.Combine(CopiesFolder, NodeFolder.NameOf(origin)), _plan.MemoryBytes / CopyMemoryShare);
 
     private IActorRef Own(string origin, string folder, OriginStore store, Startup? startup, PrimaryCommands.TakeOver? order = null)
     {
@@ -254,7 +270,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 Node = _plan.Node,
                 Gateway = _gateway,
                 AdoptAfter = _plan.AdoptAfter,
-                Disk = Disk(Path.Combine(CopiesFolder, NodeFolder.NameOf(origin)), _plan.MemoryBytes / CopyMemoryShare),
+                Disk = ReplicaDisk(origin),
                 Rules = _plan.Rules,
                 ReserveBytes = _plan.ReserveBytes,
                 FreeBytes = _plan.FreeBytes,
@@ -265,7 +281,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     }
 
     /// <summary>Brings a link to the store that it is about; one that wants to write to a copy makes it, if there is none.</summary>
-    private void HandleOffer(PeerLinkEvents.Offered offered)
+    private void HandleOffer(PeerLinkEvents.Offered offered, bool maySeed = true)
     {
         var owner = _origins.GetValueOrDefault(offered.Origin);
         var copy = _copies.GetValueOrDefault(offered.Origin);
@@ -277,8 +293,12 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             offered.Link.Tell(new PeerLinkCommands.Accept(store, _plan.Node));
         else if (offered.Use == StreamUse.Read)
             Refuse(FailureCode.UnknownNode, $"{_plan.Node} has nothing of the data of {offered.Origin}");
-        else if (owner is not null && !_idle.Contains(offered.Origin))
+        else if (owner is not null && !_demoted.Contains(offered.Origin))
             Refuse(FailureCode.Unreachable, $"{_plan.Node} owns the data of {offered.Origin} itself, or did until now");
+        else if (_seeding.ContainsKey(offered.Origin))
+            Refuse(FailureCode.Unreachable, "the replica is being created; try again in a moment");
+        else if (maySeed && copy is null && owner is not null && _owned.Contains(offered.Origin))
+            BeginSeeding(owner, offered);
         else
             Follow(copy ?? Hold(offered.Origin));
 
@@ -289,6 +309,18 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         }
 
         void Refuse(string code, string msg) => offered.Link.Tell(new PeerLinkCommands.Refuse(code, msg));
+    }
+
+    private void BeginSeeding(IActorRef primary, PeerLinkEvents.Offered offered)
+    {
+        _seeding[offered.Origin] = offered;
+        primary.Tell(new PrimaryCommands.SeedReplica(ReplicaDisk(offered.Origin)));
+    }
+
+    private void EndSeeding(string origin)
+    {
+        if (_seeding.Remove(origin, out var offered))
+            HandleOffer(offered, maySeed: false);
     }
 
     /// <summary>Begins what an operator orders; how it goes on is in the reports.</summary>

@@ -61,13 +61,15 @@ internal static class BackupPeerOrder
     /// <param name="origin">The origin.</param>
     /// <param name="host">The host of its owner.</param>
     /// <param name="peers">The workers.</param>
-    public static ImmutableArray<string> Of(string origin, string host, IEnumerable<BackupPeer> peers)
+    /// <param name="holders">Workers that already have the data, best first. They come before other workers, but not before other machines.</param>
+    public static ImmutableArray<string> Of(string origin, string host, IEnumerable<BackupPeer> peers, ImmutableArray<string> holders)
     {
         var key = Rendezvous.Hash(origin);
         return
         [
             .. from peer in peers
-               orderby peer.Address.Host == host, Rendezvous.Score(key, Rendezvous.Hash(peer.Node)) descending
+               let holderRank = holders.IndexOf(peer.Node)
+               orderby peer.Address.Host == host, holderRank < 0, holderRank, Rendezvous.Score(key, Rendezvous.Hash(peer.Node)) descending
                select peer.Node,
         ];
     }

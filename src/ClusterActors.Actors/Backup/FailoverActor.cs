@@ -154,7 +154,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             case FailoverEffect.Own own:
                 var fetched = _incoming;
                 _incoming = null;
-                End(new FailoverEvents.Taken(own.Ownership, own.Source, fetched, own.MayLack));
+                End(new FailoverEvents.Taken(own.Ownership, own.Source, fetched, own.MayLack, FailoverRules.Holders(_state)));
                 break;
             case FailoverEffect.GiveUp given:
                 End(new FailoverEvents.GivenUp(given.Reason, given.Owner));
@@ -313,7 +313,9 @@ internal static class FailoverEvents
     /// <param name="Source">Where the data comes from.</param>
     /// <param name="Fetched">What was fetched, to be completed by the receiver; null when nothing was.</param>
     /// <param name="MayLack">Whether something that was acknowledged may not be in it.</param>
-    public sealed record Taken(long Ownership, FailoverSource Source, IncomingStore? Fetched, bool MayLack) : INoSerializationVerificationNeeded;
+    /// <param name="Holders">Workers that already have the data, best first.</param>
+    public sealed record Taken(long Ownership, FailoverSource Source, IncomingStore? Fetched, bool MayLack, ImmutableArray<string> Holders)
+        : INoSerializationVerificationNeeded;
 
     /// <summary>It cannot be taken over.</summary>
     /// <param name="Reason">Why, and what would help, in words.</param>

@@ -25,6 +25,7 @@ internal sealed class Primary
     private readonly PrimaryWriting _writing;
     private readonly StoreReading _reading;
     private readonly ILoggingAdapter _log;
+    private readonly HashSet<IActorRef> _readers = [];
     private TimeSpan? _shortSince;
     private ScrubRound? _scrub;
     private TimeSpan _scrubAt;
@@ -32,26 +33,24 @@ internal sealed class Primary
     /// <summary>Begins to own it.</summary>
     /// <param name="plan">What the owner is made of.</param>
     /// <param name="disk">The store.</param>
-    /// <param name="ownership">The number that was issued for it; null: the one it has goes on.</param>
+    /// <param name="taken">The result of the failover; null when the store continues with its ownership number.</param>
     /// <param name="peers">Where the other workers are, as far as that is known.</param>
     /// <param name="self">Whose thread this runs on.</param>
     /// <param name="log">The log of the server.</param>
-    /// <param name="mayLack">Whether something that was acknowledged may not be in the store.</param>
     /// <exception cref="IOException">The disk refused.</exception>
     public Primary(
         PrimaryPlan plan,
         PrimaryDisk disk,
-        long? ownership,
+        FailoverEvents.Taken? taken,
         ImmutableDictionary<string, BackupPeer> peers,
         IActorRef self,
-        ILoggingAdapter log,
-        bool mayLack)
+        ILoggingAdapter log)
     {
         _plan = plan;
         _log = log;
         _scrubAt = plan.ScrubEvery is { } every ? Now + every : TimeSpan.MaxValue;
-        _origin = OpenOrigin.Begin(disk, ownership, plan.Time, plan.Clock);
-        _copies = new PrimaryReplicas(plan, disk, peers, self, log, mayLack);
+        _origin = OpenOrigin.Begin(disk, taken?.Ownership, plan.Time, plan.Clock);
+        _copies = new PrimaryReplicas(plan, disk, peers, self, log, taken is { MayLack: true }) { Holders = taken?.Holders ?? [] };
         _writing = new PrimaryWriting(plan, _origin, _copies, log);
         _reading = new StoreReading(disk);
         _writing.LookForSpace();
@@ -91,8 +90,8 @@ internal sealed class Primary
             case PrimaryCommands.TakeWrites:
                 _writing.TakeWrites();
                 return true;
-            case PeerLinkEvents.Opened { IsDialed: false }:
-                // Somebody wants to read, and asks.
+            case PeerLinkEvents.Opened { IsDialed: false } opened:
+                _readers.Add(opened.Link);
                 return true;
             case PeerLinkEvents.Came { Message: BackupMessage.Fence fence } came:
                 Fence(came.Link, fence.Ownership);
@@ -110,6 +109,7 @@ internal sealed class Primary
             default:
                 if (message is PeerLinkEvents.Ended ended)
                 {
+                    _readers.Remove(ended.Link);
                     _reading.End(ended.Link);
                     _scrub?.Lose(ended.Link);
                     EndScrub();
@@ -165,6 +165,24 @@ internal sealed class Primary
         EndScrub();
     }
 
+    /// <summary>
+    /// Creates a replica from the committed entries, so that the next primary only has to send the newest records (rule B7).
+    /// This store stays unchanged. A failure is logged, and the replica then starts empty.
+    /// </summary>
+    /// <param name="replica">Where the replica is stored.</param>
+    public void SeedReplica(DiskPlan replica)
+    {
+        _origin.Entries.Apply();
+        try
+        {
+            _origin.Disk.Seed(replica);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            _log.Warning("Cannot create the replica of {Origin} from the local store, so the new primary sends all entries: {Reason}", _plan.Origin, failure.Message);
+        }
+    }
+
     /// <summary>Ends it; the store stays open.</summary>
     /// <param name="refusal">What is told of writes that were not begun.</param>
     public void End(DataRefusal refusal)
@@ -174,6 +192,10 @@ internal sealed class Primary
         _scrub?.Dispose();
         _reading.Dispose();
         _copies.Dispose();
+
+        // A reader that dials again reaches the replica, if this worker holds one.
+        foreach (var reader in _readers)
+            reader.Tell(new PeerLinkCommands.Close("this worker is no longer the primary"));
     }
 
     /// <summary>What was found at the start is applied once it counts again; then whoever waits for a write is told.</summary>

@@ -52,6 +52,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     private StoreDirectory _home;
     private ImmutableDictionary<string, BackupPeer> _peers = ImmutableDictionary<string, BackupPeer>.Empty;
     private Primary? _owned;
+    private bool _hasReportedFence;
     private IActorRef _failover = ActorRefs.Nobody;
     private PrimaryEvents.Standing _standing = new(false, "this server opens its store");
 
@@ -104,7 +105,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
                 break;
             case FailoverEvents.Taken taken:
                 _failover = ActorRefs.Nobody;
-                Try(() => Own(_home.Place(taken), taken.Ownership, taken.MayLack));
+                Try(() => Own(_home.Place(taken), taken));
                 break;
             case FailoverEvents.GivenUp given:
                 _failover = ActorRefs.Nobody;
@@ -134,6 +135,10 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
                 case PrimaryCommands.Scrub:
                     _owned!.Scrub();
                     _plan.Origins.Publish(_views.Of(_owned));
+                    break;
+                case PrimaryCommands.SeedReplica seed:
+                    _owned!.SeedReplica(seed.Disk);
+                    TakeCommon(message);
                     break;
                 case PrimaryCommands.Break broken:
                     Break(broken.Reason);
@@ -171,6 +176,9 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             case PrimaryCommands.Subscribe:
                 _subscribers.Add(Sender);
                 Sender.Tell(_standing);
+                break;
+            case PrimaryCommands.SeedReplica:
+                Context.Parent.Tell(new PrimaryEvents.SeedingEnded(_plan.Origin));
                 break;
             case BackupEvents.BackupPeersKnown known:
                 _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
@@ -254,9 +262,10 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         Become(FailingOver);
     }
 
-    private void Own(PrimaryDisk disk, long? ownership, bool mayLack = false)
+    private void Own(PrimaryDisk disk, FailoverEvents.Taken? taken)
     {
-        _owned = new Primary(_plan, disk, ownership, _peers, Self, _log, mayLack);
+        _owned = new Primary(_plan, disk, taken, _peers, Self, _log);
+        _hasReportedFence = false;
         _plan.Store.Serve(_owned.Entries);
         Context.Parent.Tell(new PrimaryEvents.Owned(_plan.Origin));
         Become(Serving);
@@ -268,6 +277,12 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     {
         if (_owned is not { } owned)
             return;
+        if (owned.State.IsFenced && !_hasReportedFence)
+        {
+            _hasReportedFence = true;
+            Context.Parent.Tell(new PrimaryEvents.Fenced(_plan.Origin));
+        }
+
         if (owned.Over is null)
         {
             if (Say(new PrimaryEvents.Standing(owned.Serves, owned.Refusal)))
@@ -277,6 +292,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 
         owned.End(PrimaryWriting.Unknown);
         _owned = null;
+        Context.Parent.Tell(new PrimaryEvents.Closed(_plan.Origin));
         if (owned.Over is PrimaryEffect.End ended)
             LetGo(ended.Owner);
         else
@@ -443,6 +459,10 @@ internal static class PrimaryCommands
     /// <param name="IsForced">Whether also if something that was acknowledged may get lost.</param>
     public sealed record TakeOver(bool IsForced) : INoSerializationVerificationNeeded;
 
+    /// <summary>Creates a replica from the store of a fenced primary. Always answered with <see cref="PrimaryEvents.SeedingEnded"/>.</summary>
+    /// <param name="Disk">Where the replica is stored.</param>
+    public sealed record SeedReplica(DiskPlan Disk) : INoSerializationVerificationNeeded;
+
     /// <summary>Tell the sender how the store is, now and whenever that changes: <see cref="PrimaryEvents.Standing"/>.</summary>
     public sealed record Subscribe : INoSerializationVerificationNeeded
     {
@@ -463,6 +483,18 @@ internal static class PrimaryEvents
     /// <summary>This worker owns the data of an origin from now on.</summary>
     /// <param name="Origin">Which one.</param>
     public sealed record Owned(string Origin) : INoSerializationVerificationNeeded;
+
+    /// <summary>Another worker is taking over. This primary commits nothing more in its term.</summary>
+    /// <param name="Origin">The origin.</param>
+    public sealed record Fenced(string Origin) : INoSerializationVerificationNeeded;
+
+    /// <summary>The primary's term has ended, and other workers can no longer read its store.</summary>
+    /// <param name="Origin">The origin.</param>
+    public sealed record Closed(string Origin) : INoSerializationVerificationNeeded;
+
+    /// <summary>The replica can be opened. It starts empty if it could not be seeded.</summary>
+    /// <param name="Origin">The origin.</param>
+    public sealed record SeedingEnded(string Origin) : INoSerializationVerificationNeeded;
 
     /// <summary>This worker does not own the data of an origin any more, and has nothing of it left.</summary>
     /// <param name="Origin">Which one.</param>

@@ -96,6 +96,26 @@ internal sealed class PrimaryDisk : IDisposable
     internal static PrimaryDisk Reopen(DiskPlan plan, PrimaryFile file) =>
         new(plan, file, ((LogOpening.Opened)OriginLog.Open(DiskPlan.LogIn(plan.Directory), plan.Log, 0)).Log, OpenEntries(plan));
 
+    /// <summary>
+    /// Creates another store, with its own id, that holds the applied entries and an empty log after them. On the same file
+    /// system the entry files are hard links, so the time does not depend on their size. Does nothing if the store exists.
+    /// </summary>
+    /// <param name="target">Where the new store is created.</param>
+    /// <exception cref="IOException">The disk failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">The directory is not writable.</exception>
+    public void Seed(DiskPlan target)
+    {
+        DirectoryMove.Discard(target.Directory);
+        if (EntryStore.Exists(target.Directory))
+            return;
+        Applier.Wait();
+        var unfinished = DirectoryMove.UnfinishedOf(target.Directory);
+        OriginLog.Create(DiskPlan.LogIn(unfinished), target.Log, Entries.Applied).Dispose();
+        Entries.Checkpoint(DiskPlan.EntriesIn(unfinished));
+        StoreFile.Save(StoreFile.In(unfinished), StoreFile.New());
+        DirectoryMove.Finish(target.Directory);
+    }
+
     /// <summary>Replaces what it keeps about itself, and returns when that is on the disk.</summary>
     /// <exception cref="IOException">It could not be written.</exception>
     /// <exception cref="UnauthorizedAccessException">It may not be written.</exception>

@@ -49,6 +49,9 @@ internal sealed class PrimaryReplicas : IDisposable
     /// <summary>What is committed, until when reads may be served, and how the copies are.</summary>
     public PrimaryState State { get; private set; } = null!;
 
+    /// <summary>Workers that had the data when this primary took over. They are preferred as replicas.</summary>
+    public ImmutableArray<string> Holders { get; init; } = [];
+
     /// <summary>Why this owner is over; null while it is not.</summary>
     public PrimaryEffect? End { get; private set; }
 
@@ -163,7 +166,7 @@ internal sealed class PrimaryReplicas : IDisposable
         // One that is not listed now may still be linked; its address is the one it had.
         _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
         var others = known.Peers.Where(peer => peer.Node != _plan.Node);
-        Give(new PrimaryInput.WorkersKnown(BackupPeerOrder.Of(_plan.Origin, _plan.Host, others), known.IsSettled));
+        Give(new PrimaryInput.WorkersKnown(BackupPeerOrder.Of(_plan.Origin, _plan.Host, others, Holders), known.IsSettled));
     }
 
     private void HandleAck(string node, BackupMessage.Ack ack)

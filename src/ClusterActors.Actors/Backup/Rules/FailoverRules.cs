@@ -30,6 +30,14 @@ internal static class FailoverRules
         _ => Pass(FailoverStep.Of(state), now),
     };
 
+    /// <summary>
+    /// Returns the workers that already have the data: the in-sync replicas, then the old primary if it answered the fence.
+    /// A new primary that replicates to them does not have to send all entries before it serves.
+    /// </summary>
+    public static ImmutableArray<string> Holders(FailoverState state) => state.Register.Active is { } active
+        ? [.. active.Set.Copies.Concat(state.LetIn.Keys.Where(store => store == active.Owner)).Select(store => store.Node)]
+        : [];
+
     private static FailoverStep Pass(FailoverStep step, TimeSpan now) =>
         step.State is { Phase: FailoverPhase.Reading, IsAsking: false } state && now >= state.DueAt
             ? new FailoverStep(state with { IsAsking = true }, step.Effects).Then(FailoverEffect.Read.Instance)

@@ -71,5 +71,8 @@ internal sealed record Bend(string Name)
 
     public bool FoundTailIsNotSynced { get; init; }
 
+    /// <summary>A fenced primary seeds a replica with its whole log instead of its committed entries.</summary>
+    public bool SeedsUncommittedRecords { get; init; }
+
     public override string ToString() => Name;
 }

@@ -38,6 +38,7 @@ public class BentRuleSpecs(ITestOutputHelper output)
         new("the log is dropped before the entries are on the disk") { DropsBeforeFlush = true },
         new("a release on an old link counts") { HeedsOldLinks = true },
         new("a tail that was found is not synced") { FoundTailIsNotSynced = true },
+        new("a fenced primary seeds a replica with uncommitted records") { SeedsUncommittedRecords = true },
     ];
 
     public static TheoryData<string> Names => [.. Bends.Select(bend => bend.Name)];

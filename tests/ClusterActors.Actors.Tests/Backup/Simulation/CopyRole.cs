@@ -13,7 +13,12 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
     private TimeSpan Now => worker.Local(world.Time);
 
     /// <summary>An owner has a new link.</summary>
-    public void Linked(Link link) => _links[link.Owner] = link;
+    public void Linked(Link link)
+    {
+        _links[link.Owner] = link;
+        if (worker is { Copied: null, Owner.State.IsFenced: true, Owned: { } fenced })
+            Seed(fenced.Log);
+    }
 
     /// <summary>An owner sends something.</summary>
     public void Hear(Link link, Append append)
@@ -67,6 +72,16 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
         if (world.Register.Value.Active?.Set.Has(new ReplicaId(worker.Name, copied.Id)) == true)
             throw new Violation($"{worker.Name} deletes {copied.Id}, which counts");
         (_state, _unanswered, worker.Copied) = (null, null, null);
+    }
+
+    // A fenced primary starts the replica for its successor from its own committed entries (rule B7).
+    private void Seed(SimulatedLog fenced)
+    {
+        var through = world.Bend.SeedsUncommittedRecords ? fenced.Index.Last.Sequence : fenced.Applied;
+        var log = new SimulatedLog();
+        log.Load(fenced.Through(through), fenced.PointAt(through));
+        worker.Copied = world.NewStore(log);
+        world.Story?.Tell(world.Time, worker.Name, $"seeds its copy {worker.Copied.Id} through {log.Index.Last}");
     }
 
     private bool IsNewest(Link link) => _links.GetValueOrDefault(link.Owner) == link;
