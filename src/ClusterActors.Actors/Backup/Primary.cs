@@ -141,9 +141,11 @@ internal sealed class Primary
     {
         _writing.Settle();
         _writing.LookForSpace();
-        if (Serves && Refusal is null)
+        if (Serves)
             _writing.Expire();
         _origin.Entries.Apply();
+        if (_writing.IsFull)
+            _origin.Disk.ReclaimSpace(_plan.FreeBytes, _plan.ReserveBytes, _log);
         var needed = Math.Min(_reading.NeededFrom, IsTooLong() ? long.MaxValue : _copies.NeededFrom);
         _origin.Disk.DropBefore(needed, _plan.FreeBytes(_plan.Disk.Directory));
         _copies.Synced();

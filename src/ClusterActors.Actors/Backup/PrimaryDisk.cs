@@ -17,6 +17,7 @@ internal sealed class PrimaryDisk : IDisposable
     private const int MostUnappliedBytes = 4 * PieceBytes;
 
     private readonly DurableFile _file;
+    private readonly SpaceReclaimer _reclaimer;
 
     // Files of the log that were there when the last flush of the entries began, and still are.
     private int _segments;
@@ -32,6 +33,7 @@ internal sealed class PrimaryDisk : IDisposable
         Log = log;
         Entries = entries;
         Applier = new EntryApplier(entries);
+        _reclaimer = new SpaceReclaimer(entries, plan.Directory);
     }
 
     /// <summary>Where it stands.</summary>
@@ -180,6 +182,17 @@ internal sealed class PrimaryDisk : IDisposable
         Applier.BeginFlush();
     }
 
+    /// <summary>Starts to free the space of the entries that were removed so far. Call it while the disk is full.</summary>
+    /// <param name="freeBytes">Returns the free bytes on the disk of a directory.</param>
+    /// <param name="reserveBytes">The setting <c>store.reserve</c>.</param>
+    /// <param name="log">Receives the result.</param>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public void ReclaimSpace(Func<string, long> freeBytes, long reserveBytes, ILoggingAdapter log)
+    {
+        Applier.Wait();
+        _reclaimer.Start(freeBytes, SpaceReclaimer.MinFreeBytes(reserveBytes, Plan), log);
+    }
+
     /// <summary>
     /// Deletes it, since the data is somewhere else. What was not applied to the entries, or not yet on the disk there, is kept beside it: the last of it was perhaps
     /// never acknowledged, and is nowhere else.
@@ -205,6 +218,7 @@ internal sealed class PrimaryDisk : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        _reclaimer.Dispose();
         Applier.Dispose();
         Entries.Dispose();
         Log.Dispose();

@@ -40,12 +40,18 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
     // More than the reserve after a file of the log found no room, until there is room for one.
     private long _neededBytes = plan.ReserveBytes;
     private string? _full;
+    private long _freeBytes;
 
-    /// <summary>Why nothing is written; null while writes are taken.</summary>
+    /// <summary>Why puts are rejected; null while they are accepted.</summary>
     public string? Refusal => _full ?? Short;
+
+    /// <summary>Whether the disk is too full for puts. Removals may still use the reserve.</summary>
+    public bool IsFull => _full is not null;
 
     /// <summary>Why nothing may be written although the disk has space; null when it may.</summary>
     public string? Short { get; set; }
+
+    private string? RemovalRefusal => WhyNoSpaceForRemovals(needsFile: false) ?? Short;
 
     private GroupCommit Next => _next ??= new GroupCommit(_underWay, origin.NextGroup, key => origin.Find(key.Span));
 
@@ -96,7 +102,7 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
     /// <exception cref="EntriesDamagedException">The entries are not as they were written.</exception>
     public void Expire()
     {
-        if (Refusal is not null)
+        if (RemovalRefusal is not null)
             return;
         var now = origin.Observe(Next.Count);
         _looked = Expire(_looked ?? From(now.Clock.HeldThrough(now.Now)), now.Now.Time, now);
@@ -124,19 +130,27 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
     /// <returns>Whether writes are taken again, or not any more.</returns>
     public bool LookForSpace()
     {
-        var free = plan.FreeBytes(plan.Disk.Directory);
+        var free = _freeBytes = plan.FreeBytes(plan.Disk.Directory);
         var key = _neededBytes == plan.ReserveBytes ? "store.reserve" : "store.segmentSize";
         var refusal = free < _neededBytes ? $"the disk of this server is full: {free} bytes are free and {_neededBytes} are needed ({key})" : null;
         if ((refusal is null) == (_full is null))
             return false;
         if (refusal is not null)
-            log.Error("The disk of {Directory} is full: {Free} bytes are free and {Needed} are needed ({Key}); nothing is written until there is space", plan.Disk.Directory, free, _neededBytes, key);
+            log.Error("The disk of {Directory} is full: {Free} bytes are free and {Needed} are needed ({Key}); only removals are accepted until there is space", plan.Disk.Directory, free, _neededBytes, key);
         else
             log.Info("The disk of {Directory} has space again: {Free} bytes are free; writes are taken", plan.Disk.Directory, free);
         if (refusal is null)
             _neededBytes = plan.ReserveBytes;
         _full = refusal;
         return true;
+    }
+
+    private string? WhyNoSpaceForRemovals(bool needsFile)
+    {
+        var needed = SpaceReclaimer.MinFreeBytes(plan.ReserveBytes, plan.Disk) + (needsFile ? plan.Disk.SegmentBytes : 0);
+        return IsFull && _freeBytes < needed
+            ? $"the disk of this server is full: {_freeBytes} bytes are free and even a removal needs {needed}; free other space on the disk"
+            : null;
     }
 
     private bool WaitsForMore()
@@ -155,7 +169,7 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
         var now = origin.Observe(Next.Count);
         while (plan.Store.TryTake(out var write))
         {
-            if (Refusal is { } reason)
+            if ((write.Asked.Kind == DataWriteKind.Remove ? RemovalRefusal : Refusal) is { } reason)
                 write.Waiter.Told(DataOutcome.Refused(DataRefusal.Unavailable(reason)));
             else
                 Append(write, now);
@@ -225,9 +239,10 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
             return;
 
         // What is taken from the disk is taken with new files, faster than the clock looks.
-        if (origin.NeedsFile(group.Length))
+        var needsFile = origin.NeedsFile(group.Length);
+        if (needsFile)
             LookForSpace();
-        if (_full is { } full)
+        if (IsFull && (group.Changes.Any(change => change.Kind == DataChangeKind.Put) ? _full : WhyNoSpaceForRemovals(needsFile)) is { } full)
         {
             group.GiveUp(DataRefusal.Unavailable(full));
             return;

@@ -201,6 +201,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private void HandleAppend(IActorRef link, BackupMessage.Append append)
     {
+        _room.Check(append.Records.Span);
         if (!Hears(link, append.Term.ToLog(), append.Sent))
             return;
         var after = append.After.ToLog();
@@ -293,6 +294,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void HandleSnapshot(IActorRef link, BackupMessage.Snapshot part)
     {
         var (term, point) = (part.Term.ToLog(), part.Point.ToLog());
+        _room.Check(part.Records.Span);
         if (!Hears(link, term, part.Sent))
             return;
         if (part.Part == 0)
@@ -349,8 +351,10 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     {
         _silence.Look(_state, Now);
         _disk.ApplyThrough(_state.Committed);
-        _disk.DropBefore(_reading.NeededFrom, _plan.FreeBytes(_plan.Disk.Directory));
         _room.Look();
+        if (_room.IsFull)
+            _disk.ReclaimSpace(_plan.FreeBytes, _plan.ReserveBytes, _log);
+        _disk.DropBefore(_reading.NeededFrom, _plan.FreeBytes(_plan.Disk.Directory));
     }
 }
 

@@ -36,6 +36,9 @@ public sealed class EntryStore : IDisposable
     /// <summary>The last applied record that is known to be on the disk: log segments up to it are not needed to start again.</summary>
     public LogPoint Flushed => _flushed;
 
+    /// <summary>Number of removals that were applied since the store was opened. Read it while nothing is being applied.</summary>
+    internal long Removals => _writer.Removals;
+
     /// <summary>Makes sure that this system can keep entries at all.</summary>
     /// <exception cref="EntriesLibraryException">It cannot; the message names the library and the reason.</exception>
     public static void CheckLibrary() => RocksLibrary.Check();
@@ -260,6 +263,26 @@ public sealed class EntryStore : IDisposable
         _isDisposed = true;
         _writer.Dispose();
         _rocks.Close();
+    }
+
+    /// <summary>
+    /// Frees the disk space of removed and overwritten entries. Blocks until done. May run on any thread, beside reads and writes.
+    /// </summary>
+    /// <param name="mustStop">Polled every few milliseconds. Stopping deletes the files of the unfinished step.</param>
+    /// <returns>False if the compaction was stopped.</returns>
+    /// <exception cref="EntriesFailedException">The disk failed.</exception>
+    /// <exception cref="ObjectDisposedException">The store is closed.</exception>
+    internal bool Compact(Func<bool> mustStop)
+    {
+        _rocks.Enter();
+        try
+        {
+            return _rocks.Compact(mustStop);
+        }
+        finally
+        {
+            _rocks.Leave();
+        }
     }
 
     internal static AppliedMark ReadMark(Rocks rocks, nint readOptions, string directory)

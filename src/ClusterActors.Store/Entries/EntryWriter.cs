@@ -23,11 +23,16 @@ internal sealed class EntryWriter(Rocks rocks) : IDisposable
     /// <summary>Whether there may be entries with an expiry.</summary>
     public bool HasExpiries { get; set; }
 
+    /// <summary>Number of removals that were added since the store was opened.</summary>
+    public long Removals { get; private set; }
+
     /// <summary>Adds a record.</summary>
     /// <param name="record">It.</param>
     /// <param name="bytes">Its bytes, which are not changed before <see cref="Clear"/>.</param>
     public void Add(in LogRecord record, ReadOnlyMemory<byte> bytes)
     {
+        if (record.Operation == RecordOperation.Remove)
+            Removals++;
         if (record.Operation != RecordOperation.Term)
             _changes.Add(new Change(bytes, record.Key.Length, record.Point.Sequence));
     }

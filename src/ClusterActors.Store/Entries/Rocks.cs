@@ -13,7 +13,14 @@ internal sealed partial class Rocks
     private const int Closed = 1 << 30;
     private const int BufferParts = 8;
 
+    // The default of max_compaction_bytes, in multiples of target_file_size_base.
+    private const int UsualCompactionFiles = 25;
+    private const int SmallCompactionFiles = 4;
+
+    private static readonly TimeSpan StopCheckInterval = TimeSpan.FromMilliseconds(20);
+
     private readonly string _directory;
+    private readonly long _fileBytes;
     private readonly nint _database;
     private readonly nint _options;
     private readonly nint _read = RocksApi.CreateReadOptions();
@@ -21,9 +28,9 @@ internal sealed partial class Rocks
     private readonly nint _flush = RocksApi.CreateFlushOptions();
     private int _users = 1;
 
-    private Rocks(string directory, nint database, nint options)
+    private Rocks(string directory, nint database, nint options, long fileBytes)
     {
-        (_directory, _database, _options) = (directory, database, options);
+        (_directory, _database, _options, _fileBytes) = (directory, database, options, fileBytes);
         RocksApi.DisableLog(_write, 1);
         RocksApi.SetWait(_flush, 1);
 
@@ -47,7 +54,7 @@ internal sealed partial class Rocks
             Check("open", directory, error);
             var database = RocksApi.Open(chosen, directory, ref error);
             Check("open", directory, error);
-            return new Rocks(directory, database, chosen);
+            return new Rocks(directory, database, chosen, options.WriteBufferBytes);
         }
         catch
         {
@@ -129,6 +136,33 @@ internal sealed partial class Rocks
         Check("flush", _directory, error);
     }
 
+    /// <summary>Merges all levels, in small steps because each step writes its output before it deletes its input.</summary>
+    /// <param name="mustStop">Polled on the calling thread.</param>
+    /// <returns>False if the compaction was stopped.</returns>
+    public bool Compact(Func<bool> mustStop)
+    {
+        LimitCompactions(SmallCompactionFiles);
+        var compaction = new Thread(() => RocksApi.CompactRange(_database, 0, 0, 0, 0)) { Name = "compaction", IsBackground = true };
+        compaction.Start();
+        try
+        {
+            while (!mustStop())
+            {
+                if (compaction.Join(StopCheckInterval))
+                    return true;
+            }
+
+            return false;
+        }
+        finally
+        {
+            RocksApi.DisableManualCompaction(_database);
+            compaction.Join();
+            RocksApi.EnableManualCompaction(_database);
+            LimitCompactions(UsualCompactionFiles);
+        }
+    }
+
     /// <summary>Reads every file and compares checksums.</summary>
     public void Verify()
     {
@@ -202,6 +236,13 @@ internal sealed partial class Rocks
         return isMissingFile || message.Contains("Corruption", StringComparison.Ordinal)
             ? new EntriesDamagedException(path, message, null)
             : new EntriesFailedException(operation, directory, new IOException(message));
+    }
+
+    private void LimitCompactions(int files)
+    {
+        nint error = 0;
+        RocksApi.SetOptions(_database, 1, ["max_compaction_bytes"], [$"{_fileBytes * files}"], ref error);
+        Check("compact", _directory, error);
     }
 
     private static void Check(string operation, string directory, nint error)

@@ -35,6 +35,18 @@ internal static partial class RocksApi
     [LibraryImport(Library, EntryPoint = "rocksdb_flush")]
     public static partial void Flush(nint database, nint flushOptions, ref nint error);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_compact_range")]
+    public static partial void CompactRange(nint database, nint firstKey, nint firstLength, nint lastKey, nint lastLength);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_disable_manual_compaction")]
+    public static partial void DisableManualCompaction(nint database);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_enable_manual_compaction")]
+    public static partial void EnableManualCompaction(nint database);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_set_options", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial void SetOptions(nint database, int count, string[] names, string[] values, ref nint error);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_verify_checksum")]
     public static partial void Verify(nint database, ref nint error);
 

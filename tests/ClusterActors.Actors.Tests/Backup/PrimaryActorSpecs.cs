@@ -267,6 +267,34 @@ public class PrimaryActorSpecs : TestKit
     }
 
     [Fact]
+    public async Task A_full_disk_accepts_removals_and_expiry_until_half_of_the_reserve_is_used()
+    {
+        var (store, actor) = await OpenAsync();
+        var changes = new Changes();
+        store.Listen(changes);
+        await PutAsync(store, "a", "1");
+        await PutAsync(store, "b", "1");
+        await PutAsync(store, "short-lived", "1", seconds: 60);
+        actor.Tell(PrimaryCommands.Subscribe.Instance);
+        await ExpectMsgAsync(new PrimaryEvents.Standing(true, null), Eventually.Limit);
+        Volatile.Write(ref _free, 500);
+        await ExpectMsgAsync<PrimaryEvents.Standing>(Eventually.Limit);
+
+        var (put, removal) = (PutAsync(store, "c", "1"), WriteAsync(store, DataWriteKind.Remove, "a"));
+        Pass(TimeSpan.FromMinutes(2));
+
+        Assert.Equal((DataResult.Refused, DataResult.Written), ((await put).Result, (await removal).Result));
+        Assert.Null(Get(store, "a"));
+        await Eventually.HoldsAsync(() => changes.Told.Any(told => told.StartsWith("Expire short-lived", StringComparison.Ordinal)), "the entry expires");
+
+        Volatile.Write(ref _free, 499);
+        await AwaitAssertAsync(
+            async () => Assert.Contains("even a removal needs 500", (await WriteAsync(store, DataWriteKind.Remove, "none")).Refusal?.Msg, StringComparison.Ordinal),
+            Eventually.Limit);
+        Assert.Equal(DataResult.Refused, (await WriteAsync(store, DataWriteKind.Remove, "b")).Result);
+    }
+
+    [Fact]
     public async Task Without_copies_there_is_nothing_to_scrub()
     {
         var (_, actor) = await OpenAsync();

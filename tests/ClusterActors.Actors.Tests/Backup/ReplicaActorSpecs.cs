@@ -16,6 +16,7 @@ namespace ClusterActors.Actors.Tests.Backup;
 public sealed class ReplicaActorSpecs : TestKit
 {
     private const int Records = 60;
+    private const int Reserve = 1000;
     private static readonly LogTerm Term = new(1, 1);
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(5);
 
@@ -25,6 +26,8 @@ public sealed class ReplicaActorSpecs : TestKit
     private readonly SetClock _clock = new();
     private long _sent;
     private int _copies;
+    private long _free = long.MaxValue;
+    private int _measurements;
 
     public ReplicaActorSpecs()
         : base(NodeRegistration.ReadAkkaReference())
@@ -138,6 +141,28 @@ public sealed class ReplicaActorSpecs : TestKit
         await FishForMessageAsync<ReplicaEvents.Released>(_ => true, Eventually.Limit);
     }
 
+    [Fact]
+    public async Task A_replica_with_a_full_disk_accepts_removals_until_it_has_rejected_a_put()
+    {
+        var copy = Start();
+        await AskAsync(copy, Append(Term, Written(Term, 1, 5), 1, 5));
+        Volatile.Write(ref _free, Reserve - 1);
+        var before = Volatile.Read(ref _measurements);
+        await Eventually.HoldsAsync(() => Volatile.Read(ref _measurements) >= before + 3, "the replica has measured the free space");
+        var writer = new GroupWriter(Term, 6);
+        writer.Remove("key-2"u8);
+        writer.Put("key-2"u8, "again"u8, 0);
+        var records = writer.Finish();
+
+        var removal = await AskAsync(copy, Append(Term, records, 6, 6));
+        var put = await AskAsync(copy, Append(Term, records, 7, 7));
+        var heartbeat = await AskAsync(copy, Append(Term, records, 7, 6));
+
+        Assert.Equal((null, 6), (removal.Refused, removal.Through));
+        Assert.Equal((AckRefusal.Broken, AckRefusal.Broken), (put.Refused, heartbeat.Refused));
+        Assert.Contains("is full", put.Why, StringComparison.Ordinal);
+    }
+
     protected override void Dispose(bool disposing)
     {
         base.Dispose(disposing);
@@ -178,8 +203,12 @@ public sealed class ReplicaActorSpecs : TestKit
             AdoptAfter = AdoptAfter,
             Disk = new DiskPlan(Folder, 64 * 1024, 8 << 20),
             Rules = new BackupRules { Lease = Lease, Copies = 1, Acks = AckLevel.One, Degrades = true },
-            ReserveBytes = 0,
-            FreeBytes = _ => long.MaxValue,
+            ReserveBytes = Reserve,
+            FreeBytes = _ =>
+            {
+                Interlocked.Increment(ref _measurements);
+                return Volatile.Read(ref _free);
+            },
             Clock = _clock,
         });
         var copy = isWatched ? ChildActorOf(props) : Sys.ActorOf(props);

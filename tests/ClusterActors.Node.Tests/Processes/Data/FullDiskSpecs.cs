@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 
@@ -83,7 +84,7 @@ public sealed class FullDiskSpecs
                 () =>
                 {
                     disk.Fill(0);
-                    return Task.FromResult(server.Says("nothing is written until there is space") || server.Says("its store is broken"));
+                    return Task.FromResult(server.Says("only removals are accepted until there is space") || server.Says("its store is broken"));
                 },
                 () => $"the server says that its disk is full\n{server.Output}");
             await load.FinishAsync();
@@ -99,6 +100,30 @@ public sealed class FullDiskSpecs
         await Readback.AssertAsync(server.Port, history, "later reader", "seed 33");
     }
 
+    [SkippableFact]
+    public async Task Removing_entries_from_a_full_disk_makes_room_for_new_ones()
+    {
+        await SkipUnlessItCanBeMadeAsync();
+        using var disk = await SmallDisk.MountAsync(48);
+        await using var server = new DataServer(disk.Path, OnSmallDisk) { Outer = disk.Within };
+        await server.StartAsync();
+        await using var client = await DataClient.ConnectAsync(server.Port);
+        const int Entries = 100;
+        for (var i = 0; i < Entries; i++)
+            Assert.True((await client.PutAsync($"key-{i}", RandomNumberGenerator.GetHexString(100_000))).IsOk);
+
+        // Deleted log segments must not be what frees the space.
+        await Fleet.HoldsAsync(
+            () => Task.FromResult(Directory.GetFiles(Path.Combine(DataServer.OriginIn(disk.Outside), "log")).Length == 1), () => "the log is trimmed");
+        await FillAsync(disk, server, Reserve - (4 * Mebi));
+        await IsRefusedAsync(client);
+
+        for (var i = 0; i < Entries; i++)
+            Assert.True((await client.RemoveAsync($"key-{i}")).IsOk);
+
+        await TakesWritesAsync(client);
+    }
+
     private static async Task SkipUnlessItCanBeMadeAsync() => Skip.If(await SmallDisk.WhyNotAsync() is not null, await SmallDisk.WhyNotAsync());
 
     /// <summary>Keeps the disk full, also where the server gives something back, until it says so.</summary>
@@ -107,7 +132,7 @@ public sealed class FullDiskSpecs
             () =>
             {
                 disk.Fill(bytesLeft);
-                return Task.FromResult(server.Says("is full", "nothing is written until there is space"));
+                return Task.FromResult(server.Says("is full", "only removals are accepted until there is space"));
             },
             () => $"the server says that its disk is full\n{server.Output}");
 

@@ -1,0 +1,56 @@
+using Akka.Event;
+using ClusterActors.Store.Log;
+
+namespace ClusterActors.Actors.Backup;
+
+/// <summary>
+/// Decides what a replica accepts when its disk is full. It accepts removals, so that clients can free space when the
+/// primary's disk is full too. After the first rejected put its log has a gap, and it rejects everything until there is space.
+/// Used by one actor.
+/// </summary>
+/// <param name="plan">The replica.</param>
+/// <param name="log">Receives changes.</param>
+internal sealed class ReplicaRoom(ReplicaPlan plan, ILoggingAdapter log)
+{
+    private string? _full;
+
+    /// <summary>Why everything is rejected; null while at least removals are accepted.</summary>
+    public string? Refusal { get; private set; }
+
+    /// <summary>Whether less than the reserve is free.</summary>
+    public bool IsFull => _full is not null;
+
+    /// <summary>Measures the free space.</summary>
+    public void Look()
+    {
+        var free = plan.FreeBytes(plan.Disk.Directory);
+        _full = free < plan.ReserveBytes ? $"the disk of this server is full: {free} bytes are free and {plan.ReserveBytes} are needed (store.reserve)" : null;
+        if (free < SpaceReclaimer.MinFreeBytes(plan.ReserveBytes, plan.Disk))
+        {
+            Refuse(_full!);
+        }
+        else if (!IsFull && Refusal is not null)
+        {
+            Refusal = null;
+            log.Info("The copy of {Origin} takes records again", plan.Origin);
+        }
+    }
+
+    /// <summary>Starts rejecting if the disk is full and the records contain a put.</summary>
+    public void Check(ReadOnlySpan<byte> records)
+    {
+        while (_full is not null && Refusal is null && RecordReader.TryRead(ref records, out var record, out _) == RecordStatus.Done)
+        {
+            if (record.Operation == RecordOperation.Put)
+                Refuse(_full);
+        }
+    }
+
+    /// <summary>Rejects everything until <see cref="Look"/> finds space.</summary>
+    public void Refuse(string reason)
+    {
+        if (Refusal is null)
+            log.Error("The copy of {Origin} takes nothing any more: {Reason}", plan.Origin, reason);
+        Refusal = reason;
+    }
+}
