@@ -105,7 +105,15 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $value | humanize1024 }}B are free on the disk of {{ $labels.service_instance_id }}"
-          description: "Below store.reserve (256 MiB) it takes no writes and no new clients."
+          description: "Below store.reserve (256 MiB) it accepts only removals and gets no new clients."
+
+      - alert: ClusterActorsDiskStalled
+        expr: clusteractors_data_disk_stalled == 1
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          summary: "The data disk of {{ $labels.service_instance_id }} does not respond"
+          description: "The worker gets no new clients, and its data is unavailable. It recovers when the disk does. backup adopt moves the data to another worker."
 
       - alert: ClusterActorsCertificateEnds
         expr: clusteractors_certificate_time_left_seconds < 14 * 86400

@@ -59,6 +59,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private BackupEvents.BackupPeersKnown _known = new([], IsSettled: false);
     private bool _isReady;
     private IActorRef _gateway = ActorRefs.Nobody;
+    private IActorRef? _watchdog;
     private long _ticket;
 
     public BackupActor(BackupPlan plan)
@@ -122,6 +123,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         {
             case PrimaryCommands.Subscribe:
                 _origins[_plan.Node].Forward(message);
+                _watchdog?.Forward(message);
                 break;
             case WorkerCommands.Execute { Command: ServerCommand.Backup order } execute:
                 Sender.Tell(new WorkerEvents.Executed(execute.Run, Execute(order)));
@@ -200,6 +202,12 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private void Start()
     {
         Become(Keeping);
+        if (_plan.StallTimeout is { } timeout)
+        {
+            var probe = DiskProbeActor.Props(_plan.Directory, _plan.FreeBytes);
+            _watchdog = Context.ActorOf(DiskWatchdogActor.Props(new DiskWatchdogOptions(_plan.Node, _plan.Directory, timeout, _plan.Origins, probe)), "watchdog");
+        }
+
         Own(_plan.Node, "origin", _plan.Stores.Own, _plan.Startup);
         if (_plan.Rules.IsAlone)
             return;
@@ -328,7 +336,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     {
         var origin = order.Origin ?? _plan.Node;
         var owner = _origins.GetValueOrDefault(origin);
-        var isServed = _plan.Origins.Current.Any(view => view.Origin == origin && view.Owner == _plan.Node);
+        var isServed = _plan.Origins.IsPrimary(_plan.Node, origin);
         if (_plan.Rules.IsAlone)
             return new CommandOutcome.Refused(FailureCode.UnknownAction, "this server is alone: there is no copy of its data to scrub, restore or adopt");
         if (!NodeFolder.IsNode(origin))
@@ -427,6 +435,9 @@ internal sealed record BackupPlan
 
     /// <summary>Free bytes on the disk below which no write is taken.</summary>
     public required long ReserveBytes { get; init; }
+
+    /// <summary>How long a disk operation may take before the disk counts as stalled; null turns the watchdog off.</summary>
+    public TimeSpan? StallTimeout { get; init; }
 
     /// <summary>Bytes of log that are kept at most for a copy that is away.</summary>
     public required long KeepBytes { get; init; }

@@ -36,6 +36,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private ReplicaId _from;
     private IncomingStore? _incoming;
     private long _entries;
+    private TimeSpan _askedAt;
 
     public FailoverActor(PrimaryPlan plan, FailoverState state, ImmutableDictionary<string, BackupPeer> peers)
     {
@@ -74,6 +75,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         {
             case Tick:
                 Give(FailoverInput.Tick.Instance);
+                CheckFetchTimeout();
                 foreach (var (node, line) in _lines)
                     Dial(node, line);
                 break;
@@ -223,7 +225,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 
     private void Prepare(ReplicaId from)
     {
-        _from = from;
+        (_from, _askedAt) = (from, Now);
         var line = _lines[from.Node] = new ReplicaConnection();
         Dial(from.Node, line);
         if (!line.IsDialing)
@@ -253,7 +255,21 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 
     private void FetchLog(LogPoint last) => Ask(new BackupMessage.FetchLog(last.Sequence, FetchBytes));
 
-    private void Ask(BackupMessage question) => _lines[_from.Node].Link.Tell(new PeerLinkCommands.Send(question));
+    private void Ask(BackupMessage question)
+    {
+        _askedAt = Now;
+        _lines[_from.Node].Link.Tell(new PeerLinkCommands.Send(question));
+    }
+
+    /// <summary>A worker with a stalled disk keeps its link open and never replies.</summary>
+    private void CheckFetchTimeout()
+    {
+        var timeout = _state.Phase == FailoverPhase.Preparing ? _plan.Rules.PrepareTimeout : _plan.Rules.FetchTimeout;
+        if (_state.Phase is not (FailoverPhase.Preparing or FailoverPhase.Fetching) || Now < _askedAt + timeout)
+            return;
+        _log.Warning("{Node} has not sent data of {Origin} for {Seconds} s. The takeover continues without that reply", _from.Node, _plan.Origin, timeout.TotalSeconds);
+        Reject($"{_from.Node} does not reply");
+    }
 
     private void HandleFetched(BackupMessage.Fetched fetched)
     {

@@ -13,16 +13,39 @@ namespace ClusterActors.Actors.Backup;
 /// </remarks>
 public sealed class OriginStatusTable
 {
-    private ImmutableSortedDictionary<string, OriginView> _origins = ImmutableSortedDictionary.Create<string, OriginView>(StringComparer.Ordinal);
+    private sealed record Row(OriginView View, long PublishCount);
 
-    /// <summary>The newest of every origin, by name; empty on a node that keeps no data.</summary>
-    public IReadOnlyList<OriginView> Current => [.. Volatile.Read(ref _origins).Values];
+    private ImmutableSortedDictionary<string, Row> _origins = ImmutableSortedDictionary.Create<string, Row>(StringComparer.Ordinal);
+    private DiskStatus _disk = new(Stall: null, FreeBytes: null);
+
+    /// <summary>
+    /// The newest state of every origin, by name; empty on a node that keeps no data. While the disk is stalled, the origins
+    /// on it are <see cref="OriginState.Waiting"/>.
+    /// </summary>
+    public IReadOnlyList<OriginView> Current
+    {
+        get
+        {
+            var stall = Disk.Stall;
+            return [.. Volatile.Read(ref _origins).Values.Select(row => stall is null ? row.View : Stalled(row.View, stall))];
+        }
+    }
+
+    /// <summary>The state of the data disk. Only the watchdog sets it.</summary>
+    internal DiskStatus Disk
+    {
+        get => Volatile.Read(ref _disk);
+        set => Volatile.Write(ref _disk, value);
+    }
 
     /// <summary>Puts an origin in the place of what was said of it before.</summary>
     public void Publish(OriginView origin)
     {
         ArgumentNullException.ThrowIfNull(origin);
-        ImmutableInterlocked.Update(ref _origins, static (origins, newest) => origins.SetItem(newest.Origin, newest), origin);
+        ImmutableInterlocked.Update(
+            ref _origins,
+            static (origins, newest) => origins.SetItem(newest.Origin, new Row(newest, (origins.GetValueOrDefault(newest.Origin)?.PublishCount ?? 0) + 1)),
+            origin);
     }
 
     /// <summary>This node has nothing to do with an origin any more.</summary>
@@ -31,4 +54,18 @@ public sealed class OriginStatusTable
         ArgumentNullException.ThrowIfNull(origin);
         ImmutableInterlocked.Update(ref _origins, static (origins, gone) => origins.Remove(gone), origin);
     }
+
+    /// <summary>Returns whether a worker is the primary of an origin, also while its disk is stalled.</summary>
+    internal bool IsPrimary(string node, string origin) => Volatile.Read(ref _origins).GetValueOrDefault(origin)?.View.Owner == node;
+
+    /// <summary>Returns how often each primary on a worker has published. A primary publishes every second unless it is blocked.</summary>
+    internal IEnumerable<(string Origin, long Count)> PublishCounts(string node) =>
+        from row in Volatile.Read(ref _origins).Values
+        where row.View.Owner == node && row.View.State != OriginState.Elsewhere
+        select (row.View.Origin, row.PublishCount);
+
+    // No owner is named: managers of every version send the clients of a waiting origin to its owner, for reads.
+    private static OriginView Stalled(OriginView origin, string stall) => origin.State is OriginState.Elsewhere or OriginState.Broken
+        ? origin
+        : origin with { State = OriginState.Waiting, Why = stall, Owner = null, Acks = null };
 }

@@ -7,6 +7,7 @@ using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager.Commands;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerEvents;
 using static ClusterActors.Actors.Manager.ManagerQueries;
 
@@ -302,6 +303,9 @@ internal static class ServerNotes
                 + $"Configure the address of the holder, {gate.Holder?.Node ?? "not known yet"}, as its manager and restart it";
         }
 
+        if (server.Judge(settings, now) == Standing.Draining
+            && server.Report.Origins.FirstOrDefault(origin => origin is { State: OriginState.Waiting, Why: not null }) is { } waiting)
+            yield return $"rejects writes: {waiting.Why}";
         if (Namesakes.Describe(server) is { } other)
             yield return $"duplicate: {other}";
         else if (server.ContestLoggedAt is { } at && now - at < ReportIntake.ComplaintInterval)

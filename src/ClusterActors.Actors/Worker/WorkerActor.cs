@@ -50,6 +50,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private int _nextPort;
     private bool _waitsForStore;
     private bool _takesNoWrites;
+    private string? _diskStall;
     private bool _draining;
     private bool _leaving;
 
@@ -84,6 +85,10 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         {
             case PrimaryEvents.Standing standing:
                 HandleStanding(standing);
+                break;
+            case DiskStatus disk:
+                _diskStall = disk.Stall;
+                SayReadiness();
                 break;
             case WorkerQueries.Describe when (_waitsForStore && _waitForStart.Add(Sender)) || _starting.Count > 0:
                 // Whoever heard of a worker without its ports would take it for one that serves nobody. One whose data takes long to come is heard of all the
@@ -237,7 +242,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     }
 
     private void SayReadiness() => _readiness.WhyNot =
-        _draining ? "this server is draining" : _takesNoWrites ? "this server takes no writes at this time" : null;
+        _diskStall ?? (_draining ? "this server is draining" : _takesNoWrites ? "this server takes no writes at this time" : null);
 
     private void StartThread()
     {
@@ -347,7 +352,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private WorkerQueries.Status Describe()
     {
         var status = new WorkerQueries.Status(
-            _plan.ClientCount(), _plan.MaxClientCount, _threads.Count, _threads.Waiting, _ports.Open, [.. _leases], _draining || _takesNoWrites)
+            _plan.ClientCount(), _plan.MaxClientCount, _threads.Count, _threads.Waiting, _ports.Open, [.. _leases], _draining || _takesNoWrites || _diskStall is not null)
         {
             ClientTotal = _plan.ClientTotal(),
             MessageTotal = _plan.MessageTotal(),

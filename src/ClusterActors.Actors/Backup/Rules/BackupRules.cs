@@ -56,6 +56,12 @@ internal sealed record BackupRules
     /// </summary>
     public TimeSpan CopiesWithin => Lease * 1.5;
 
+    /// <summary>How long a takeover waits for data from the old primary before it turns to the replicas.</summary>
+    public TimeSpan PrepareTimeout => Lease * 2;
+
+    /// <summary>How long a takeover waits for data from a fenced store before it starts again. Long, because a slow link must succeed too.</summary>
+    public TimeSpan FetchTimeout => Lease * 12;
+
     /// <summary>How many of so many copies must have a record.</summary>
     public int Needed(int copies) => Acks switch
     {
