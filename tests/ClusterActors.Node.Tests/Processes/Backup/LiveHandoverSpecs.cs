@@ -36,7 +36,7 @@ public sealed class LiveHandoverSpecs
     public async Task In_a_fleet_of_two_the_old_primary_becomes_the_replica_without_a_full_transfer()
     {
         // A new primary that cannot reach a replica waits 1.5 leases and then serves alone.
-        await using var fleet = new DataFleet(workers: 2, seed: 6, null, "authority.lease=32s");
+        await using var fleet = new DataFleet(workers: 2, seed: 6, null, "authority.lease=12s");
         await fleet.HealAsync();
         await fleet.AcknowledgesAsync(AckLevel.One);
         var (owner, heir) = (fleet.Owner, fleet.Workers[1]);
