@@ -23,6 +23,7 @@ internal static class PrimaryRules
             Term = file.Term,
             TermSequence = log.Last.Sequence,
             StartedAt = now,
+            TickedAt = now,
             MayLack = mayLack,
             Log = log,
             Promised = file.Promised,
@@ -41,8 +42,13 @@ internal static class PrimaryRules
     {
         if (state.IsOver)
             return PrimaryStep.Of(state);
+        if (now - state.TickedAt > state.Rules.DeadAfter)
+            state = Resume(state, now);
         switch (input)
         {
+            case PrimaryInput.Tick:
+                return Pass(PrimaryStep.Of(state with { TickedAt = now }), now);
+
             // These two come with every group of writes, and change nothing but what is committed.
             case PrimaryInput.Wrote wrote:
                 return PrimaryStep.Of(Commit(state with { Log = wrote.Log }));
@@ -66,6 +72,10 @@ internal static class PrimaryRules
                 return Pass(PrimaryStep.Of(state), now);
         }
     }
+
+    /// <summary>The primary was blocked and could not read replies. That time does not count against its replicas (rule B10).</summary>
+    private static PrimaryState Resume(PrimaryState state, TimeSpan now) =>
+        state.Streams.Values.Aggregate(state with { TickedAt = now }, (next, stream) => next.With(stream with { ListeningSince = now }));
 
     private static PrimaryStep Pass(PrimaryStep step, TimeSpan now)
     {

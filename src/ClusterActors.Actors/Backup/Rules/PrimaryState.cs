@@ -25,6 +25,9 @@ internal sealed record PrimaryState
     /// <summary>When the owner began.</summary>
     public required TimeSpan StartedAt { get; init; }
 
+    /// <summary>When the primary last handled a tick. A long gap means that it was blocked itself.</summary>
+    public TimeSpan TickedAt { get; init; }
+
     /// <summary>Whether an operator forced this owner in, and something that was acknowledged may be missing: it touches no copy before it is in force.</summary>
     public bool MayLack { get; init; }
 

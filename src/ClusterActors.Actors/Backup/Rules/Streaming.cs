@@ -165,6 +165,9 @@ internal sealed record ReplicaStream(string Node)
     /// <summary>Since when it cannot be reached; null while it can.</summary>
     public TimeSpan? AwaySince { get; init; }
 
+    /// <summary>When the primary resumed after it was last blocked. Silence counts from then at the earliest.</summary>
+    public TimeSpan ListeningSince { get; init; } = TimeSpan.MinValue;
+
     /// <summary>What is being done with it.</summary>
     public StreamPhase Phase { get; init; }
 
@@ -202,6 +205,10 @@ internal sealed record ReplicaStream(string Node)
     {
         if (AwaySince is { } since)
             return now - since;
-        return !OnTheWay.IsEmpty && now - OnTheWay.Peek().At > rules.Validity ? now - OnTheWay.Peek().At : null;
+        if (OnTheWay.IsEmpty)
+            return null;
+        var sentAt = OnTheWay.Peek().At;
+        var silence = now - (sentAt > ListeningSince ? sentAt : ListeningSince);
+        return silence > rules.Validity ? silence : null;
     }
 }
