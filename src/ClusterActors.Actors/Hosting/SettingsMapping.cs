@@ -64,6 +64,7 @@ internal static class SettingsMapping
         SegmentBytes = settings.Store.SegmentSize,
         MemoryBytes = settings.Store.Memory,
         ReserveBytes = settings.Store.Reserve,
+        StallTimeout = settings.Store.StallTimeout,
         KeepBytes = settings.Backup.Keep,
         ScrubEvery = settings.Backup.ScrubEvery,
         Rules = new BackupRules

@@ -127,7 +127,8 @@ internal static class NodeInstruments
         meter.CreateObservableUpDownCounter<long>("clusteractors.data.replica.count", () => Copies(origins), "{replica}", "Copies on other workers of the data that this one owns.");
         meter.CreateObservableUpDownCounter("clusteractors.data.replica.desired", () => Owned(origins).Sum(origin => (long)origin.Wanted), "{replica}", "Copies that there should be: backup.copies.");
         meter.CreateObservableGauge("clusteractors.data.replica.lag", () => Lag(origins), "s", "For how long the copy that is furthest behind has lacked something.");
-        meter.CreateObservableUpDownCounter("clusteractors.data.filesystem.available", () => Free(freeBytes), "By", "Free space on the disk of the data.");
+        meter.CreateObservableUpDownCounter("clusteractors.data.filesystem.available", () => Free(() => origins.Disk.FreeBytes ?? freeBytes()), "By", "Free space on the disk of the data.");
+        meter.CreateObservableGauge("clusteractors.data.disk.stalled", () => origins.Disk.Stall is null ? 0 : 1, unit: null, "1 while the data disk does not respond: store.stallTimeout.");
     }
 
     private static IEnumerable<Measurement<long>> Totals(WorkerFigures worker, string attribute, (ClientCount Count, string Value)[] counts) =>

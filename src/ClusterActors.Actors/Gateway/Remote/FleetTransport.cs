@@ -7,6 +7,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
+using ClusterActors.Transport.Dialing;
 using ClusterActors.Transport.Tls;
 
 namespace ClusterActors.Actors.Gateway.Remote;
@@ -81,21 +82,19 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     /// <exception cref="InvalidAssociationException">The member is unreachable or does not know the secret.</exception>
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        Socket? socket = null;
         using var limit = new CancellationTokenSource(ProofLimit);
-        var isConnected = false;
         try
         {
-            await socket.ConnectAsync(remoteAddress.Host.Trim('[', ']'), remoteAddress.Port!.Value, limit.Token).ConfigureAwait(false);
-            isConnected = true;
+            socket = await AddressRace.ConnectAsync(remoteAddress.Host.Trim('[', ']'), remoteAddress.Port!.Value, limit.Token).ConfigureAwait(false);
             var stream = StreamOn(socket);
             await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsClientAsync(_tls.Client, limit.Token)).ConfigureAwait(false);
             return Open(socket, stream, remoteAddress);
         }
         catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or OperationCanceledException)
         {
-            socket.Dispose();
-            throw new InvalidAssociationException($"{remoteAddress} {(isConnected ? Unproven : $"cannot be connected to: {failure.Message}")}");
+            socket?.Dispose();
+            throw new InvalidAssociationException($"{remoteAddress} {(socket is not null ? Unproven : $"cannot be connected to: {failure.Message}")}");
         }
     }
 
