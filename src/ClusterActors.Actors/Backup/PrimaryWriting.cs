@@ -273,7 +273,11 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
 /// <summary>A write on its way to the owner.</summary>
 /// <param name="Asked">What to write.</param>
 /// <param name="Waiter">Who is told what becomes of it.</param>
-internal readonly record struct PrimaryWrite(DataWrite Asked, IDataWaiter Waiter);
+internal readonly record struct PrimaryWrite(DataWrite Asked, IDataWaiter Waiter)
+{
+    /// <summary>A write that changes nothing and completes after all earlier writes.</summary>
+    public static DataWrite Barrier { get; } = new(DataWriteKind.Remove, default, default, default, null);
+}
 
 /// <summary>What is to become of a write.</summary>
 /// <param name="Outcome">Why it is not done; null when it is.</param>
@@ -340,6 +344,8 @@ internal sealed class GroupCommit(GroupsUnderWay underWay, Func<WriteGroup> begi
     /// <param name="now">Which entries are over.</param>
     internal WriteVerdict Judge(DataWrite write, in ExpiryMoment now)
     {
+        if (ReferenceEquals(write, PrimaryWrite.Barrier))
+            return new WriteVerdict(DataOutcome.NotFound, _group is not null || underWay.Count > 0 ? long.MaxValue : 0);
         if (write.Kind == DataWriteKind.Put && write.Condition.IsAny)
             return WriteVerdict.Do;
         var (sequence, entry) = Find(write.Key);

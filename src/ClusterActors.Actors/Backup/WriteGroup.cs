@@ -76,17 +76,25 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
     /// <param name="acks">Where it is durable by now.</param>
     public void Tell(AckLevel acks)
     {
+        var context = SavedContext.Capture();
         foreach (var (waiter, outcome) in _waiting)
+        {
             waiter.Told(outcome.At(acks));
+            context.Restore();
+        }
     }
 
     /// <summary>The group can be read: tells those who hear of changes.</summary>
     public void TellChanges(IEnumerable<IDataListener> listeners)
     {
+        var context = SavedContext.Capture();
         foreach (var listener in listeners)
         {
             foreach (var change in _changes)
+            {
                 listener.Changed(new DataChange(change.Kind, change.Key.Span, change.Value.Span, change.Version));
+                context.Restore();
+            }
         }
     }
 

@@ -89,7 +89,10 @@ internal static class WorkerRegistration
             system.ActorOf(ProcessorActor.Props(() => loops.Rounds, new ProcessorLatency()), "processors");
         var search = system.ActorOf(ClientSearchActor.Props(loops, hubs, gateway.MaxMessageBytes / 2), "clients");
         var actor = system.ActorOf(WorkerActor.Props(plan, threads, startup), "worker");
-        return (new LeavingWorker(actor, work, [("messages to other workers", () => Task.CompletedTask)]), exchange, search);
+        List<(string, Func<Task>)> outputs = [("messages to other workers", () => Task.CompletedTask)];
+        if (data is not null)
+            outputs.Add(("writes", () => DataExtensions.WriteAsync(data, PrimaryWrite.Barrier)));
+        return (new LeavingWorker(actor, work, outputs), exchange, search);
 
         Props PortProps(IActorRef worker, int port)
         {

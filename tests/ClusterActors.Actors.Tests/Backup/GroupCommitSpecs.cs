@@ -42,6 +42,23 @@ public class GroupCommitSpecs
     /// <summary>A write that is not committed.</summary>
     private void Pend(DataWrite write) => _next.Submit(write, new Nobody(), Now);
 
+    public class ABarrier : GroupCommitSpecs
+    {
+        [Fact]
+        public void Completes_immediately_when_no_write_is_pending() => Assert.Equal(0, _next.Judge(PrimaryWrite.Barrier, Now).RestsOn);
+
+        [Fact]
+        public void Waits_with_the_pending_writes_and_adds_none()
+        {
+            Pend(Put(EntryCondition.Any));
+
+            Pend(PrimaryWrite.Barrier);
+
+            var group = _next.TakeGroup()!;
+            Assert.Equal((1, 2), (group.Changes.Count, group.Waiting));
+        }
+    }
+
     public class WithoutAnEntry : GroupCommitSpecs
     {
         [Fact]

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using ClusterActors.Actors.Data;
+using ClusterActors.Actors.Tests.Groups;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 using ClusterActors.TestSupport;
@@ -15,6 +17,8 @@ public sealed class LastCallsSpecs
         public IBusinessHost Host => _host!;
 
         public ConcurrentQueue<string> Journal { get; } = new();
+
+        public bool UsesData { get; init; }
 
         public void Start(IBusinessHost host) => _host = host;
 
@@ -60,6 +64,49 @@ public sealed class LastCallsSpecs
 
         Assert.Equal(["begun", "completed"], handler.Journal);
         Assert.DoesNotContain(node.Log, line => line.Contains("cut off", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task What_a_last_call_sends_reaches_the_members_at_another_worker()
+    {
+        const int Messages = 2000;
+        var rooms = new RoomsHandler();
+        var handler = new Farewell(async host =>
+        {
+            await Task.Yield();
+            for (var i = 0; i < Messages; i++)
+                Assert.True(host.SendToGroup("lobby", $"left {i}"));
+        });
+        await using var manager = await TestNode.StartManagerAsync();
+        await using var staying = await TestNode.StartWorkerAsync([manager.ClusterPort], "node = staying", rooms);
+        await Fleet.ShowsAsync(manager.ClusterPort, "staying", "up");
+        using var member = await FramePeer.OpenAsync(staying.BusinessPort);
+        await member.AskTextAsync("join lobby");
+
+        // This worker has not used groups before its last call.
+        await using var node = await TestNode.StartWorkerAsync([manager.ClusterPort], "node = leaving", handler);
+        await Fleet.ShowsAsync(manager.ClusterPort, "leaving", "up");
+        await await BeginLeavingAsync(node, handler);
+
+        for (var i = 0; i < Messages; i++)
+            Assert.Equal($"left {i}", await member.ReadTextAsync());
+    }
+
+    [Fact]
+    public async Task Writes_that_a_last_call_does_not_await_are_committed()
+    {
+        var writes = new List<Task<DataOutcome>>();
+        var handler = new Farewell(async host =>
+        {
+            await Task.Yield();
+            writes.AddRange(Enumerable.Range(0, 500).Select(i => host.Data.PutAsync($"key {i}", new byte[32 * 1024])));
+        })
+        { UsesData = true };
+        await using var node = await TestNode.StartAsync("clustersSwitch = 0", handler);
+
+        await await BeginLeavingAsync(node, handler);
+
+        Assert.Equal(500, (await Task.WhenAll(writes)).Count(outcome => outcome.Result == DataResult.Written));
     }
 
     [Fact]

@@ -12,14 +12,14 @@ public sealed class ReportOfANodeSpecs
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], Hocon);
+        using var link = await manager.LinkAsync();
+        var reports = new List<Parameters> { await ManagerStub.TakeReportAsync(link) };
         using var first = await FramePeer.OpenAsync(node.BusinessPorts[0]);
         using var second = await FramePeer.OpenAsync(node.BusinessPorts[1], lease: "claimed");
         await first.SendTextAsync("hello");
         Assert.Equal("hello", await first.ReadTextAsync());
-        using var link = await manager.LinkAsync();
 
-        var reports = new List<Parameters>();
-        while (reports.Count < 3 || reports[^1]["clientCount"] != "2" || reports[^1]["clustersCount"] != "1")
+        while (reports.Count < 3 || reports[^1]["clientCount"] != "2" || reports[^1]["clustersCount"] != "1" || reports[^1]["messageTotal"] != "1")
             reports.Add(await ManagerStub.TakeReportAsync(link));
 
         var last = reports[^1];

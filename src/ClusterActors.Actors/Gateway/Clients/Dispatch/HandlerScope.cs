@@ -17,7 +17,7 @@ internal sealed class HandlerScope
 
     private readonly OutputBuffer _toAll = new();
     private DeliveryOrder.Ticket _toAllTicket;
-    private ExecutionContext? _cleanContext;
+    private SavedContext _cleanContext;
     private SynchronizationContext? _ownSynchronization;
 
     /// <summary>The scope of the calling thread.</summary>
@@ -55,16 +55,12 @@ internal sealed class HandlerScope
         Owe = owe;
         Batch = batch;
         CollectsBroadcasts = client is not null;
-        _cleanContext = ExecutionContext.Capture();
+        _cleanContext = SavedContext.Capture();
         _ownSynchronization = SynchronizationContext.Current;
     }
 
-    /// <summary>Discards the <see cref="AsyncLocal{T}"/> values that a call has set: culture, principal, activity and others.</summary>
-    public void RestoreContext()
-    {
-        if (_cleanContext is { } clean)
-            ExecutionContext.Restore(clean);
-    }
+    /// <summary>Discards the ambient state that a call has set.</summary>
+    public void RestoreContext() => _cleanContext.Restore();
 
     /// <summary>Ends the run of calls and publishes the messages for all clients.</summary>
     public void Leave()

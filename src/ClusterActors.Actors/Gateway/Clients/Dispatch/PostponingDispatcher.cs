@@ -67,7 +67,7 @@ internal sealed class PostponingDispatcher(ClientHandle client) : BlockingDispat
 
         public void RoundEnded()
         {
-            var (context, clean) = (_context!, ExecutionContext.Capture());
+            var (context, clean) = (_context!, SavedContext.Capture());
             _context = null;
             try
             {
@@ -78,8 +78,7 @@ internal sealed class PostponingDispatcher(ClientHandle client) : BlockingDispat
                 context.Failures.Round(failure);
             }
 
-            if (clean is not null)
-                ExecutionContext.Restore(clean);
+            clean.Restore();
         }
     }
 }
