@@ -17,20 +17,24 @@ public static class MessageDeflate
     private const int Shortest = 128;
     private const int ChunkSize = 16 * 1024;
     private const byte CompressedBit = 0x40;
+    private const string Truncated = "a compressed message is truncated";
 
-    // The end of each message, which is left out on the way (section 7.2.1), and an empty last block, so that a decompressor is content.
+    // The end of each message, which the sender leaves out (section 7.2.1).
     private static ReadOnlySpan<byte> Flushed => [0x00, 0x00, 0xff, 0xff];
 
+    // The same followed by an empty final block, which ends the stream.
     private static ReadOnlySpan<byte> End => [0x00, 0x00, 0xff, 0xff, 0x03, 0x00];
 
-    /// <summary>Whether one of the offers of a client can be taken. Those that bind the server to a small window cannot.</summary>
+    /// <summary>Whether one of the offers of a client can be taken. An offer is declined if it limits the server's window, or has an invalid or repeated parameter (section 5).</summary>
     /// <param name="offers">Header <c>Sec-WebSocket-Extensions</c>.</param>
     public static bool IsOffered(ReadOnlySpan<byte> offers)
     {
         foreach (var offer in Encoding.ASCII.GetString(offers).Split(','))
         {
             var parts = offer.Split(';', StringSplitOptions.TrimEntries);
-            if (parts[0].Equals("permessage-deflate", StringComparison.OrdinalIgnoreCase) && parts.Skip(1).All(IsKnown) && parts.Distinct(StringComparer.OrdinalIgnoreCase).Count() == parts.Length)
+            var parameters = parts[1..].Select(part => part.ToLowerInvariant().Split('=', 2, StringSplitOptions.TrimEntries)).ToList();
+            var isRepeated = parameters.DistinctBy(parameter => parameter[0]).Count() < parameters.Count;
+            if (parts[0].Equals("permessage-deflate", StringComparison.OrdinalIgnoreCase) && parameters.TrueForAll(IsAcceptable) && !isRepeated)
                 return true;
         }
 
@@ -86,10 +90,13 @@ public static class MessageDeflate
         {
             payload.CopyTo(input);
             End.CopyTo(input.AsSpan(payload.Length));
-            using var stream = new MemoryStream(input, 0, payload.Length + End.Length, writable: false);
+            using var stream = new CompressedInput(input, payload.Length);
             using var inflate = new DeflateStream(stream, CompressionMode.Decompress);
             while (inflate.Read(chunk, 0, ChunkSize) is > 0 and var count)
             {
+                // In a complete message the added bytes belong to empty blocks.
+                if (stream.ReadPastPayload > 0)
+                    return Truncated;
                 if (count > maxBytes - message.Length)
                 {
                     code = CloseCode.TooBig;
@@ -99,7 +106,13 @@ public static class MessageDeflate
                 message.Append(chunk.AsSpan(0, count));
             }
 
-            return null;
+            return stream.ReadPastPayload switch
+            {
+                // A final block ends the stream within the payload, and one byte of padding may follow it (section 7.2.3.4).
+                < -1 => "a compressed message has data after its final block",
+                <= 0 => null,
+                var added => !stream.IsExhausted && (added == Flushed.Length || added == End.Length) ? null : Truncated,
+            };
         }
         catch (InvalidDataException)
         {
@@ -112,11 +125,31 @@ public static class MessageDeflate
         }
     }
 
-    private static bool IsKnown(string parameter)
+    // The window has 8 to 15 bits, written without leading zeros and optionally in quotes (section 7.1.2.2).
+    private static bool IsAcceptable(string[] parameter) => parameter switch
     {
-        var name = parameter.Split('=')[0].Trim();
-        return name.Equals("client_max_window_bits", StringComparison.OrdinalIgnoreCase)
-            || parameter.Equals("server_no_context_takeover", StringComparison.OrdinalIgnoreCase)
-            || parameter.Equals("client_no_context_takeover", StringComparison.OrdinalIgnoreCase);
+        ["server_no_context_takeover" or "client_no_context_takeover" or "client_max_window_bits"] => true,
+        ["client_max_window_bits", var value] =>
+            (value is ['"', .. var quoted, '"'] ? quoted : value) is "8" or "9" or "10" or "11" or "12" or "13" or "14" or "15",
+        _ => false,
+    };
+
+    /// <summary>
+    /// A payload followed by <see cref="End"/>. <see cref="DeflateStream"/> does not report whether or where its input ended properly,
+    /// so the last bytes are handed over one at a time and counted.
+    /// </summary>
+    private sealed class CompressedInput(byte[] input, int payloadLength) : MemoryStream(input, 0, payloadLength + End.Length, writable: false)
+    {
+        /// <summary>How many bytes were read after the payload; negative while some of the payload is unread.</summary>
+        public int ReadPastPayload => (int)Position - payloadLength;
+
+        /// <summary>Whether the decompressor has requested more than there is.</summary>
+        public bool IsExhausted { get; private set; }
+
+        public override int Read(byte[] buffer, int offset, int count)
+        {
+            IsExhausted = Position == Length;
+            return base.Read(buffer, offset, Math.Min(count, Math.Max(1, -ReadPastPayload - 2)));
+        }
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Compression;
 using System.Text;
 using ClusterActors.Protocol.Frames;
 using FsCheck;
@@ -33,6 +34,9 @@ public class MessageDeflateSpecs
     [InlineData("4103f248cd8004c9c90700")]
     [InlineData("c10b000500faff48656c6c6f00")]
     [InlineData("c108f348cdc9c9070000")]
+    [InlineData("c107f348cdc9c90700")] // a final block without the padding
+    [InlineData("c10df24805000000ffffcac9c90700")] // two blocks
+    [InlineData("c10cf248cdc9c907000000ffff01")] // the last empty block is the final one
     public void The_examples_of_the_standard_are_read(string frames)
     {
         using var reader = new FrameReader(Rules);
@@ -69,6 +73,11 @@ public class MessageDeflateSpecs
 
     [Theory]
     [InlineData("c105ffffffffff", CloseCode.InvalidPayload)] // no deflate
+    [InlineData("c103f248cd", CloseCode.InvalidPayload)] // "Hello", cut inside its block
+    [InlineData("c103f348cd", CloseCode.InvalidPayload)] // the same in a final block
+    [InlineData("c2080064009bff48656c", CloseCode.InvalidPayload)] // 3 of 100 stored bytes
+    [InlineData("c206010500faff48", CloseCode.InvalidPayload)] // the 4 bytes that a receiver adds would complete it
+    [InlineData("c10ef348cdc9c90700f248cdc9c90700", CloseCode.InvalidPayload)] // a second "Hello" after the final block
     [InlineData("e10568656c6c6f", CloseCode.ProtocolError)] // RSV2
     [InlineData("c900", CloseCode.ProtocolError)] // a compressed ping
     public void What_is_no_compressed_message_is_refused(string frame, int code)
@@ -81,6 +90,38 @@ public class MessageDeflateSpecs
     }
 
     [Theory]
+    [InlineData(CompressionLevel.NoCompression, false)]
+    [InlineData(CompressionLevel.Fastest, false)]
+    [InlineData(CompressionLevel.Fastest, true)]
+    [InlineData(CompressionLevel.SmallestSize, false)]
+    [InlineData(CompressionLevel.SmallestSize, true)]
+    public void A_message_that_is_cut_anywhere_is_refused(CompressionLevel level, bool endsWithFinalBlock)
+    {
+        var message = Encoding.ASCII.GetBytes(string.Join(' ', Enumerable.Range(0, 300).Select(number => number * number)));
+        using var compressed = new MemoryStream();
+        using var deflate = new DeflateStream(compressed, level, leaveOpen: true);
+        deflate.Write(message);
+        if (endsWithFinalBlock)
+            deflate.Close();
+        else
+            deflate.Flush();
+        var payload = compressed.ToArray()[..^(endsWithFinalBlock ? 0 : 4)];
+
+        Assert.Equal(message, Read(payload));
+        Assert.All(Enumerable.Range(2, payload.Length - 2), length => Assert.Null(Read(payload[..length])));
+
+        static byte[]? Read(byte[] payload)
+        {
+            var frame = new ArrayBufferWriter<byte>();
+            FrameWriter.Write(frame, Opcode.Binary, payload);
+            using var reader = new FrameReader(Rules);
+            byte[] marked = [(byte)(frame.WrittenSpan[0] | 0x40), .. frame.WrittenSpan[1..]];
+            var found = reader.Read(marked, out _);
+            return found is { Kind: FrameEventKind.Violation, CloseCode: CloseCode.InvalidPayload } ? null : found.Payload.ToArray();
+        }
+    }
+
+    [Theory]
     [InlineData("permessage-deflate", true)]
     [InlineData("permessage-deflate; client_max_window_bits", true)] // browsers
     [InlineData("x-webkit-deflate-frame, PerMessage-Deflate;client_max_window_bits=12;server_no_context_takeover", true)]
@@ -88,6 +129,15 @@ public class MessageDeflateSpecs
     [InlineData("permessage-deflate; server_max_window_bits=10", false)]
     [InlineData("permessage-deflate; unknown", false)]
     [InlineData("permessage-deflate; client_no_context_takeover; client_no_context_takeover", false)]
+    [InlineData("permessage-deflate; client_max_window_bits = \"8\"", true)]
+    [InlineData("permessage-deflate; client_max_window_bits=7, permessage-deflate; client_max_window_bits=15", true)]
+    [InlineData("permessage-deflate; client_max_window_bits=7", false)]
+    [InlineData("permessage-deflate; client_max_window_bits=16", false)]
+    [InlineData("permessage-deflate; client_max_window_bits=09", false)]
+    [InlineData("permessage-deflate; client_max_window_bits=", false)]
+    [InlineData("permessage-deflate; client_max_window_bits=many", false)]
+    [InlineData("permessage-deflate; client_max_window_bits=10; client_max_window_bits", false)]
+    [InlineData("permessage-deflate; server_no_context_takeover=1", false)]
     [InlineData("permessage-bzip2", false)]
     [InlineData("", false)]
     public void An_offer_is_taken_or_passed_over(string offers, bool isTaken) => Assert.Equal(isTaken, MessageDeflate.IsOffered(Encoding.ASCII.GetBytes(offers)));
