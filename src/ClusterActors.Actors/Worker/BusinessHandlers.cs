@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Reflection;
-using System.Runtime.Loader;
 using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker.Chat;
@@ -26,11 +25,14 @@ public static class BusinessHandlers
         _ => Load(name),
     };
 
+    /// <summary>Whether a name is that of a built-in handler.</summary>
+    internal static bool IsBuiltIn(string name) => name is "data" or "chat" or "echo" or "broadcast";
+
     /// <summary>The type of a handler that can be created only with services, because each of its constructors asks for some; null for all others.</summary>
     /// <param name="name">As for <see cref="Create"/>.</param>
     /// <exception cref="ArgumentException">There is no such handler.</exception>
     internal static Type? FindWithServices(string name) =>
-        name is not ("data" or "chat" or "echo" or "broadcast")
+        !IsBuiltIn(name)
         && Find(name) is { IsAbstract: false } type
         && typeof(IBusinessHandler).IsAssignableFrom(type)
         && type.GetConstructor([]) is null
@@ -49,7 +51,8 @@ public static class BusinessHandlers
         }
         catch (Exception failure) when (failure is MissingMethodException or MemberAccessException or TargetInvocationException)
         {
-            throw Wrong(name, $"it cannot be created: {(failure.InnerException ?? failure).Message}");
+            var cause = failure.InnerException ?? failure;
+            throw Wrong(name, $"it cannot be created: {HandlerLoadContext.ExplainMissingAssembly(cause) ?? cause.Message}");
         }
     }
 
@@ -62,18 +65,22 @@ public static class BusinessHandlers
 
     private static Type? Find(string name, string type, string assembly, out string? why)
     {
-        AssembliesBeside.TurnOn();
         why = null;
         try
         {
             return IsPath(assembly)
-                ? AssembliesBeside.Load(assembly).GetType(type, throwOnError: false)
-                : Type.GetType(name, throwOnError: false);
+                ? HandlerLoadContext.LoadFile(assembly).GetType(type, throwOnError: true)
+                : HandlerLoadContext.FindType(name);
         }
-        catch (Exception failure) when (failure is ArgumentException or TypeLoadException or IOException or BadImageFormatException)
+        catch (IOException failure) when (IsPath(assembly) && HandlerLoadContext.ExplainMissingAssembly(failure) is { } missing)
+        {
+            throw new ArgumentException($"worker.handler = \"{name}\": {missing}", failure);
+        }
+        catch (Exception failure) when (failure is ArgumentException or TypeLoadException or IOException or BadImageFormatException or UnauthorizedAccessException)
         {
             // What cannot even be read as the name of a type, or leads to a broken assembly, is thrown all the same.
-            why = failure is FileNotFoundException ? null : $" ({failure.Message})";
+            var isMissing = failure is FileNotFoundException or DirectoryNotFoundException || (failure as TypeLoadException)?.TypeName == type;
+            why = isMissing ? null : $" ({failure.Message})";
             return null;
         }
     }
@@ -92,37 +99,6 @@ public static class BusinessHandlers
 
     private static ArgumentException Wrong(string name, string why) =>
         new($"worker.handler = \"{name}\": {why}; allowed are data, chat, echo, broadcast, and the name of a class that implements IAsyncBusinessHandler or IBusinessHandler, as \"Shop.Orders, Shop\" or \"Shop.Orders, path/to/Shop.dll\"");
-}
-
-/// <summary>
-/// Finds assemblies that the program was not built with, such as one with business code: beside the program, and beside any that was loaded by its path. By
-/// itself .NET looks only for those that the program's <c>.deps.json</c> lists.
-/// </summary>
-internal static class AssembliesBeside
-{
-    private static ImmutableList<string> _folders = [AppContext.BaseDirectory];
-    private static int _isOn;
-
-    /// <summary>From now on.</summary>
-    public static void TurnOn()
-    {
-        if (Interlocked.Exchange(ref _isOn, 1) == 0)
-            AssemblyLoadContext.Default.Resolving += Find;
-    }
-
-    /// <summary>Loads an assembly by its path; what it needs is looked for beside it as well.</summary>
-    public static Assembly Load(string file)
-    {
-        var path = Path.GetFullPath(file);
-        ImmutableInterlocked.Update(ref _folders, folders => folders.Add(Path.GetDirectoryName(path)!));
-        return AssemblyLoadContext.Default.LoadFromAssemblyPath(path);
-    }
-
-    private static Assembly? Find(AssemblyLoadContext context, AssemblyName name)
-    {
-        var file = Volatile.Read(ref _folders).Select(folder => Path.Combine(folder, $"{name.Name}.dll")).FirstOrDefault(File.Exists);
-        return file is null ? null : context.LoadFromAssemblyPath(file);
-    }
 }
 
 /// <summary>Sends every message to all clients of the worker, the sender included (PROTOCOL.md section 8): handler <c>broadcast</c>.</summary>
