@@ -3,9 +3,9 @@ using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
-using Akka.Hosting.Logging;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Certificates;
@@ -37,6 +37,8 @@ public static class NodeRegistration
 
     private const string AkkaReference = "ClusterActors.reference-akka.hocon";
 
+    private static readonly Config HostLog = ConfigurationFactory.ParseString($"akka.loggers = [\"{typeof(HostLogger).FullName}, ClusterActors.Actors\"]");
+
     private static readonly Config JsonLog = ConfigurationFactory.ParseString("akka.stdout-logger-class = \"ClusterActors.Actors.Logs.JsonLogger, ClusterActors.Actors\"");
 
     /// <summary>
@@ -49,7 +51,7 @@ public static class NodeRegistration
     /// <exception cref="ArgumentException"><c>worker.handler</c> names no handler.</exception>
     public static AkkaConfigurationBuilder AddClusterActors(
         this AkkaConfigurationBuilder builder, LoadedConfiguration configuration, IBusinessHandler? handler = null) =>
-        builder.AddToHost(configuration, handler is null ? null : _ => handler);
+        builder.AddToHost(configuration, handler is null ? null : HandlerServices.Given(handler));
 
     /// <summary>
     /// Adds a node whose business code comes from the container of the host: its constructor gets what is registered there. It is disposed of when its clients
@@ -65,6 +67,10 @@ public static class NodeRegistration
     /// Adds a node to a host in one line: <c>builder.Services.AddClusterActors&lt;Orders&gt;(builder.Configuration)</c>. Settings are in section <c>ClusterActors</c>
     /// (<see cref="ConfigurationLoader.Load(IConfiguration)"/>).
     /// </summary>
+    /// <remarks>
+    /// This also registers <see cref="IBusinessHost"/> and <see cref="IDataOrigins"/>. If the application calls <c>AddAkka</c> too, before
+    /// or after, the node runs in a separate actor system.
+    /// </remarks>
     /// <typeparam name="THandler">The business code; its constructor gets what is registered at the host.</typeparam>
     /// <param name="services">The services of the host.</param>
     /// <param name="configuration">The configuration of the host.</param>
@@ -77,20 +83,40 @@ public static class NodeRegistration
 
         // Business code that is named in the settings has it as well.
         services.TryAddSingleton(TimeProvider.System);
-        return services.AddAkka(SystemName, akka => akka.AddClusterActors<THandler>(loaded));
+        HostedNode.Register(services, (akka, provider) => akka.AddToHost(loaded, HandlerServices.OfHost<THandler>(provider)));
+        return services.AddClusterActorsServices();
+    }
+
+    /// <summary>
+    /// Registers <see cref="IBusinessHost"/> and <see cref="IDataOrigins"/> for a node that you add inside <c>AddAkka</c>, so that any
+    /// service can depend on them. <c>services.AddClusterActors</c> does this itself.
+    /// </summary>
+    /// <remarks>Both can be injected before the node has started. Until then, sends return false and the store rejects requests.</remarks>
+    /// <param name="services">The host's services.</param>
+    public static IServiceCollection AddClusterActorsServices(this IServiceCollection services)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        services.TryAddSingleton(new ServiceCatalog(services));
+        services.TryAddSingleton<IBusinessHost>(provider => PartsOf(provider).Host);
+        services.TryAddSingleton<IDataOrigins>(provider => PartsOf(provider).Stores);
+        return services;
+
+        static NodeParts PartsOf(IServiceProvider provider) =>
+            NodeParts.Of(provider.GetService<HostedNode>()?.System ?? provider.GetRequiredService<ActorSystem>());
     }
 
     private static AkkaConfigurationBuilder AddToHost(
-        this AkkaConfigurationBuilder builder, LoadedConfiguration configuration, Func<ActorSystem, IBusinessHandler>? handler)
+        this AkkaConfigurationBuilder builder, LoadedConfiguration configuration, HandlerSource? handler)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         var settings = configuration.Settings;
         var startup = new Startup(settings.ClustersSwitch, settings.Ports.Count);
         return builder
-            .ConfigureLoggers(loggers => loggers.AddLoggerFactory().ClearLoggers().AddLogger<HostLogger>())
+            .AddHocon(HostLog, HoconAddMode.Append)
             .AddNode(settings, startup, handler, TimeProvider.System, configuration.Akka)
             .AddStartup(async (system, _) =>
             {
+                SharedSystemCheck.Run(system);
                 var ports = await startup.Ready.ConfigureAwait(false);
                 ports.LogReady(system, settings.Node, WorkerPage.AddressOf(settings, ports));
             });
@@ -112,28 +138,47 @@ public static class NodeRegistration
         IBusinessHandler? handler = null,
         TimeProvider? time = null,
         Config? akka = null) =>
-        builder.AddNode(settings, startup, handler is null ? null : _ => handler, time ?? TimeProvider.System, akka ?? Config.Empty);
+        builder.AddNode(settings, startup, handler is null ? null : HandlerServices.Given(handler), time ?? TimeProvider.System, akka ?? Config.Empty);
 
     /// <summary>The same with business code that is made when the actor system is there.</summary>
     internal static AkkaConfigurationBuilder AddNode(
         this AkkaConfigurationBuilder builder,
         NodeSettings settings,
         Startup startup,
-        Func<ActorSystem, IBusinessHandler>? handler,
+        HandlerSource? handler,
         TimeProvider time,
         Config akka)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(settings);
         var stores = new OriginStores(settings.Node, BootClock.Instance);
-        if (settings.RunsWorker)
-            handler ??= HandlerServices.Named(settings.Worker.Handler, stores);
+        handler = settings.RunsWorker ? handler ?? HandlerServices.Named(settings.Worker.Handler, stores) : null;
         var (ofNode, ofMembership) = settings.JoinsAkkaCluster ? AkkaClusterConfig.Divide(akka) : (akka, Config.Empty);
         return builder
             .AddHocon(settings.Log.IsJson ? JsonLog : Config.Empty, HoconAddMode.Append)
             .AddHocon(ReadAkkaReference(), HoconAddMode.Append)
-            .WithActors((system, registry) => Start(system, registry, settings, ofMembership, startup, handler, stores, time))
+            .AddSetup(new NodeSetup(settings, handler?.Type, stores, time))
+            .WithActors(StartAsync)
             .AddHocon(ofNode, HoconAddMode.Prepend);
+
+        async Task StartAsync(ActorSystem system, IActorRegistry registry)
+        {
+            RunningNode.Register(system, settings, startup, time);
+            IBusinessHandler? created;
+            try
+            {
+                created = handler is null ? null : await handler.CreateAsync(system).ConfigureAwait(false);
+            }
+            catch (StartupException failure)
+            {
+                startup.Failed(failure.Message);
+                return;
+            }
+
+            if (created is not { UsesData: true })
+                stores.Own.Refuse(DataRefusal.Unavailable("this node has no store; it needs a worker whose handler returns true from UsesData"));
+            Start(system, registry, settings, ofMembership, startup, created, stores, time);
+        }
     }
 
     private static void Start(
@@ -142,18 +187,15 @@ public static class NodeRegistration
         NodeSettings settings,
         Config akka,
         Startup startup,
-        Func<ActorSystem, IBusinessHandler>? makeHandler,
+        IBusinessHandler? handler,
         OriginStores stores,
         TimeProvider time)
     {
-        RunningNode.Register(system, settings, startup, time);
         var file = KeptChanges.FileOf(settings);
         var changes = WorkerChanges.None;
         MembershipSystem? member = null;
-        IBusinessHandler? handler = null;
         try
         {
-            handler = settings.RunsWorker ? makeHandler!(system) : null;
             if (handler is { UsesData: true })
                 EntryStore.CheckLibrary();
             if (settings.JoinsAkkaCluster)
@@ -185,7 +227,7 @@ public static class NodeRegistration
         LogThrottle.Install(system, time);
         var metrics = NodeMetrics.Install(system, settings.Node);
         var gatewaySettings = SettingsMapping.ToGateway(settings);
-        var loops = new LoopGroup(SettingsMapping.ToTransport(settings.Connection, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
+        var loops = NodeParts.Of(system).Loops;
         var io = system.ActorOf(
             IoActor.Props(
                 loops, SettingsMapping.ReaderWriters(settings), SettingsMapping.ToEngine(settings.Connection.Engine), time, reserves: handler is { UsesData: true }),

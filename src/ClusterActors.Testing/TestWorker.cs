@@ -68,14 +68,15 @@ public sealed class TestWorker : IAsyncDisposable
     public static Task<TestWorker> StartAsync(IBusinessHandler handler, FakeTimeProvider? clock = null, params string[] settings)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return StartAsync(_ => handler, clock, settings);
+        return StartAsync(HandlerServices.Given(handler), clock, settings);
     }
 
     /// <summary>Starts a worker that makes the business code with what its constructor asks for, and waits until clients can connect.</summary>
     /// <typeparam name="THandler">The business code.</typeparam>
     /// <param name="services">
     /// Registers services, over those that a node gives business code: <c>ILogger&lt;T&gt;</c>, which writes to <see cref="Log"/>, <see cref="TimeProvider"/>, which is
-    /// <paramref name="clock"/>, <c>IConfiguration</c>, and what <c>ConfigureServices</c> in the assembly of the business code registers.
+    /// <paramref name="clock"/>, <c>IConfiguration</c>, and what <c>ConfigureServices</c> in the assembly of the business code registers. Hosted services
+    /// start and stop with the worker.
     /// </param>
     /// <param name="clock">As above.</param>
     /// <param name="settings">As above.</param>
@@ -84,7 +85,7 @@ public sealed class TestWorker : IAsyncDisposable
     public static Task<TestWorker> StartAsync<THandler>(Action<IServiceCollection>? services = null, FakeTimeProvider? clock = null, params string[] settings)
         where THandler : class, IBusinessHandler => StartAsync(HandlerServices.OfTest<THandler>(clock ?? TimeProvider.System, services), clock, settings);
 
-    private static async Task<TestWorker> StartAsync(Func<ActorSystem, IBusinessHandler> handler, FakeTimeProvider? clock, string[] settings)
+    private static async Task<TestWorker> StartAsync(HandlerSource handler, FakeTimeProvider? clock, string[] settings)
     {
         ArgumentNullException.ThrowIfNull(settings);
         var folder = Directory.CreateTempSubdirectory("clusteractors-");
@@ -117,7 +118,7 @@ public sealed class TestWorker : IAsyncDisposable
         _folder.Delete(recursive: true);
     }
 
-    private static async Task<TestWorker> StartAsync(LoadedConfiguration configuration, Func<ActorSystem, IBusinessHandler> handler, FakeTimeProvider? clock, DirectoryInfo folder)
+    private static async Task<TestWorker> StartAsync(LoadedConfiguration configuration, HandlerSource handler, FakeTimeProvider? clock, DirectoryInfo folder)
     {
         var settings = configuration.Settings;
         var startup = new Startup(settings.ClustersSwitch, settings.Ports.Count);

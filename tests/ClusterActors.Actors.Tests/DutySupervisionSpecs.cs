@@ -1,5 +1,4 @@
 using Akka.Actor;
-using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests;
@@ -25,11 +24,14 @@ public sealed class DutySupervisionSpecs
         protected override void OnReceive(object message) => Unhandled(message);
     }
 
+    private static ActorSystem Create() => ActorSystem.Create(
+        "duties", $"akka {{ loglevel = OFF, actor.guardian-supervisor-strategy = \"{typeof(DutySupervision).AssemblyQualifiedName}\" }}");
+
     [Fact]
     public async Task A_duty_that_fails_at_a_message_goes_on_with_the_state_it_had()
     {
-        await using var node = await TestNode.StartManagerAsync();
-        var duty = node.System.ActorOf(Props.Create<Counter>());
+        using var system = Create();
+        var duty = system.ActorOf(Props.Create<Counter>());
         Assert.Equal(1, await duty.Ask<int>(0, Eventually.Limit));
 
         duty.Tell("bad");
@@ -40,8 +42,8 @@ public sealed class DutySupervisionSpecs
     [Fact]
     public async Task A_duty_that_cannot_start_is_stopped()
     {
-        await using var node = await TestNode.StartManagerAsync();
-        var duty = node.System.ActorOf(Props.Create<Unstartable>());
+        using var system = Create();
+        var duty = system.ActorOf(Props.Create<Unstartable>());
 
         Assert.True(await duty.WatchAsync().WaitAsync(Eventually.Limit));
     }

@@ -3,134 +3,190 @@ using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Event;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.Actors.Hosting;
 
-/// <summary>Makes business code when its node starts, with what its constructor asks for, and disposes of it at the end.</summary>
+/// <summary>Describes how a node gets its handler.</summary>
+/// <param name="Type">The handler's type.</param>
+/// <param name="CreateAsync">Creates the handler when the node starts. Fails with <see cref="StartupException"/>.</param>
+internal sealed record HandlerSource(Type Type, Func<ActorSystem, Task<IBusinessHandler>> CreateAsync);
+
+/// <summary>Creates the handler with its services when the node starts, and disposes of it when the node has left.</summary>
 internal static class HandlerServices
 {
-    /// <summary>The name of the method by which an assembly registers services, as ASP.NET Core has it.</summary>
-    private const string Registering = "ConfigureServices";
+    private const string ScopedAdvice =
+        "Resolve a scoped service from client.Services inside a call. Elsewhere, inject IServiceScopeFactory and create a scope for each unit of work.";
 
-    /// <summary>The handler that <c>worker.handler</c> names.</summary>
-    /// <param name="name">As for <see cref="BusinessHandlers.Create"/>.</param>
-    /// <param name="origins">What handler <c>data</c> serves.</param>
-    /// <returns>Makes it; fails with <see cref="StartupException"/> where a service is missing.</returns>
-    /// <exception cref="ArgumentException">There is no such handler.</exception>
-    public static Func<ActorSystem, IBusinessHandler> Named(string name, IDataOrigins origins)
+    /// <summary>Returns the scope factory of the handler's container. Valid once the handler has been created.</summary>
+    /// <returns><see langword="null"/> if there is no container, as for the built-in handlers.</returns>
+    public static IServiceScopeFactory? ScopesOf(ActorSystem system) => system.TryGetExtension<NodeParts>(out var parts) ? parts.Scopes : null;
+
+    /// <summary>A handler that the caller has created and disposes of. Its scopes come from the host's container.</summary>
+    public static HandlerSource Given(IBusinessHandler handler) => new(handler.GetType(), system =>
     {
+        NodeParts.Of(system).Scopes = ServicesOf(system).GetService<IServiceScopeFactory>();
+        return Task.FromResult(handler);
+    });
+
+    /// <summary>The handler that <c>worker.handler</c> names. Unless it is built in, it gets a container of its own.</summary>
+    /// <param name="name">As for <see cref="BusinessHandlers.Create"/>.</param>
+    /// <param name="origins">The stores that the handler <c>data</c> serves.</param>
+    /// <exception cref="ArgumentException">There is no such handler.</exception>
+    public static HandlerSource Named(string name, IDataOrigins origins)
+    {
+        var subject = $"worker.handler = \"{name}\": it";
         if (BusinessHandlers.FindWithServices(name) is { } type)
-            return system => CreateNamed(system, type, name);
+            return new(type, system => CreateWithOwnHostAsync(system, type, TimeProvider.System, configure: null, subject, RegisterInAssembly(type)));
         var handler = BusinessHandlers.Create(name, origins);
-        return system => DisposeAtEnd(system, handler);
+        return BusinessHandlers.IsBuiltIn(name)
+            ? new(handler.GetType(), system => Task.FromResult(DisposeAtEnd(system, handler)))
+            : new(handler.GetType(), system => AddOwnHostAsync(system, handler, subject));
     }
 
-    /// <summary>A handler from the container of the host: the one that is registered there, or a new one with services from there.</summary>
-    public static Func<ActorSystem, IBusinessHandler> OfHost<THandler>()
-        where THandler : class, IBusinessHandler => system =>
-        {
-            var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
-            try
-            {
-                // What the container has made it disposes of itself.
-                return services.GetService<THandler>() ?? DisposeAtEnd(system, ActivatorUtilities.CreateInstance<THandler>(services));
-            }
-            catch (Exception failure)
-            {
-                throw new StartupException(
-                    $"the handler {typeof(THandler).FullName} cannot be created: {Why(failure)} Register what is missing with the services of this host, as in builder.Services.AddSingleton<...>()");
-            }
-        };
-
-    /// <summary>A handler with the services that one by name gets, and others beside or instead of them.</summary>
-    /// <param name="time">The clock among them.</param>
-    /// <param name="configure">Registers the others.</param>
-    public static Func<ActorSystem, IBusinessHandler> OfTest<THandler>(TimeProvider time, Action<IServiceCollection>? configure)
-        where THandler : class, IBusinessHandler => system =>
+    /// <summary>A handler from the host's container: the registered one, or a new one with services from there.</summary>
+    /// <param name="container">The container; by default the one that the actor system belongs to.</param>
+    public static HandlerSource OfHost<THandler>(IServiceProvider? container = null)
+        where THandler : class, IBusinessHandler => new(typeof(THandler), system =>
         {
             try
             {
-                return Create(system, typeof(THandler), time, configure);
+                return Task.FromResult(Create(system, typeof(THandler), container ?? ServicesOf(system)));
             }
             catch (Exception failure)
             {
-                throw new StartupException(
-                    $"the handler {typeof(THandler).FullName} cannot be created: {Why(failure)} Register what is missing in the test, as in TestWorker.StartAsync<{typeof(THandler).Name}>(services => services.AddSingleton<...>())");
+                throw Explain(
+                    $"the handler {typeof(THandler).FullName}", failure, "Register the service with builder.Services.Add... before you build the host.");
             }
-        };
+        });
 
-    private static IBusinessHandler CreateNamed(ActorSystem system, Type type, string name)
+    /// <summary>A handler with the services that a named handler gets, and those of a test.</summary>
+    /// <param name="time">The test's clock.</param>
+    /// <param name="configure">Adds or replaces services.</param>
+    public static HandlerSource OfTest<THandler>(TimeProvider time, Action<IServiceCollection>? configure)
+        where THandler : class, IBusinessHandler => new(typeof(THandler), system => CreateWithOwnHostAsync(
+            system,
+            typeof(THandler),
+            time,
+            configure,
+            $"the handler {typeof(THandler).FullName}",
+            $"Register the service in the test: TestWorker.StartAsync<{typeof(THandler).Name}>(services => services.Add...)."));
+
+    private static IServiceProvider ServicesOf(ActorSystem system) => DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
+
+    private static string RegisterInAssembly(Type handler) =>
+        $"Register the service in {Path.GetFileName(handler.Assembly.Location)}, in a public static class with the method "
+        + "public static void ConfigureServices(IServiceCollection services, IConfiguration configuration).";
+
+    private static async Task<IBusinessHandler> CreateWithOwnHostAsync(
+        ActorSystem system, Type type, TimeProvider time, Action<IServiceCollection>? configure, string subject, string registerAdvice)
     {
+        HandlerHost? host = null;
         try
         {
-            return Create(system, type, TimeProvider.System, configure: null);
+            host = HandlerHost.Build(system, type, time, configure);
+            await host.StartAsync().ConfigureAwait(false);
+            return Create(system, type, host.Services);
         }
         catch (Exception failure)
         {
-            var file = Path.GetFileName(type.Assembly.Location);
-            throw new StartupException(
-                $"worker.handler = \"{name}\": it cannot be created: {Why(failure)} Register what is missing in {file}, in a public static class with the method public static void {Registering}(IServiceCollection services, IConfiguration configuration)");
+            throw Explain(subject, failure, registerAdvice, host);
         }
     }
 
-    private static IBusinessHandler Create(ActorSystem system, Type type, TimeProvider time, Action<IServiceCollection>? configure)
+    /// <summary>Builds the container for a handler whose constructor takes nothing.</summary>
+    private static async Task<IBusinessHandler> AddOwnHostAsync(ActorSystem system, IBusinessHandler handler, string subject)
     {
-        var configuration = new ConfigurationBuilder()
-            .AddJsonFile(Path.Combine(Path.GetDirectoryName(type.Assembly.Location)!, "appsettings.json"), optional: true)
-            .AddEnvironmentVariables()
-            .Build();
-        var services = new ServiceCollection();
-        services.AddSingleton<IConfiguration>(configuration);
-        services.AddSingleton(time);
-        services.AddOptions();
-        services.AddLogging(logging => logging.SetMinimumLevel(Microsoft.Extensions.Logging.LogLevel.Trace).AddProvider(new NodeLoggerProvider(system, type)));
-        Register(type.Assembly, services, configuration);
-        configure?.Invoke(services);
-        var provider = services.BuildServiceProvider();
-        return DisposeAtEnd(system, (IBusinessHandler)ActivatorUtilities.CreateInstance(provider, type), provider);
-    }
-
-    private static void Register(Assembly assembly, IServiceCollection services, IConfiguration configuration)
-    {
-        var methods = assembly.GetExportedTypes()
-            .Select(type => type.GetMethod(Registering, BindingFlags.Public | BindingFlags.Static))
-            .OfType<MethodInfo>()
-            .ToList();
-        if (methods.Count > 1)
-            throw new InvalidOperationException($"More than one class has a method {Registering}: {string.Join(", ", methods.Select(method => method.DeclaringType!.FullName))}.");
-        if (methods is not [var register])
-            return;
-        object[] known = [services, configuration];
-        register.Invoke(null, [.. register.GetParameters().Select(parameter => known.FirstOrDefault(parameter.ParameterType.IsInstanceOfType)
-            ?? throw new InvalidOperationException($"{register.DeclaringType!.FullName}.{Registering} asks for {parameter.ParameterType.Name}; it can have IServiceCollection and IConfiguration."))]);
-    }
-
-    // The exceptions of the container name the service and who needs it.
-    private static string Why(Exception failure)
-    {
-        var inner = failure is TargetInvocationException { InnerException: { } thrown } ? thrown : failure;
-        return inner.Message.EndsWith('.') ? inner.Message : $"{inner.Message}.";
-    }
-
-    private static IBusinessHandler DisposeAtEnd(ActorSystem system, IBusinessHandler handler, Microsoft.Extensions.DependencyInjection.ServiceProvider? services = null)
-    {
-        if (services is null && handler is not (IAsyncDisposable or IDisposable))
+        var type = handler.GetType();
+        DisposeAtEnd(system, handler);
+        HandlerHost host;
+        try
+        {
+            // If the assembly registers the handler too, its services must get this instance and not a second one.
+            host = HandlerHost.Build(system, type, TimeProvider.System, services => services.AddSingleton(type, handler));
+        }
+        catch (Exception failure)
+        {
+            // Such a handler may not use services at all, and its assembly may have a ConfigureServices for another host.
+            Logging.GetLogger(system, type).Warning(
+                "The handler {Handler} runs without services: client.Services is not available and no hosted service is started. {Problem}",
+                type.FullName, Describe(failure));
             return handler;
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "dispose-of-business-code", async () =>
+        }
+
+        try
+        {
+            await host.StartAsync().ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            throw Explain(subject, failure, RegisterInAssembly(type), host);
+        }
+
+        NodeParts.Of(system).Scopes = host.Services.GetRequiredService<IServiceScopeFactory>();
+        return handler;
+    }
+
+    private static IBusinessHandler Create(ActorSystem system, Type type, IServiceProvider services)
+    {
+        var parts = NodeParts.Of(system);
+        parts.Scopes = services.GetService<IServiceScopeFactory>();
+        foreach (var path in ScopedDependencies.Find(type, services))
+        {
+            Logging.GetLogger(system, type).Warning(
+                "The handler depends on the scoped service {Service} ({Path}). One handler serves all clients, so they would share one instance of it. " + ScopedAdvice,
+                ScopedDependencies.NameOf(path[^1]), string.Join(" -> ", path.Select(ScopedDependencies.NameOf)));
+        }
+
+        // The container disposes of a handler that is registered there.
+        if (services.GetService(type) is IBusinessHandler registered)
+            return registered;
+
+        // AddAkka runs its callback after the container is built, too late to register these two.
+        (Type Service, object Instance)[] ofNode = [(typeof(IBusinessHost), parts.Host), (typeof(IDataOrigins), parts.Stores)];
+        var wanted = type.GetConstructors().SelectMany(constructor => constructor.GetParameters()).Select(parameter => parameter.ParameterType).ToHashSet();
+        object[] arguments = [.. ofNode.Where(each => wanted.Contains(each.Service) && services.GetService(each.Service) is null).Select(each => each.Instance)];
+        return DisposeAtEnd(system, (IBusinessHandler)ActivatorUtilities.CreateInstance(services, type, arguments));
+    }
+
+    /// <summary>Adds the remedy to a failure. The container's exceptions have no types of their own, so their text decides.</summary>
+    private static StartupException Explain(string subject, Exception failure, string registerAdvice, HandlerHost? host = null)
+    {
+        var cause = Describe(failure);
+        var advice = cause switch
+        {
+            _ when Mentions("scoped service") => ScopedAdvice,
+            _ when !Mentions("Unable to resolve service") && !Mentions("No service for type") => host?.Locate(cause),
+            _ when Mentions($"'{typeof(IBusinessHost).FullName}'") || Mentions($"'{typeof(IDataOrigins).FullName}'") =>
+                $"Call builder.Services.{nameof(NodeRegistration.AddClusterActorsServices)}() to register it.",
+            _ => registerAdvice,
+        };
+        return new StartupException($"{subject} cannot be created: {cause} {advice}".TrimEnd());
+
+        bool Mentions(string text) => cause.Contains(text, StringComparison.Ordinal);
+    }
+
+    private static string Describe(Exception failure)
+    {
+        while (failure is TargetInvocationException or TypeInitializationException && failure.InnerException is { } inner)
+            failure = inner;
+        var message = HandlerLoadContext.ExplainMissingAssembly(failure) ?? failure.Message.TrimEnd();
+        return message.EndsWith('.') ? message : $"{message}.";
+    }
+
+    private static IBusinessHandler DisposeAtEnd(ActorSystem system, IBusinessHandler handler)
+    {
+        if (handler is not (IAsyncDisposable or IDisposable))
+            return handler;
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterShutdown, "dispose-of-business-code", async () =>
         {
             try
             {
                 if (handler is IAsyncDisposable later)
                     await later.DisposeAsync().ConfigureAwait(false);
                 else
-                    (handler as IDisposable)?.Dispose();
-                if (services is not null)
-                    await services.DisposeAsync().ConfigureAwait(false);
+                    ((IDisposable)handler).Dispose();
             }
             catch (Exception failure)
             {

@@ -1,0 +1,97 @@
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Event;
+using ClusterActors.Actors.Backup;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Transport.Loops;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.Actors.Hosting;
+
+/// <summary>Describes the node of an actor system. It is available as soon as the system exists, before the node starts.</summary>
+/// <param name="settings">The node's settings.</param>
+/// <param name="handler">The type of the handler; <see langword="null"/> on a node without a worker.</param>
+/// <param name="stores">The stores that the worker serves.</param>
+/// <param name="time">The node's clock.</param>
+internal sealed class NodeSetup(NodeSettings settings, Type? handler, OriginStores stores, TimeProvider time) : Setup
+{
+    public NodeSettings Settings => settings;
+
+    public Type? Handler => handler;
+
+    public OriginStores Stores => stores;
+
+    public TimeProvider Time => time;
+}
+
+/// <summary>
+/// The objects of a node that exist before its actors do. A container creates services before the node starts, and those
+/// services can depend on <see cref="Host"/> and <see cref="Stores"/>.
+/// </summary>
+internal sealed class NodeParts : IExtension
+{
+    private sealed class Id : ExtensionIdProvider<NodeParts>
+    {
+        public override NodeParts CreateExtension(ExtendedActorSystem system) => new(system, system.Settings.Setup.Get<NodeSetup>().Value);
+    }
+
+    private NodeParts(ActorSystem system, NodeSetup setup)
+    {
+        var (settings, time) = (setup.Settings, setup.Time);
+        Stores = setup.Stores;
+        Loops = new LoopGroup(SettingsMapping.ToTransport(settings.Connection, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
+        Clients = new ConnectionLimit(settings.Worker.MaxClientCount)
+        {
+            RollCall = new RollCall(Loops, time),
+            Newcomers = SettingsMapping.ToNewcomers(settings.Worker.Limits, Loops, time),
+        };
+        Broadcaster = new Broadcaster(Loops);
+        Host = new BusinessHost(Clients, Broadcaster)
+        {
+            Node = settings.Node,
+            Log = Logging.GetLogger(system, setup.Handler ?? typeof(BusinessHost)),
+            Stopping = WhenLeaving(system),
+
+            // The store rejects requests until it is open. The worker removes it if the handler turns out not to use data.
+            Store = Stores.Own,
+        };
+    }
+
+    /// <summary>The event loops.</summary>
+    public LoopGroup Loops { get; }
+
+    /// <summary>The connection slots of the worker's clients.</summary>
+    public ConnectionLimit Clients { get; }
+
+    /// <summary>Sends to the clients on all event loops.</summary>
+    public Broadcaster Broadcaster { get; }
+
+    /// <summary>The worker as the handler and other services see it.</summary>
+    public BusinessHost Host { get; }
+
+    /// <summary>The stores that the worker serves.</summary>
+    public OriginStores Stores { get; }
+
+    /// <summary>Creates scopes in the handler's container. It is set when the handler is created.</summary>
+    public IServiceScopeFactory? Scopes { get; set; }
+
+    /// <summary>Returns the parts of the node in an actor system, and creates them on first use.</summary>
+    /// <exception cref="InvalidOperationException">No node was added to the system.</exception>
+    public static NodeParts Of(ActorSystem system) => system.Settings.Setup.Get<NodeSetup>().HasValue
+        ? new Id().Apply(system)
+        : throw new InvalidOperationException($"The actor system {system.Name} has no ClusterActors node. Call AddClusterActors inside AddAkka.");
+
+    /// <summary>Returns a token that is cancelled when the node begins to leave, while its clients are still connected.</summary>
+    private static CancellationToken WhenLeaving(ActorSystem system)
+    {
+        var leaving = new CancellationTokenSource();
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "tell-business-code", async () =>
+        {
+            await leaving.CancelAsync().ConfigureAwait(false);
+            return Akka.Done.Instance;
+        });
+        return leaving.Token;
+    }
+}
