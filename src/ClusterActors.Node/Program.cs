@@ -1,5 +1,6 @@
 using ClusterActors.Node.Operator;
 using ClusterActors.Node.Run;
 
+Cultures.EnableFor(args);
 using var stop = new StopSignals();
 return await CommandLine.RunAsync(args, OperatorConsole.OfThisProcess(), NodeRunner.RunAsync, stop.Token);

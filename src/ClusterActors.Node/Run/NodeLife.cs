@@ -6,7 +6,9 @@ using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Node.Operator;
 using ClusterActors.Web.Http;
 using ClusterActors.Web.Metrics;
@@ -31,7 +33,8 @@ internal static class NodeLife
         using var host = Build(configuration, startup);
         try
         {
-            await host.StartAsync(stop).ConfigureAwait(false);
+            // Akka ignores the token, and a handler's hosted services can take long to start.
+            await host.StartAsync(stop).WaitAsync(stop).ConfigureAwait(false);
             var system = host.Services.GetRequiredService<ActorSystem>();
             using var hangup = StopSignals.HasTerminal ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => GoOn(signal, system.Log));
             if (await StartWait.IsReadyAsync(
@@ -83,6 +86,7 @@ internal static class NodeLife
     {
         StoreBrokenReason broken => new NodeEnd.StoreBroken(broken.Why),
         _ when stop.IsCancellationRequested => NodeEnd.Left.Instance,
+        HandlerStoppedReason => new NodeEnd.Ended("a background service of its handler has failed or has stopped the application"),
         var reason => new NodeEnd.Ended($"its actor system ended ({reason?.GetType().Name ?? "for no known reason"})"),
     };
 
@@ -90,6 +94,12 @@ internal static class NodeLife
     {
         foreach (var warning in ConfigurationSummary.Warnings(settings))
             system.Log.Warning("{Warning}", warning);
+        if (settings.RunsWorker && !BusinessHandlers.IsBuiltIn(settings.Worker.Handler) && !Cultures.AreAvailable)
+        {
+            system.Log.Info(
+                "The handler has only the invariant culture, because ICU is not installed or DOTNET_SYSTEM_GLOBALIZATION_INVARIANT is set. Some libraries need cultures, such as the SQL Server driver.");
+        }
+
         if (isFirst && !settings.Log.IsJson)
             ConsoleLogger.Write(string.Join(Environment.NewLine, Banner.Lines(settings, ports, dashboard, Banner.OwnCommand())));
         ports.LogReady(system, settings.Node, WorkerPage.AddressOf(settings, ports));
