@@ -45,6 +45,7 @@ internal sealed class HandlerHost
     }
 
     private const string ConfigureServices = "ConfigureServices";
+    private const string LoggingSection = "Logging";
 
     // Less than the 5 s that Akka gives the shutdown phase, so that the warning is logged in time.
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(4);
@@ -82,8 +83,9 @@ internal sealed class HandlerHost
         builder.Configuration.AddEnvironmentVariables();
         builder.Logging
             .SetMinimumLevel(Microsoft.Extensions.Logging.LogLevel.Trace)
-            .AddConfiguration(builder.Configuration.GetSection("Logging"))
             .AddProvider(new NodeLoggerProvider(system, handler));
+        if (HasValidLogLevels(builder.Configuration, log))
+            builder.Logging.AddConfiguration(builder.Configuration.GetSection(LoggingSection));
 
         var parts = NodeParts.Of(system);
         var node = new NodeService(RunningNode.In(system)!.Startup);
@@ -106,7 +108,8 @@ internal sealed class HandlerHost
     {
         var starting = _host.StartAsync();
         await (await Task.WhenAny(starting, _node.Reached).ConfigureAwait(false)).ConfigureAwait(false);
-        Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.ThrowIfCancellationRequested();
+        if (Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested)
+            throw new OperationCanceledException("A hosted service has failed or has stopped the application during the start.");
     }
 
     /// <summary>Names the file and line of the setting that an error of the configuration binder is about.</summary>
@@ -115,6 +118,24 @@ internal sealed class HandlerHost
         AppSettingsFile.LocateBindingError(Services.GetRequiredService<IConfiguration>(), error) is { } origin ? $"The value is in {origin}." : null;
 
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+
+    /// <summary>Warns about each level that .NET would reject without naming its key.</summary>
+    private static bool HasValidLogLevels(ConfigurationManager configuration, ILoggingAdapter log)
+    {
+        var invalid = configuration.GetSection(LoggingSection).AsEnumerable()
+            .Where(entry => $"{entry.Key}:".Contains(":LogLevel:", StringComparison.OrdinalIgnoreCase)
+                && !string.IsNullOrEmpty(entry.Value)
+                && !Enum.TryParse<Microsoft.Extensions.Logging.LogLevel>(entry.Value, ignoreCase: true, out _))
+            .ToList();
+        foreach (var (key, value) in invalid)
+        {
+            log.Warning(
+                "{Source}: {Key} = {Value} is not a log level, so the section Logging is ignored. Use Trace, Debug, Information, Warning, Error, Critical or None.",
+                AppSettingsFile.LocatorOf(configuration)(key)?.ToString() ?? "Environment", key, value);
+        }
+
+        return invalid.Count == 0;
+    }
 
     private static void Register(Assembly assembly, HostApplicationBuilder builder)
     {

@@ -57,7 +57,7 @@ internal static class HandlerServices
             catch (Exception failure)
             {
                 throw Explain(
-                    $"the handler {typeof(THandler).FullName}", failure, "Register the service with builder.Services.Add... before you build the host.");
+                    $"the handler {typeof(THandler).FullName} cannot be created", failure, "Register the service with builder.Services.Add... before you build the host.");
             }
         });
 
@@ -86,12 +86,24 @@ internal static class HandlerServices
         try
         {
             host = HandlerHost.Build(system, type, time, configure);
-            await host.StartAsync().ConfigureAwait(false);
+            await StartAsync(host, subject, registerAdvice).ConfigureAwait(false);
             return Create(system, type, host.Services);
+        }
+        catch (Exception failure) when (failure is not StartupException)
+        {
+            throw Explain($"{subject} cannot be created", failure, registerAdvice, host);
+        }
+    }
+
+    private static async Task StartAsync(HandlerHost host, string subject, string registerAdvice)
+    {
+        try
+        {
+            await host.StartAsync().ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            throw Explain(subject, failure, registerAdvice, host);
+            throw Explain($"{subject} has a service that cannot start", failure, registerAdvice, host);
         }
     }
 
@@ -115,15 +127,7 @@ internal static class HandlerServices
             return handler;
         }
 
-        try
-        {
-            await host.StartAsync().ConfigureAwait(false);
-        }
-        catch (Exception failure)
-        {
-            throw Explain(subject, failure, RegisterInAssembly(type), host);
-        }
-
+        await StartAsync(host, subject, RegisterInAssembly(type)).ConfigureAwait(false);
         NodeParts.Of(system).Scopes = host.Services.GetRequiredService<IServiceScopeFactory>();
         return handler;
     }
@@ -151,7 +155,7 @@ internal static class HandlerServices
     }
 
     /// <summary>Adds the remedy to a failure. The container's exceptions have no types of their own, so their text decides.</summary>
-    private static StartupException Explain(string subject, Exception failure, string registerAdvice, HandlerHost? host = null)
+    private static StartupException Explain(string problem, Exception failure, string registerAdvice, HandlerHost? host = null)
     {
         var cause = Describe(failure);
         var advice = cause switch
@@ -162,7 +166,7 @@ internal static class HandlerServices
                 $"Call builder.Services.{nameof(NodeRegistration.AddClusterActorsServices)}() to register it.",
             _ => registerAdvice,
         };
-        return new StartupException($"{subject} cannot be created: {cause} {advice}".TrimEnd());
+        return new StartupException($"{problem}: {cause} {advice}".TrimEnd());
 
         bool Mentions(string text) => cause.Contains(text, StringComparison.Ordinal);
     }

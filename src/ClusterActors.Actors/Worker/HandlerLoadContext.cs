@@ -12,7 +12,8 @@ namespace ClusterActors.Actors.Worker;
 /// </summary>
 internal sealed class HandlerLoadContext : AssemblyLoadContext
 {
-    private static readonly string[] SharedPrefixes = ["ClusterActors.", "Akka.", "Microsoft.Extensions.", "Microsoft.AspNetCore."];
+    // Reactive.Streams is part of the API of Akka.Streams.
+    private static readonly string[] SharedPrefixes = ["ClusterActors.", "Akka.", "Reactive.Streams.", "Microsoft.Extensions.", "Microsoft.AspNetCore."];
     private static readonly string? RuntimeFolder = Path.GetDirectoryName(typeof(object).Assembly.Location);
 
     /// <summary>The files of the assemblies that the program was built with, by their names.</summary>

@@ -72,7 +72,7 @@ public sealed class HandlerHostSpecs
         var failure = await Assert.ThrowsAsync<StartupException>(() =>
             TestWorker.StartAsync<Handler>(services => services.AddSingleton(journal).AddHostedService<Migration>().AddHostedService<Unstartable>()));
 
-        Assert.EndsWith("the database is down.", failure.Message, StringComparison.Ordinal);
+        Assert.EndsWith("has a service that cannot start: the database is down.", failure.Message, StringComparison.Ordinal);
         Assert.Equal(["service started", "application stopping", "service stopped", "service disposed"], journal);
     }
 

@@ -197,6 +197,18 @@ public sealed class HandlerLoadingSpecs : IDisposable
     }
 
     [Fact]
+    public async Task An_unknown_log_level_gets_a_warning_with_its_line()
+    {
+        var file = _files.Write("appsettings.json", "{\n\"Logging\": { \"LogLevel\": { \"Default\": \"Info\" } }\n}");
+        CompileHandler("""return $"{log.IsEnabled(LogLevel.Information)}";""", "ILogger<Handler> log");
+
+        var (answer, output) = await AskAsync();
+
+        Assert.Equal("True", answer);
+        Assert.Contains($"{file} line 2: Logging:LogLevel:Default = Info is not a log level", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_handler_without_parameters_starts_with_a_warning_if_its_services_cannot_be_registered()
     {
         CompileHandler("""return "served";""", more: "public static class Web { public static void ConfigureServices(Uri address) { } }");
@@ -206,6 +218,33 @@ public sealed class HandlerLoadingSpecs : IDisposable
         Assert.Equal("served", answer);
         Assert.Contains("runs without services", output, StringComparison.Ordinal);
         Assert.Contains("Web.ConfigureServices has a parameter of type Uri", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_node_restarts_when_a_background_service_fails()
+    {
+        CompileHandler("""return "served";""", more: """
+            public sealed class Consumer(IHostApplicationLifetime lifetime) : BackgroundService
+            {
+                private static int _lives;
+
+                public static void ConfigureServices(IServiceCollection services) => services.AddHostedService<Consumer>();
+
+                protected override async Task ExecuteAsync(CancellationToken stopping)
+                {
+                    await Task.Delay(-1, lifetime.ApplicationStarted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    if (++_lives == 1)
+                        throw new IOException("the queue is gone");
+                    Console.WriteLine("second life");
+                }
+            }
+            """);
+        await using var node = Start();
+
+        await Eventually.HoldsAsync(() => node.Output.Contains("second life", StringComparison.Ordinal), "the node has restarted");
+
+        Assert.Contains("the queue is gone", node.Output, StringComparison.Ordinal);
+        Assert.Contains("has ended: a background service of its handler has failed", node.Output, StringComparison.Ordinal);
     }
 
     [Fact]
