@@ -39,22 +39,20 @@ internal static class WorkerRegistration
         TimeProvider time)
     {
         var limits = settings.Worker.Limits;
-        var clients = new ConnectionLimit(settings.Worker.MaxClientCount)
-        {
-            RollCall = new RollCall(loops, time),
-            Newcomers = SettingsMapping.ToNewcomers(limits, loops, time),
-        };
+        var parts = NodeParts.Of(system);
+        var clients = parts.Clients;
         var reading = SettingsMapping.ToReading(limits, time);
-        var hubs = new Broadcaster(loops);
+        var hubs = parts.Broadcaster;
         var threads = new WorkerThreads();
         var log = Logging.GetLogger(system, handler.GetType());
         var failures = new BusinessFailures(log, handler.GetType().Name);
         var metrics = NodeMetrics.Of(system);
         NodeInstruments.ShowWorker(metrics.Meter, new WorkerFigures(clients, hubs.Total, threads, failures, Readiness.Of(system)));
-        var order = new DeliveryOrder(loops, hubs);
+        var order = parts.Order;
         var work = new HandlerWork(log, LogThrottle.Of(system), metrics.Meter);
         var dispatchers = ClientDispatcher.For(handler, settings.Worker.Execution);
-        var host = new BusinessHost(clients, order) { Node = settings.Node, Log = log, Stopping = WhenLeaving(system), Store = data };
+        var host = parts.Host;
+        host.Store = data;
         var exchange = system.ActorOf(
             ExchangeActor.Props(new ExchangePlan
             {
@@ -117,6 +115,7 @@ internal static class WorkerRegistration
                 Groups = host.Door,
                 Order = order,
                 Work = work,
+                Scopes = HandlerServices.ScopesOf(system),
             };
             var factory = new ClientFactory(context, wantsReserved: handler is DataHandler && settings.Worker.Execution != HandlerExecution.Threads);
             return PortActor.Props(
@@ -156,18 +155,6 @@ internal static class WorkerRegistration
         return tokens is null && business is null
             ? null
             : new Gatekeeper(tokens, business, cookie, settings.Connection.HandshakeTimeout * PartOfHandshake, time, log);
-    }
-
-    /// <summary>Business code hears that the node leaves while its clients are still there.</summary>
-    private static CancellationToken WhenLeaving(ActorSystem system)
-    {
-        var leaving = new CancellationTokenSource();
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "tell-business-code", async () =>
-        {
-            await leaving.CancelAsync().ConfigureAwait(false);
-            return Akka.Done.Instance;
-        });
-        return leaving.Token;
     }
 
     /// <summary>Starts what keeps the worker's business data.</summary>

@@ -281,7 +281,9 @@ internal static class Housekeeping
             return state;
         var oldest = state.Registry.Servers
             .Where(server => IsGone(server, state.Settings, now))
-            .MinBy(server => (server.GoneSince(state.Settings), server.Node));
+            .OrderBy(server => server.GoneSince(state.Settings))
+            .ThenBy(server => server.Node, StringComparer.Ordinal)
+            .FirstOrDefault();
         return oldest is null ? state : state.Drop(oldest);
     }
 

@@ -72,7 +72,7 @@ public sealed record GroupMembers
     public IReadOnlyList<string> Users { get; init; } = [];
 
     /// <summary>How many clients are in it at each worker, by node id. Workers without any are left out.</summary>
-    public IReadOnlyDictionary<string, int> Workers { get; init; } = ImmutableSortedDictionary<string, int>.Empty;
+    public IReadOnlyDictionary<string, int> Workers { get; init; } = ImmutableDictionary<string, int>.Empty;
 
     /// <summary>Workers that have not answered, by node id: nobody knows who is in it there.</summary>
     public IReadOnlyList<string> Unanswered { get; init; } = [];

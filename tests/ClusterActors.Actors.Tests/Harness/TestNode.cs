@@ -64,8 +64,13 @@ internal sealed class TestNode : IAsyncDisposable
     /// <param name="handler">Business code.</param>
     /// <param name="time">A clock that stands still unless it is advanced; authority has its own.</param>
     /// <param name="prepare">Puts files where the node will look for them.</param>
+    /// <param name="services">Registers services in the host.</param>
     public static async Task<TestNode> StartAsync(
-        string hocon = "", IBusinessHandler? handler = null, FakeTimeProvider? time = null, Action<NodeSettings>? prepare = null)
+        string hocon = "",
+        IBusinessHandler? handler = null,
+        FakeTimeProvider? time = null,
+        Action<NodeSettings>? prepare = null,
+        Action<IServiceCollection>? services = null)
     {
         var files = new TemporaryFiles();
         try
@@ -76,7 +81,7 @@ internal sealed class TestNode : IAsyncDisposable
                     .WithFallback(ConfigurationFactory.ParseString(Basis)),
                 "test");
             prepare?.Invoke(settings);
-            return await StartAsync(settings, handler, time, files);
+            return await StartAsync(settings, handler, time, files, services);
         }
         catch
         {
@@ -85,11 +90,13 @@ internal sealed class TestNode : IAsyncDisposable
         }
     }
 
-    private static async Task<TestNode> StartAsync(NodeSettings settings, IBusinessHandler? handler, FakeTimeProvider? time, TemporaryFiles files)
+    private static async Task<TestNode> StartAsync(
+        NodeSettings settings, IBusinessHandler? handler, FakeTimeProvider? time, TemporaryFiles files, Action<IServiceCollection>? services)
     {
         var startup = new Startup(settings.ClustersSwitch, settings.Ports.Count);
         var log = new ConcurrentQueue<string>();
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
+        services?.Invoke(builder.Services);
         builder.Services.AddAkka("test", akka => akka
             .WithActors((system, _) => KeepLog((ExtendedActorSystem)system, log))
             .AddClusterActors(settings, startup, handler, time)

@@ -14,6 +14,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order) : IBusinessHost, ILocalGroups
 {
     private const int MostUnderWay = 64;
+    private const string NotStarted = "This node has not started yet, or has no worker. Wait for IHostApplicationLifetime.ApplicationStarted.";
 
     private int _underWay;
 
@@ -26,7 +27,7 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
     public CancellationToken Stopping { get; init; }
 
     /// <summary>What the worker keeps; <see langword="null"/>: nothing.</summary>
-    public IDataStore? Store { get; init; }
+    public IDataStore? Store { get; set; }
 
     public IDataStore Data => Store ?? throw new InvalidOperationException(
         "This worker keeps no entries, because its handler does not say that it wants to: let its property UsesData return true.");
@@ -37,7 +38,7 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
     /// <summary>The way to the groups; set before business code starts.</summary>
     public GroupDoor? Door { get; set; }
 
-    public IGroups Groups => Door!;
+    public IGroups Groups => Door ?? throw new InvalidOperationException(NotStarted);
 
     public bool SendToAll(MessageKind kind, ReadOnlySpan<byte> payload)
     {
@@ -70,20 +71,21 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
         ArgumentNullException.ThrowIfNull(message);
 
         // Last, since it can be refused, and then nobody is to have got it.
-        return Exchange!.Publish(message, ExchangeUse.Clients) && SendToOwn(message);
+        return Exchange is not null && Exchange.Publish(message, ExchangeUse.Clients) && SendToOwn(message);
     }
 
     public bool SendToGroup(string group, MessageKind kind, ReadOnlySpan<byte> payload, string? keepAs = null) =>
-        Door!.Send(GroupName.OfGroup(group), kind, payload, keepAs, HandlerScope.OfThisThread.Owe);
+        Door is not null && Door.Send(GroupName.OfGroup(group), kind, payload, keepAs, HandlerScope.OfThisThread.Owe);
 
     public bool SendToUser(string user, MessageKind kind, ReadOnlySpan<byte> payload) =>
-        Door!.Send(GroupName.OfUser(user), kind, payload, null, HandlerScope.OfThisThread.Owe);
+        Door is not null && Door.Send(GroupName.OfUser(user), kind, payload, null, HandlerScope.OfThisThread.Owe);
 
     public void SendToGroupHere(string group, string text, string id, string from) => Door!.SendHere(GroupName.OfGroup(group), text, id, from);
 
-    public bool TellWorkers(ExchangeMessage message) => Exchange!.Publish(message, ExchangeUse.Handler);
+    public bool TellWorkers(ExchangeMessage message) => Exchange is not null && Exchange.Publish(message, ExchangeUse.Handler);
 
-    public Task<ExchangeReply> ExchangeAsync(string to, ExchangeMessage message, TimeSpan? timeout = null) => Exchange!.SendAsync(to, message, timeout);
+    public Task<ExchangeReply> ExchangeAsync(string to, ExchangeMessage message, TimeSpan? timeout = null) =>
+        Exchange?.SendAsync(to, message, timeout) ?? Task.FromResult(ExchangeReply.Failed(FailureCode.Unreachable, NotStarted));
 
     /// <summary>Sends a message to every client, however many such messages are under way.</summary>
     /// <param name="message">It.</param>

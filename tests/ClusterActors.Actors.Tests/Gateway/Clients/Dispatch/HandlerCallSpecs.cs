@@ -5,6 +5,7 @@ using System.Threading.Tasks.Sources;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 using ClusterActors.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients.Dispatch;
 
@@ -26,6 +27,49 @@ public sealed class HandlerCallSpecs
     }
 
     private sealed class UsersContext : SynchronizationContext;
+
+    /// <summary>A scoped service that can only be disposed asynchronously.</summary>
+    private sealed class UnitOfWork : IAsyncDisposable
+    {
+        private volatile bool _isDisposed;
+
+        public bool IsDisposed => _isDisposed;
+
+        public async ValueTask DisposeAsync()
+        {
+            await Task.Yield();
+            _isDisposed = true;
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(DispatchScript.AllModes), MemberType = typeof(DispatchScript))]
+    public async Task Each_call_has_its_own_service_scope_until_it_completes(Mode mode)
+    {
+        var units = new ConcurrentQueue<UnitOfWork>();
+        var script = new DispatchScript { Connected = Resolve, Disconnected = Resolve, Message = (client, _) => Resolve(client) };
+        script.MessageAsync = async (client, text, _) =>
+        {
+            if (text == "await")
+                await Task.Yield();
+            Assert.Same(units.Last(), client.Services.GetRequiredService<UnitOfWork>());
+            Assert.False(units.Last().IsDisposed);
+        };
+        await using var node = await script.StartAsync(mode, services: services => services.AddScoped<UnitOfWork>());
+
+        using (var client = await FramePeer.OpenAsync(node.BusinessPort))
+        {
+            await client.SendAsync(Wire.Text("a"), Wire.Text("await"), Wire.Text("b"), Wire.Close(1000));
+            Assert.Equal(1000, (await client.ReadCloseAsync()).CloseCode);
+        }
+
+        await Eventually.EqualsAsync(5, () => units.Distinct().Count(unit => unit.IsDisposed), "scopes that were disposed");
+        var failure = Assert.Throws<InvalidOperationException>(() => script.Clients.Single().Services);
+        Assert.Contains("only during a call", failure.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(node.Log, line => line.Contains("failed", StringComparison.Ordinal));
+
+        void Resolve(IClient client) => units.Enqueue(client.Services.GetRequiredService<UnitOfWork>());
+    }
 
     [Theory]
     [MemberData(nameof(DispatchScript.AllModes), MemberType = typeof(DispatchScript))]
