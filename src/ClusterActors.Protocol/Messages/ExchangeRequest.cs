@@ -17,6 +17,24 @@ public sealed record ExchangeRequest(bool IsText, ReadOnlyMemory<byte> Content) 
 
     /// <summary>Parameter <c>for</c>.</summary>
     public ExchangeUse Use { get; init; }
+
+    /// <summary>Parameter <c>stream</c>: identifies the sender's queue for this receiver across links. 0 if there is none.</summary>
+    public long Stream { get; init; }
+
+    /// <summary>Parameter <c>number</c>: the position of the request in its stream, from 1. 0 if the request is not numbered.</summary>
+    public long Number { get; init; }
+
+    /// <summary>Parameter <c>age</c>: how long a numbered request has waited at the sender, in milliseconds.</summary>
+    public long Age { get; init; }
+
+    /// <summary>
+    /// Whether the request was already sent on an earlier link. Its <c>for</c> then begins with <c>again-</c>, so that a
+    /// receiver that cannot detect duplicates rejects it.
+    /// </summary>
+    public bool IsResent { get; init; }
+
+    /// <summary>Parameter <c>address</c>: <c>host:port</c> of the sender's cluster port, or <see langword="null"/>.</summary>
+    public string? Address { get; init; }
 }
 
 /// <summary>The good answer to action 31: a reply of action 1000 that carries content (PROTOCOL.md section 4.11).</summary>
@@ -38,6 +56,12 @@ public enum ExchangeUse
 
     /// <summary>It is about groups of clients: a <see cref="GroupContent"/>.</summary>
     Groups,
+
+    /// <summary>
+    /// The sender has dropped the requests of its stream up to this number. The content is a
+    /// <see cref="GroupContent.Gap"/>, or empty if the stream does not carry group messages.
+    /// </summary>
+    Gap,
 }
 
 /// <summary>Reads what only action 32 has (PROTOCOL.md section 4.11).</summary>
@@ -122,6 +146,8 @@ public static class ExchangeCodec
     // A text whose escapes add more travels in a binary message, so that any text fits that has no more bytes than other content.
     private const int MostEscapes = 2048;
 
+    private static ReadOnlySpan<byte> Again => "again-"u8;
+
     /// <summary>Writes a request.</summary>
     /// <returns>Whether it is to go in a binary message; otherwise in a text one.</returns>
     public static bool Write(IBufferWriter<byte> writer, ExchangeRequest request)
@@ -130,8 +156,18 @@ public static class ExchangeCodec
         var parameters = Begin(writer, ExchangeRequest.Action, request.Seq);
         if (request.Node is { } node)
             parameters.Add("node"u8, node);
-        if (request.Use != ExchangeUse.Handler)
+        if (request.IsResent)
+            parameters.AddUtf8("for"u8, (byte[])[.. Again, .. ToWord(request.Use)]);
+        else if (request.Use != ExchangeUse.Handler)
             parameters.AddUtf8("for"u8, ToWord(request.Use));
+        if (request.Stream != 0)
+            parameters.Add("stream"u8, request.Stream);
+        if (request.Number != 0)
+            parameters.Add("number"u8, request.Number);
+        if (request.Age != 0)
+            parameters.Add("age"u8, request.Age);
+        if (request.Address is { } address)
+            parameters.Add("address"u8, address);
         return End(writer, parameters, request.IsText, request.Content.Span);
     }
 
@@ -188,7 +224,9 @@ public static class ExchangeCodec
     {
         string? node = null;
         byte[]? content = null;
-        var use = ExchangeUse.Handler;
+        string? address = null;
+        var (use, isResent) = (ExchangeUse.Handler, false);
+        long stream = 0, number = 0, age = 0;
         var position = 0;
         while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
         {
@@ -199,9 +237,21 @@ public static class ExchangeCodec
             }
             else if (name.SequenceEqual("for"u8))
             {
-                if (ToUse(value) is not { } given)
+                var word = CommandReader.Plain(value);
+                isResent = word.StartsWith(Again);
+                if (ToUse(isResent ? word[Again.Length..] : word) is not { } given)
                     return (null, $"for {Wording.Quote(value)} must be handler, clients, entries or groups");
                 use = given;
+            }
+            else if (name.SequenceEqual("stream"u8) || name.SequenceEqual("number"u8) || name.SequenceEqual("age"u8))
+            {
+                ref var target = ref name[0] == 's' ? ref stream : ref name[0] == 'n' ? ref number : ref age;
+                if (!long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out target))
+                    return (null, $"{System.Text.Encoding.UTF8.GetString(name)} {Wording.Quote(value)} must be a number from 0 to 2^63-1");
+            }
+            else if (name.SequenceEqual("address"u8))
+            {
+                address = PercentCoding.DecodeText(value);
             }
             else if (name.SequenceEqual("content"u8))
             {
@@ -213,15 +263,27 @@ public static class ExchangeCodec
 
         if (isHead == content is not null)
             return (null, isHead ? "content stands behind the line of parameters in a binary message, not in it" : "action 31 needs content");
-        return (new ExchangeRequest(true, content ?? []) { Node = node, Use = use }, null);
+        if ((number != 0 && stream == 0) || (number == 0 && (isResent || use == ExchangeUse.Gap)))
+            return (null, "for=gap and for=again-... need number, and number needs stream");
+        return (new ExchangeRequest(true, content ?? [])
+        {
+            Node = node,
+            Use = use,
+            Stream = stream,
+            Number = number,
+            Age = age,
+            IsResent = isResent,
+            Address = address,
+        }, null);
     }
 
-    private static ExchangeUse? ToUse(ReadOnlySpan<byte> value) => CommandReader.Plain(value) switch
+    private static ExchangeUse? ToUse(ReadOnlySpan<byte> value) => value switch
     {
         var word when word.SequenceEqual("handler"u8) => ExchangeUse.Handler,
         var word when word.SequenceEqual("clients"u8) => ExchangeUse.Clients,
         var word when word.SequenceEqual("entries"u8) => ExchangeUse.Entries,
         var word when word.SequenceEqual("groups"u8) => ExchangeUse.Groups,
+        var word when word.SequenceEqual("gap"u8) => ExchangeUse.Gap,
         _ => null,
     };
 
@@ -230,6 +292,7 @@ public static class ExchangeCodec
         ExchangeUse.Clients => "clients"u8,
         ExchangeUse.Entries => "entries"u8,
         ExchangeUse.Groups => "groups"u8,
+        ExchangeUse.Gap => "gap"u8,
         _ => "handler"u8,
     };
 

@@ -31,6 +31,25 @@ public abstract record GroupContent
     /// <summary>Which messages of a group does the receiver keep? The answer is <see cref="GroupCodec.WriteKept"/>.</summary>
     /// <param name="Group">Name of the group.</param>
     public sealed record Kept(string Group) : GroupContent;
+
+    /// <summary>Reports that the receiver has missed messages of some groups.</summary>
+    /// <param name="Age">How long ago the first missed message was sent, in milliseconds.</param>
+    /// <param name="IsAll">Whether any group can be affected.</param>
+    /// <param name="Groups">The affected groups, by <see cref="GroupCodec.Hash"/>.</param>
+    public sealed record Gap(int Age, bool IsAll, ImmutableArray<ulong> Groups) : GroupContent;
+
+    /// <summary>
+    /// Asks whether the receiver has withheld messages of groups because it learned of the sender's members too late. The
+    /// answer is a <see cref="Gap"/>.
+    /// </summary>
+    /// <param name="Age">How far back to look, in milliseconds.</param>
+    /// <param name="IsAll">Whether the question is about all groups.</param>
+    /// <param name="Groups">The groups, by <see cref="GroupCodec.Hash"/>.</param>
+    public sealed record Withheld(int Age, bool IsAll, ImmutableArray<ulong> Groups) : GroupContent;
+
+    /// <summary>Reports that messages are reaching some worker late, so that workers see them in different orders.</summary>
+    /// <param name="Age">How long ago the delay began, in milliseconds.</param>
+    public sealed record Delay(int Age) : GroupContent;
 }
 
 /// <summary>A message for the members of a group.</summary>
@@ -56,6 +75,9 @@ public static class GroupCodec
     private const byte InterestKind = 2;
     private const byte WhoKind = 3;
     private const byte KeptKind = 4;
+    private const byte GapKind = 5;
+    private const byte WithheldKind = 6;
+    private const byte DelayKind = 7;
 
     // FNV-1a, mixed: any peer can compute it.
     private const ulong FnvOffset = 14695981039346656037;
@@ -154,6 +176,22 @@ public static class GroupCodec
                 Write(writer, KeptKind);
                 Write(writer, kept.Group);
                 break;
+            case GroupContent.Gap gap:
+                Write(writer, GapKind);
+                Write(writer, gap.Age);
+                Write(writer, (byte)(gap.IsAll ? 1 : 0));
+                Write(writer, gap.Groups);
+                break;
+            case GroupContent.Withheld withheld:
+                Write(writer, WithheldKind);
+                Write(writer, withheld.Age);
+                Write(writer, (byte)(withheld.IsAll ? 1 : 0));
+                Write(writer, withheld.Groups);
+                break;
+            case GroupContent.Delay delay:
+                Write(writer, DelayKind);
+                Write(writer, delay.Age);
+                break;
             default:
                 throw new ArgumentException($"{content?.GetType().Name} cannot be written.", nameof(content));
         }
@@ -172,6 +210,9 @@ public static class GroupCodec
             InterestKind => new GroupContent.Interest(reader.Number(), reader.Byte() == 1, reader.Hashes(), reader.Hashes()),
             WhoKind => new GroupContent.Who(reader.Name()),
             KeptKind => new GroupContent.Kept(reader.Name()),
+            GapKind => new GroupContent.Gap(reader.Number(), reader.Byte() == 1, reader.Hashes()),
+            WithheldKind => new GroupContent.Withheld(reader.Number(), reader.Byte() == 1, reader.Hashes()),
+            DelayKind => new GroupContent.Delay(reader.Number()),
             _ => null,
         };
         return reader.Failed || !reader.IsAtEnd ? null : read;

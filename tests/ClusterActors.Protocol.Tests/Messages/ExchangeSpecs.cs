@@ -33,6 +33,27 @@ public class ExchangeSpecs
         Assert.Equal("action=1000&seq=7&content=12"u8.ToArray(), Written(new ExchangeAnswer(true, "12"u8.ToArray()) { Seq = "7" }).Bytes);
     }
 
+    [Fact]
+    public void A_resent_request_carries_its_position_and_a_use_that_older_workers_reject()
+    {
+        var request = new ExchangeRequest(true, default) { Seq = "7", Stream = 99, Number = 3, Age = 250, IsResent = true, Address = "a:1" };
+
+        var bytes = Written(request).Bytes;
+
+        Assert.Equal("action=31&seq=7&for=again-handler&stream=99&number=3&age=250&address=a:1&content=", Encoding.UTF8.GetString(bytes));
+        Assert.Equal(request, (ExchangeRequest)Read(false, bytes).Message! with { Content = default });
+    }
+
+    [Theory]
+    [InlineData("stream=-1", "stream '-1' must be a number")]
+    [InlineData("stream=1&number=9223372036854775808", "must be a number")]
+    [InlineData("age=soon", "age 'soon' must be a number")]
+    [InlineData("number=1", "number needs stream")]
+    [InlineData("stream=1&for=gap", "need number")]
+    [InlineData("stream=1&for=again-clients", "need number")]
+    public void Invalid_numbering_is_refused(string parameters, string reason) =>
+        Assert.Contains(reason, Read(false, Encoding.UTF8.GetBytes($"action=31&seq=1&{parameters}&content=")).Refusal!.Msg, StringComparison.Ordinal);
+
     [Property]
     public void What_is_written_is_read(NonNull<byte[]> content, NonNull<string> text, bool isText, bool isAnswer, byte use)
     {

@@ -17,6 +17,9 @@ public class GroupContentSpecs
         { new GroupContent.Interest(3, true, [1], [2, 3]), [2, 0, 0, 0, 3, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 3] },
         { new GroupContent.Who("ü"), [3, 0, 2, 0xc3, 0xbc] },
         { new GroupContent.Kept("tea"), [4, .. "\0\u0003tea"u8] },
+        { new GroupContent.Gap(9, false, [2]), [5, 0, 0, 0, 9, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2] },
+        { new GroupContent.Withheld(9, true, []), [6, 0, 0, 0, 9, 1, 0, 0, 0, 0] },
+        { new GroupContent.Delay(258), [7, 0, 0, 1, 2] },
     };
 
     [Theory]
@@ -38,7 +41,7 @@ public class GroupContentSpecs
     public void What_is_malformed_is_nothing(byte[] bytes) => Assert.Null(GroupCodec.Read(bytes));
 
     [Property]
-    public void Any_bytes_are_read_without_harm(byte kind, byte[] bytes) => _ = GroupCodec.Read((byte[])[(byte)(kind % 5), .. bytes ?? []]);
+    public void Any_bytes_are_read_without_harm(byte kind, byte[] bytes) => _ = GroupCodec.Read((byte[])[(byte)(kind % 8), .. bytes ?? []]);
 
     [Property]
     public void What_is_written_is_read(NonNull<string>[] names, int count)
