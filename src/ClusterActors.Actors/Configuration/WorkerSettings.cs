@@ -157,12 +157,24 @@ public sealed record GroupSettings
     /// <summary>Memory for the messages that are kept of all groups, 0-2 GiB less a byte. Key <c>keepMemory</c>.</summary>
     public required int KeepMemory { get; init; }
 
+    /// <summary>How long messages are held for a worker that confirms nothing, 1 s-10 min. Key <c>resendTimeout</c>.</summary>
+    public TimeSpan ResendTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>How many bytes are held for each such worker, 0-1 GiB. Key <c>resendMemory</c>.</summary>
+    public int ResendMemory { get; init; } = 64 << 20;
+
+    /// <summary>Whether members that have missed messages are disconnected with close code 3010. Key <c>closeOnGap</c>.</summary>
+    public bool CloseOnGap { get; init; } = true;
+
     internal static GroupSettings Read(SettingsReader reader) => reader.Complete(new GroupSettings
     {
         PerClient = reader.Integer("perClient", 1, 100_000),
         Memberships = reader.Integer("memberships", 1, 100_000_000),
         KeepMessages = reader.Integer("keepMessages", 1, 10_000),
         KeepMemory = reader.Size("keepMemory", 0, int.MaxValue),
+        ResendTimeout = reader.Time("resendTimeout", TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10)),
+        ResendMemory = reader.Size("resendMemory", 0, 1 << 30),
+        CloseOnGap = reader.OnOff("closeOnGap"),
     });
 }
 

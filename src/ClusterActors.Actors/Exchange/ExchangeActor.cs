@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
@@ -12,9 +11,9 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Exchange;
 
 /// <summary>
-/// Business data to and from other workers (PROTOCOL.md section 4.11). What goes to one worker is an <see cref="ExchangeQueue"/>: its link is dialed when there is
-/// something to send, and closed when nothing was for a while. What comes is taken by business code on threads of its own, so that workers whose handlers wait for
-/// each other both get their answers.
+/// Sends the handler's content to other workers and receives theirs (PROTOCOL.md section 4.11). Every incoming request,
+/// including those for groups, passes the duplicate check here. The handler runs on threads of its own, so that workers
+/// whose handlers wait for each other both get their answers.
 /// </summary>
 internal sealed class ExchangeActor : UntypedActor, IWithTimers
 {
@@ -23,30 +22,20 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
         public static Tick Instance { get; } = new();
     }
 
-    private const int MostQueues = 1024;
-
-    private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(250);
-
-    // A worker that starts is missed for as long by what goes to all of them.
-    private static readonly TimeSpan AsksEvery = TimeSpan.FromSeconds(2);
-
-    // What goes to all does not wait for one that could not be reached so lately.
-    private static readonly TimeSpan PassesOver = TimeSpan.FromSeconds(1);
-
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
+    private readonly IncomingStreams _streams = new();
+
+    // Real time, because it is compared with the ages that other processes report.
+    private readonly long _startedAt = TimeProvider.System.GetTimestamp();
     private readonly ExchangePlan _plan;
     private readonly long _start;
     private readonly ExchangeInbox _inbox;
     private readonly ExchangeOrders _orders;
-    private readonly Dictionary<string, ExchangeQueue> _queues = new(StringComparer.Ordinal);
-    private readonly Dictionary<long, string> _asked = [];
-    private readonly Queue<ExchangeCommands.Publish> _unpublished = [];
-    private WorkerDirectory _directory = WorkerDirectory.Empty;
-    private IActorRef? _gateway;
+    private readonly WorkerRoster _roster;
+    private readonly WorkerLinks _links;
     private IActorRef _groups = ActorRefs.Nobody;
-    private bool _isSought;
-    private long _asksForAll;
-    private long _last;
+    private ExchangeCommands.Begin? _begin;
 
     public ExchangeActor(ExchangePlan plan)
     {
@@ -54,8 +43,22 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
         _start = plan.Time.GetTimestamp();
         var taker = new ExchangeTaker(plan);
         var self = Self;
-        _inbox = new ExchangeInbox(plan.MostThreads, StartThread, (thread, contents) => thread.Post(new ExchangeWork(contents, taker, thread, self)));
+        _inbox = new ExchangeInbox(plan.MostThreads, StartThread, (thread, sender, items) => thread.Post(new ExchangeWork(sender, items, taker, thread, self)));
         _orders = new ExchangeOrders(plan, self, () => StartThread(plan.MostThreads));
+        var options = new LinkOptions
+        {
+            Node = plan.Node,
+            IsAlone = plan.IsAlone,
+            Carries = "broadcasts",
+            Queue = new QueueOptions(ExchangeQueue.Window, plan.ResendTimeout, plan.ResendMemory, () => new BroadcastGapNotice()),
+            IdleTimeout = plan.KeepsLink,
+            Now = () => Now,
+            Counters = plan.Counters,
+            Log = _log,
+            Throttle = _throttle,
+        };
+        _roster = new WorkerRoster(options, new WorkerDiscovery(plan.Node, self));
+        _links = new WorkerLinks(options, _roster, self);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -67,96 +70,64 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickEvery);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, WorkerLinks.TickInterval);
 
     protected override void PostStop()
     {
-        foreach (var queue in _queues.Values)
-        {
-            Tell(queue.Lose().Exchanges, FailureCode.Timeout, "this server has ended the exchange before the answer came");
-            Tell(queue.GiveUp(Now).Exchanges, FailureCode.Unreachable, "this server has ended the exchange; it was not sent");
-        }
-
-        foreach (var publish in _unpublished)
-            publish.Waiter.Told(ExchangeReply.Failed(FailureCode.Unreachable, "this server has ended the exchange; it was not sent"));
+        _plan.Budget.Close();
+        _links.Stop();
     }
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
+            case ExchangeLinkEvents.Came came:
+                Receive(came);
+                break;
             case ExchangeCommands.Send send:
-                Send(send);
+                _links.Ask(send.To, ToRequest(send.Message, send.Use), send.Timeout, send.Waiter);
                 break;
             case ExchangeCommands.Publish publish:
                 Publish(publish);
                 break;
-            case ExchangeLinkEvents.Answered answered when _queues.TryGetValue(answered.To, out var queue):
-                (queue, var exchange) = queue.Complete(answered.Number);
-                exchange?.Waiter.Told(answered.Reply);
-                Advance(queue with { UsedAt = Now });
+            case ExchangeCommands.Flush flush:
+                _links.Flush(flush.Done);
                 break;
-            case ExchangeLinkEvents.Came { Request.Use: ExchangeUse.Clients } came:
-                _plan.ToClients(
-                    ExchangeTaker.ToMessage(came.Request), () => came.Link.Tell(new ExchangeLinkCommands.Answer(came.Request, ""), ActorRefs.NoSender));
-                break;
-            case ExchangeLinkEvents.Came { Request.Use: ExchangeUse.Groups } came:
-                _groups.Forward(came);
-                break;
-            case ExchangeLinkEvents.Came came:
-                _inbox.Add(came);
+            case ExchangeCommands.NotifyHandler notify:
+                _inbox.Add(notify.Gap);
                 break;
             case ExchangeWork.Free free:
                 _inbox.Free(free.Thread);
                 break;
             case ExchangeWork.Done done:
-                _inbox.Done(done.Link);
-                break;
-            case ExchangeLinkEvents.Opened opened:
-                Open(opened);
-                break;
-            case ExchangeLinkEvents.Failed failed:
-                Fail(failed.To, FailureCode.Unreachable, $"{failed.To} cannot be reached: {failed.Reason}");
-                break;
-            case ExchangeLinkEvents.Ended ended:
-                End(ended);
-                break;
-            case GatewayEvents.WorkersAnswered answer:
-                _directory = _directory.With(answer, Now);
-                Found(answer.Ticket, null);
-                break;
-            case GatewayEvents.WorkersUnavailable unavailable:
-                Found(unavailable.Ticket, unavailable.Reason);
-                break;
-            case ExchangeCommands.FindWorkers when _gateway is not null && _asksForAll == 0:
-                AskForAll();
-                break;
-            case ExchangeCommands.FindWorkers:
-                _isSought = true;
+                _inbox.Done(done.Sender);
                 break;
             case ExchangeCommands.ServeGroups serve:
                 _groups = serve.Groups;
+                if (_begin is not null)
+                    _groups.Tell(_begin);
                 break;
-            case ExchangeCommands.Begin begin:
-                Start(begin.Gateway);
+            case ExchangeCommands.Begin or ExchangeEvents.PeerConnected:
+                _begin ??= message as ExchangeCommands.Begin;
+                _groups.Tell(message);
+                _links.Handle(message);
                 break;
             case WorkerCommands.Execute execute:
                 _orders.Execute(execute, Sender);
                 break;
             case Tick:
-                Expire();
+                _links.Tick();
                 break;
             default:
-                Unhandled(message);
+                if (!_links.Handle(message))
+                    Unhandled(message);
                 break;
         }
     }
 
-    private static void Tell(ImmutableArray<QueuedExchange> exchanges, string code, string reason)
-    {
-        foreach (var exchange in exchanges)
-            exchange.Waiter.Told(ExchangeReply.Failed(code, reason));
-    }
+    private static ExchangeRequest ToRequest(ExchangeMessage message, ExchangeUse use) =>
+        new(message.Kind == MessageKind.Text, message.Payload) { Use = use };
 
     private WorkerThread StartThread(int number)
     {
@@ -165,164 +136,74 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
         return thread;
     }
 
-    private void Start(IActorRef gateway)
-    {
-        _gateway = gateway;
-        foreach (var queue in _queues.Values.ToList())
-            Advance(queue);
-        if (_unpublished.Count > 0 || _isSought)
-            AskForAll();
-    }
-
-    private void Send(ExchangeCommands.Send send)
-    {
-        var queue = _queues.GetValueOrDefault(send.To) ?? new ExchangeQueue(send.To);
-        if (queue.IsFull || (_queues.Count >= MostQueues && !_queues.ContainsKey(send.To)))
-            send.Waiter.Told(ExchangeReply.Failed(FailureCode.NoCapacity, $"too much waits for {send.To} already, or for too many others; it was not sent"));
-        else
-            Add(queue, ToRequest(send.Message, send.Use), send.Timeout, send.Waiter);
-    }
-
-    private ExchangeRequest ToRequest(ExchangeMessage message, ExchangeUse use) =>
-        new(message.Kind == MessageKind.Text, message.Payload) { Node = _plan.Node, Use = use };
-
-    private void Add(ExchangeQueue queue, ExchangeRequest request, TimeSpan timeout, IExchangeWaiter waiter)
-    {
-        var now = Now;
-        Advance(queue.Add(new QueuedExchange(++_last, request, now + timeout, waiter)) with { UsedAt = now });
-    }
-
-    /// <summary>Sends what may be sent, or looks for the worker.</summary>
-    private void Advance(ExchangeQueue queue)
-    {
-        (queue, var exchanges) = queue.Next();
-        _queues[queue.To] = queue;
-        foreach (var exchange in exchanges)
-            queue.Link.Tell(new ExchangeLinkCommands.Send(exchange.Number, exchange.Request));
-        if (!queue.NeedsLink || _gateway is null)
-            return;
-        _queues[queue.To] = queue with { IsSeeking = true };
-        if ((HostAndPort.TryParse(queue.To, out var given) ? given : _directory.Find(queue.To)) is { } address)
-            Dial(queue.To, address);
-        else
-            Ask(queue.To);
-    }
-
-    private void Dial(string to, HostAndPort address) => _gateway.Tell(new ExchangeLinkCommands.Dial(address, to));
-
-    private void Ask(string to)
-    {
-        var ticket = ++_last;
-        _asked[ticket] = to;
-        _gateway.Tell(new GatewayCommands.AskWorkers(ticket, to));
-    }
-
-    /// <summary>The holder of management authority has said where the workers are, or nobody could.</summary>
-    private void Found(long ticket, string? failure)
-    {
-        if (ticket == _asksForAll)
-        {
-            _asksForAll = 0;
-            while (_unpublished.TryDequeue(out var publish))
-                Spread(publish);
-            if (_directory.ToldAt is not null)
-                _groups.Tell(new ExchangeEvents.WorkersFound([.. _directory.Workers.Keys.Where(node => node != _plan.Node)]));
-        }
-
-        if (!_asked.Remove(ticket, out var to))
-            return;
-        if (_directory.FindAny(to) is { } address)
-            Dial(to, address);
-        else if (failure is null && _directory.IsLost(to))
-            Fail(to, FailureCode.Unreachable, $"{to} was lost, and the managers do not see it either");
-        else if (failure is null)
-            Fail(to, FailureCode.UnknownNode, $"no worker '{to}' is in the fleet now, existing CshBBrain (Java) servers left out; a worker is named by its node id or by the host:port of its cluster port");
-        else
-            Fail(to, FailureCode.Unreachable, $"nobody says where {to} is: {failure}");
-    }
-
-    private void Open(ExchangeLinkEvents.Opened opened)
-    {
-        if (_queues.TryGetValue(opened.To, out var queue) && queue.Link is null)
-            Advance(queue with { Link = opened.Link, IsSeeking = false, FailedAt = null, UsedAt = Now });
-        else
-            opened.Link.Tell(ExchangeLinkCommands.Close.Instance);
-    }
-
-    private void Fail(string to, string code, string reason)
-    {
-        _directory = _directory.Doubt(to);
-        if (!_queues.TryGetValue(to, out var queue))
-            return;
-        (_queues[to], var exchanges) = queue.GiveUp(Now);
-        Tell(exchanges, code, reason);
-    }
-
-    private void End(ExchangeLinkEvents.Ended ended)
-    {
-        if (!_queues.TryGetValue(ended.To, out var queue) || !ended.Link.Equals(queue.Link))
-            return;
-        _directory = _directory.Doubt(ended.To);
-        (queue, var exchanges) = queue.Lose();
-        Tell(exchanges, FailureCode.Timeout, $"the link to {ended.To} was lost before it answered ({ended.Reason}); it may have got the content");
-        Advance(queue);
-    }
-
     private void Publish(ExchangeCommands.Publish publish)
     {
-        var isOld = _directory.ToldAt is not { } at || Now - at >= AsksEvery;
-        if (isOld && _gateway is not null && _asksForAll == 0)
-            AskForAll();
-        if (_directory.ToldAt is null && (_gateway is null || _asksForAll != 0))
-            _unpublished.Enqueue(publish);
-        else
-            Spread(publish);
-    }
-
-    private void AskForAll()
-    {
-        _asksForAll = ++_last;
-        _gateway.Tell(new GatewayCommands.AskWorkers(_asksForAll, _plan.Node));
-    }
-
-    private void Spread(ExchangeCommands.Publish publish)
-    {
-        var now = Now;
-        var queues = _directory.Workers.Keys
-            .Where(node => node != _plan.Node)
-            .Select(node => _queues.GetValueOrDefault(node) ?? new ExchangeQueue(node))
-            .Where(queue => !queue.IsFull && (queue.FailedAt is not { } at || now - at >= PassesOver))
-            .ToList();
-        if (queues.Count == 0)
+        var (request, now) = (ToRequest(publish.Message, publish.Use), Now);
+        _roster.BeginSend(now)?.Add(new QueuedBroadcast(request, null), now);
+        foreach (var link in _roster.Members)
         {
-            publish.Waiter.Told("");
+            link.Queue.Add(new QueuedBroadcast(request, publish.Delivery), now);
+            _links.Send(link, now);
+        }
+
+        publish.Delivery.Release();
+    }
+
+    private void Receive(ExchangeLinkEvents.Came came)
+    {
+        switch (_streams.Receive(came.Request, TimeProvider.System.GetElapsedTime(_startedAt)))
+        {
+            case Arrival.Discard:
+                came.Reply("");
+                break;
+            case Arrival.Overtaken:
+                came.Reply(ExchangeReply.Failed(FailureCode.Timeout, "a later request of this stream has already arrived on another link"));
+                break;
+            case Arrival.DeliverAfterGap:
+                ReportGap(came.From, came.Request.Use == ExchangeUse.Groups ? new GroupContent.Gap(0, IsAll: true, []) : null);
+                Deliver(came);
+                break;
+            default:
+                Deliver(came);
+                break;
+        }
+    }
+
+    private void Deliver(ExchangeLinkEvents.Came came)
+    {
+        var request = came.Request;
+        switch (request.Use)
+        {
+            case ExchangeUse.Groups:
+                _groups.Forward(came);
+                break;
+            case ExchangeUse.Clients:
+                _plan.ToClients(ExchangeTaker.ToMessage(request), () => came.Reply(""));
+                break;
+            case ExchangeUse.Gap:
+                // A notice that cannot be read still means that something is missing.
+                ReportGap(came.From, request.Content.IsEmpty ? null : GroupCodec.Read(request.Content) as GroupContent.Gap ?? new(0, IsAll: true, []));
+                came.Reply("");
+                break;
+            default:
+                _inbox.Add(came);
+                break;
+        }
+    }
+
+    /// <param name="from">The worker whose messages are missing.</param>
+    /// <param name="groups">The affected groups; <see langword="null"/> if broadcasts are missing.</param>
+    private void ReportGap(string from, GroupContent.Gap? groups)
+    {
+        if (groups is not null)
+        {
+            _groups.Tell(new ExchangeEvents.GroupGap(from, groups));
             return;
         }
 
-        var request = ToRequest(publish.Message, publish.Use);
-        var waiter = new SharedWaiter(publish.Waiter, queues.Count);
-        foreach (var queue in queues)
-            Add(queue, request, ExchangeDoor.Patience, waiter);
-    }
-
-    private void Expire()
-    {
-        var now = Now;
-        foreach (var known in _queues.Values.ToList())
-        {
-            var (queue, sent, unsent) = known.Expire(now);
-            Tell(sent, FailureCode.Timeout, $"{queue.To} has not answered in time; it may have got the content");
-            Tell(unsent, FailureCode.Unreachable, $"{queue.To} could not be reached in time; it was not sent");
-            if (!queue.IsEmpty || queue.IsSeeking || now - queue.UsedAt < _plan.KeepsLink)
-            {
-                Advance(queue);
-                continue;
-            }
-
-            _log.Debug("Nothing was exchanged with {Node} for {Seconds} s: its link is closed", queue.To, _plan.KeepsLink.TotalSeconds);
-            queue.Link?.Tell(ExchangeLinkCommands.Close.Instance);
-            _queues.Remove(queue.To);
-        }
+        _plan.Counters.Add(DeliveryCount.Gaps);
+        _throttle.Log(_log, LogLevel.WarningLevel, $"broadcast gap {from}", "This worker has missed TellWorkers or SendToFleet messages from {Node}", from);
+        _inbox.Add(new MessageGap { From = from, Broadcasts = true });
     }
 }
 
@@ -333,14 +214,7 @@ internal static class ExchangeCommands
     /// <param name="Gateway">Opens links and asks the holder of management authority.</param>
     public sealed record Begin(IActorRef Gateway) : INoSerializationVerificationNeeded;
 
-    /// <summary>Find out which other workers there are now: <see cref="ExchangeEvents.WorkersFound"/>.</summary>
-    public sealed record FindWorkers : INoSerializationVerificationNeeded
-    {
-        /// <summary>The only one.</summary>
-        public static FindWorkers Instance { get; } = new();
-    }
-
-    /// <summary>Tell somebody what other workers say about groups, and which workers there are whenever that is found out.</summary>
+    /// <summary>Pass on <see cref="Begin"/> and everything that other workers send about groups.</summary>
     /// <param name="Groups">Who; answers what is said.</param>
     public sealed record ServeGroups(IActorRef Groups) : INoSerializationVerificationNeeded;
 
@@ -355,16 +229,38 @@ internal static class ExchangeCommands
     /// <summary>Hand content to every other worker of the fleet.</summary>
     /// <param name="Message">The content.</param>
     /// <param name="Use">What it is for.</param>
-    /// <param name="Waiter">Is told once every worker has answered, or will not.</param>
-    public sealed record Publish(ExchangeMessage Message, ExchangeUse Use, IExchangeWaiter Waiter) : INoSerializationVerificationNeeded;
+    /// <param name="Delivery">Its share of the budget. The actor releases one hold.</param>
+    public sealed record Publish(ExchangeMessage Message, ExchangeUse Use, Delivery Delivery) : INoSerializationVerificationNeeded;
+
+    /// <summary>Call back when every other worker has confirmed the messages accepted so far, or has stalled.</summary>
+    /// <param name="Done">The callback.</param>
+    public sealed record Flush(Action Done) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>Call <see cref="IBusinessHandler.OnMessageGap"/>.</summary>
+    /// <param name="Gap">Its argument.</param>
+    public sealed record NotifyHandler(MessageGap Gap) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }
 
 /// <summary>What the exchange of business data tells others.</summary>
 internal static class ExchangeEvents
 {
-    /// <summary>The other workers of the fleet, as far as anybody knows.</summary>
-    /// <param name="Nodes">Their node ids.</param>
-    public sealed record WorkersFound(ImmutableArray<string> Nodes) : INoSerializationVerificationNeeded;
+    /// <summary>Another worker of the fleet has opened a link to this one.</summary>
+    /// <param name="Node">Its node id.</param>
+    /// <param name="Address">Its cluster port.</param>
+    public sealed record PeerConnected(string Node, HostAndPort Address) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>A worker has closed the link to it with "going away".</summary>
+    /// <param name="Node">Its node id.</param>
+    public sealed record PeerLeft(string Node) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>Group messages from another worker are missing.</summary>
+    /// <param name="From">Its node id.</param>
+    /// <param name="Gap">The affected groups.</param>
+    public sealed record GroupGap(string From, GroupContent.Gap Gap) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>Sends the reply to a request. May be called on any thread.</summary>
+    public static void Reply(this ExchangeLinkEvents.Came came, ExchangeReply reply) =>
+        came.Link.Tell(new ExchangeLinkCommands.Answer(came.Request, reply), ActorRefs.NoSender);
 }
 
 /// <summary>What the exchange of business data is made of.</summary>
@@ -372,6 +268,21 @@ internal sealed record ExchangePlan
 {
     /// <summary>Node id of this worker.</summary>
     public required string Node { get; init; }
+
+    /// <summary>Whether the worker is in no fleet (<c>clustersSwitch = 0</c>).</summary>
+    public bool IsAlone { get; init; }
+
+    /// <summary>Limits what the handler sends. It is closed when the actor stops.</summary>
+    public SendBudget Budget { get; init; } = new();
+
+    /// <summary>Counts refused, resent and dropped messages, and gaps.</summary>
+    public DeliveryCounters Counters { get; init; } = new();
+
+    /// <summary><c>worker.groups.resendTimeout</c>.</summary>
+    public required TimeSpan ResendTimeout { get; init; }
+
+    /// <summary><c>worker.groups.resendMemory</c>.</summary>
+    public required long ResendMemory { get; init; }
 
     /// <summary>Business code.</summary>
     public required IBusinessHandler Handler { get; init; }

@@ -8,33 +8,33 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Exchange;
 
 /// <summary>
-/// Content that other servers have handed over and business code has not taken yet. Of each sender's link one piece of work is under way at most, which
-/// keeps the order. Used by one actor alone.
+/// Holds requests and gap notices until a thread passes them to the handler. Each sender has at most one piece of work in
+/// progress, which keeps its order. Used by one actor.
 /// </summary>
-/// <param name="mostThreads">Threads there may be.</param>
-/// <param name="start">Starts one; gets its number.</param>
-/// <param name="post">Hands over the contents of one sender.</param>
-internal sealed class ExchangeInbox(int mostThreads, Func<int, WorkerThread> start, Action<WorkerThread, ImmutableArray<ExchangeLinkEvents.Came>> post)
+/// <param name="maxThreads">How many threads there may be.</param>
+/// <param name="start">Starts the thread with a given number.</param>
+/// <param name="post">Gives a thread the items of one sender.</param>
+internal sealed class ExchangeInbox(int maxThreads, Func<int, WorkerThread> start, Action<WorkerThread, object, ImmutableArray<object>> post)
 {
-    // What is taken in one go: the next sender has its turn after that.
-    private const int AtOnce = 16;
+    // Items in one piece of work. The next sender has its turn after that.
+    private const int BatchSize = 16;
 
-    private readonly Dictionary<IActorRef, Queue<ExchangeLinkEvents.Came>> _senders = [];
-    private readonly Queue<IActorRef> _ready = [];
+    // Requests are limited by their link. This limits the notices for a handler that does not return.
+    private const int MaxWaitingForNotice = 1024;
+
+    private readonly Dictionary<object, Queue<object>> _senders = [];
+    private readonly Queue<object> _ready = [];
     private readonly Stack<WorkerThread> _free = [];
     private int _threads;
 
-    /// <summary>Takes content.</summary>
-    public void Add(ExchangeLinkEvents.Came came)
-    {
-        if (!_senders.TryGetValue(came.Link, out var contents))
-        {
-            _senders[came.Link] = contents = new Queue<ExchangeLinkEvents.Came>();
-            _ready.Enqueue(came.Link);
-        }
+    /// <summary>Adds a request. A worker of the fleet keeps its order across links; other senders keep it on one link.</summary>
+    public void Add(ExchangeLinkEvents.Came came) => Add(came.Request.Stream != 0 ? came.From : came.Link, came);
 
-        contents.Enqueue(came);
-        HandOver();
+    /// <summary>Adds a gap notice, in order with the requests of the worker that it names.</summary>
+    public void Add(MessageGap gap)
+    {
+        if (_senders.GetValueOrDefault(gap.From) is not { Count: >= MaxWaitingForNotice })
+            Add(gap.From, gap);
     }
 
     /// <summary>A thread has nothing to do.</summary>
@@ -44,13 +44,25 @@ internal sealed class ExchangeInbox(int mostThreads, Func<int, WorkerThread> sta
         HandOver();
     }
 
-    /// <summary>A piece of work is done: the next content of its sender may be taken.</summary>
-    public void Done(IActorRef link)
+    /// <summary>A piece of work is done, so the next items of its sender may start.</summary>
+    public void Done(object sender)
     {
-        if (_senders[link].Count > 0)
-            _ready.Enqueue(link);
+        if (_senders[sender].Count > 0)
+            _ready.Enqueue(sender);
         else
-            _senders.Remove(link);
+            _senders.Remove(sender);
+        HandOver();
+    }
+
+    private void Add(object sender, object item)
+    {
+        if (!_senders.TryGetValue(sender, out var items))
+        {
+            _senders[sender] = items = new Queue<object>();
+            _ready.Enqueue(sender);
+        }
+
+        items.Enqueue(item);
         HandOver();
     }
 
@@ -58,11 +70,12 @@ internal sealed class ExchangeInbox(int mostThreads, Func<int, WorkerThread> sta
     {
         while (_ready.Count > 0 && FreeThread() is { } thread)
         {
-            var contents = _senders[_ready.Dequeue()];
-            var taken = ImmutableArray.CreateBuilder<ExchangeLinkEvents.Came>();
-            while (taken.Count < AtOnce && contents.TryDequeue(out var content))
-                taken.Add(content);
-            post(thread, taken.DrainToImmutable());
+            var sender = _ready.Dequeue();
+            var items = _senders[sender];
+            var taken = ImmutableArray.CreateBuilder<object>();
+            while (taken.Count < BatchSize && items.TryDequeue(out var item))
+                taken.Add(item);
+            post(thread, sender, taken.DrainToImmutable());
         }
     }
 
@@ -70,73 +83,67 @@ internal sealed class ExchangeInbox(int mostThreads, Func<int, WorkerThread> sta
     {
         if (_free.TryPop(out var thread))
             return thread;
-        return _threads < mostThreads ? start(_threads++) : null;
+        return _threads < maxThreads ? start(_threads++) : null;
     }
 }
 
-/// <summary>Business code's way to the <see cref="ExchangeActor"/>. Bounds what is under way, so that nobody fills the memory. Safe to share.</summary>
-/// <param name="exchange">The actor.</param>
-internal sealed class ExchangeDoor(IActorRef exchange)
+/// <summary>Passes the items of one sender to the handler, one after the other. A handler that awaits frees the thread.</summary>
+/// <param name="sender">The sender, as the inbox knows it.</param>
+/// <param name="items">Requests and gap notices.</param>
+/// <param name="taker">Calls the handler.</param>
+/// <param name="thread">The thread.</param>
+/// <param name="owner">Receives <see cref="Free"/> and <see cref="Done"/>.</param>
+internal sealed class ExchangeWork(object sender, ImmutableArray<object> items, ExchangeTaker taker, WorkerThread thread, IActorRef owner) : BusinessWork
 {
-    /// <summary>How long an answer is waited for unless it is said otherwise.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    /// <summary>The thread is free.</summary>
+    /// <param name="Thread">The thread.</param>
+    public sealed record Free(WorkerThread Thread) : INoSerializationVerificationNeeded;
 
-    private const long MostBytes = 64 * 1024 * 1024;
+    /// <summary>All items are handled.</summary>
+    /// <param name="Sender">The sender, as the inbox knows it.</param>
+    public sealed record Done(object Sender) : INoSerializationVerificationNeeded;
 
-    // What a piece of content weighs by itself.
-    private const int Overhead = 512;
+    /// <inheritdoc/>
+    public override int Pieces => 1;
 
-    private static readonly ExchangeReply TooMuch = ExchangeReply.Failed(
-        FailureCode.NoCapacity, $"{MostBytes / 1024 / 1024} MiB are on their way to other workers already; wait for answers first");
-
-    private static readonly ExchangeReply NoName = ExchangeReply.Failed(
-        FailureCode.BadRequest, $"a worker is named by its node id or by the host:port of its cluster port: 1-{CommandRequest.MaxNameBytes} bytes without control characters");
-
-    private long _bytes;
-
-    /// <summary>Hands content to one worker.</summary>
-    public Task<ExchangeReply> SendAsync(string to, ExchangeMessage message, TimeSpan? timeout)
+    /// <inheritdoc/>
+    public override void Run()
     {
-        ArgumentNullException.ThrowIfNull(message);
-        if (!CommandRequest.IsName(to))
-            return Task.FromResult(NoName);
-        var patience = timeout ?? Patience;
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(patience, TimeSpan.Zero, nameof(timeout));
-        if (Open(message) is not { } pending)
-            return Task.FromResult(TooMuch);
-        exchange.Tell(new ExchangeCommands.Send(to, message, ExchangeUse.Handler, patience, pending), ActorRefs.NoSender);
-        return pending.Reply;
+        var handling = HandleAsync();
+        thread.Done();
+        owner.Tell(new Free(thread), ActorRefs.NoSender);
+        handling.PipeTo(owner, ActorRefs.NoSender);
     }
 
-    /// <summary>Hands content to every other worker.</summary>
-    /// <returns>False when too much is under way.</returns>
-    public bool Publish(ExchangeMessage message, ExchangeUse use)
+    private async Task<Done> HandleAsync()
     {
-        ArgumentNullException.ThrowIfNull(message);
-        if (Open(message) is not { } pending)
-            return false;
-        exchange.Tell(new ExchangeCommands.Publish(message, use, pending), ActorRefs.NoSender);
-        return true;
-    }
+        foreach (var item in items)
+        {
+            if (item is ExchangeLinkEvents.Came came)
+                came.Reply(await taker.AnswerAsync(came).ConfigureAwait(false));
+            else
+                await taker.NotifyAsync((MessageGap)item).ConfigureAwait(false);
+        }
 
-    private PendingExchange? Open(ExchangeMessage message)
-    {
-        var weight = message.Payload.Length + Overhead;
-        if (Interlocked.Add(ref _bytes, weight) <= MostBytes)
-            return new PendingExchange(() => Interlocked.Add(ref _bytes, -weight));
-        Interlocked.Add(ref _bytes, -weight);
-        return null;
+        return new Done(sender);
     }
 }
 
-/// <summary>Has business code take what another server hands over, on a thread that it may block. No task fails.</summary>
+/// <summary>Calls the handler for what comes from other servers. Its tasks never fail.</summary>
 internal sealed class ExchangeTaker(ExchangePlan plan)
 {
+    private static readonly ExecutionContext EmptyContext = CaptureEmptyContext();
+
     private readonly EntryAdoption? _adoption = plan.Data is { } data ? new EntryAdoption(data) : null;
 
-    /// <summary>The answer to it.</summary>
+    /// <summary>Converts a request to the message that the handler sees.</summary>
+    public static ExchangeMessage ToMessage(ExchangeRequest request) =>
+        new(request.IsText ? MessageKind.Text : MessageKind.Binary, request.Content);
+
+    /// <summary>Gets the reply to a request.</summary>
     public async ValueTask<ExchangeReply> AnswerAsync(ExchangeLinkEvents.Came came)
     {
+        ClearAmbientState();
         try
         {
             if (came.Request.Use != ExchangeUse.Entries)
@@ -151,10 +158,40 @@ internal sealed class ExchangeTaker(ExchangePlan plan)
         }
     }
 
+    /// <summary>Tells the handler of a gap.</summary>
+    public async ValueTask NotifyAsync(MessageGap gap)
+    {
+        ClearAmbientState();
+        try
+        {
+            if (plan.Handler is IAsyncBusinessHandler handler)
+                await handler.OnMessageGapAsync(gap).ConfigureAwait(false);
+            else
+                plan.Handler.OnMessageGap(gap);
+        }
+        catch (Exception failure)
+        {
+            plan.Failures.Exchange(failure, gap.From);
+        }
+    }
+
+    // Call this from an async method only: the runtime then restores the thread's own state when that method returns.
+    private static void ClearAmbientState()
+    {
+        ExecutionContext.Restore(EmptyContext);
+        SynchronizationContext.SetSynchronizationContext(null);
+    }
+
+    // .NET has no public name for the empty context. A thread that is started without flow has it.
+    private static ExecutionContext CaptureEmptyContext()
+    {
+        ExecutionContext? empty = null;
+        var thread = new Thread(() => empty = ExecutionContext.Capture());
+        thread.UnsafeStart();
+        thread.Join();
+        return empty!;
+    }
+
     private ValueTask<ExchangeReply> AskAsync(string from, ExchangeMessage message) =>
         plan.Handler is IAsyncBusinessHandler later ? later.OnExchangeAsync(from, message) : ValueTask.FromResult(plan.Handler.OnExchange(from, message));
-
-    /// <summary>Content as business code sees it.</summary>
-    public static ExchangeMessage ToMessage(ExchangeRequest request) =>
-        new(request.IsText ? MessageKind.Text : MessageKind.Binary, request.Content);
 }

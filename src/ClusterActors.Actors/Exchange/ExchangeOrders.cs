@@ -1,6 +1,4 @@
-using System.Collections.Immutable;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Actors.Worker.Threads;
@@ -61,40 +59,5 @@ internal sealed class ExchangeOrders(ExchangePlan plan, IActorRef exchange, Func
             var reason = "this worker keeps no entries, which one with handler data does (worker.handler)";
             asker.Tell(new WorkerEvents.Executed(execute.Run, new CommandOutcome.Refused(FailureCode.UnknownAction, reason)));
         }
-    }
-}
-
-/// <summary>Content of one sender, on a thread: it is taken one after the other, and each answered at once. Business code that awaits holds the thread no longer.</summary>
-/// <param name="contents">It.</param>
-/// <param name="taker">Takes it.</param>
-/// <param name="thread">The thread.</param>
-/// <param name="owner">Hears <see cref="Free"/> and <see cref="Done"/>.</param>
-internal sealed class ExchangeWork(ImmutableArray<ExchangeLinkEvents.Came> contents, ExchangeTaker taker, WorkerThread thread, IActorRef owner) : BusinessWork
-{
-    /// <summary>The thread is free.</summary>
-    /// <param name="Thread">The thread.</param>
-    public sealed record Free(WorkerThread Thread) : INoSerializationVerificationNeeded;
-
-    /// <summary>All is answered, and the sender's next content may be taken.</summary>
-    /// <param name="Link">The sender's link.</param>
-    public sealed record Done(IActorRef Link) : INoSerializationVerificationNeeded;
-
-    /// <inheritdoc/>
-    public override int Pieces => 1;
-
-    /// <inheritdoc/>
-    public override void Run()
-    {
-        var answering = AnswerAsync();
-        thread.Done();
-        owner.Tell(new Free(thread), ActorRefs.NoSender);
-        answering.PipeTo(owner, ActorRefs.NoSender);
-    }
-
-    private async Task<Done> AnswerAsync()
-    {
-        foreach (var content in contents)
-            content.Link.Tell(new ExchangeLinkCommands.Answer(content.Request, await taker.AnswerAsync(content).ConfigureAwait(false)), ActorRefs.NoSender);
-        return new Done(contents[0].Link);
     }
 }

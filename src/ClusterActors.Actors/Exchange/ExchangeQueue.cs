@@ -1,204 +1,313 @@
-using System.Collections.Immutable;
-using Akka.Actor;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Exchange;
 
 /// <summary>
-/// What is on its way to one worker. It goes out in its order over one link, up to <see cref="Window"/> at a time; what was sent once is never sent again.
+/// The requests for one worker that it has not answered yet (PROTOCOL.md section 4.11). Questions are sent at most once.
+/// Numbered requests stay until the worker confirms them; those that have to be dropped are replaced by a
+/// <see cref="GapNotice"/>. The queue performs no I/O and is used by one actor.
 /// </summary>
-/// <param name="To">The worker: its node id, or the address of its cluster port.</param>
-internal sealed record ExchangeQueue(string To)
+internal sealed class ExchangeQueue(QueueOptions options)
 {
-    /// <summary>Requests that may be unanswered on a link.</summary>
+    /// <summary>A request on the current link.</summary>
+    private readonly record struct InFlight(long Seq, QueuedExchange Exchange);
+
+    /// <summary>How many requests may be unanswered on a link.</summary>
     public const int Window = 32;
 
-    private const int MostWaiting = 4096;
-    private const long MostWaitingBytes = 16 * 1024 * 1024;
+    /// <summary>A worker that confirms nothing for this long no longer slows senders down.</summary>
+    public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The link; <see langword="null"/> when there is none.</summary>
-    public IActorRef? Link { get; init; }
+    private const int MaxQuestions = 4096;
+    private const long MaxQuestionBytes = 16 * 1024 * 1024;
 
-    /// <summary>Whether the worker's address is being looked for, or dialed.</summary>
-    public bool IsSeeking { get; init; }
+    private readonly LinkedList<QueuedExchange> _waiting = [];
+    private readonly LinkedList<QueuedExchange> _urgent = [];
+    private readonly List<InFlight> _inFlight = [];
+    private GapNotice? _gap;
+    private int _numberedInFlight;
+    private int _questions;
+    private long _questionBytes;
+    private long _lastSeq;
+    private TimeSpan _confirmedAt;
 
-    /// <summary>When something was last sent or answered.</summary>
-    public TimeSpan UsedAt { get; init; }
+    /// <summary>The number of the newest numbered request.</summary>
+    public long LastNumber { get; private set; }
 
-    /// <summary>When the last attempt to reach the worker has failed; <see langword="null"/> once there is a link.</summary>
-    public TimeSpan? FailedAt { get; init; }
+    /// <summary>Approximate memory use of the unconfirmed numbered requests, in bytes.</summary>
+    public long Bytes { get; private set; }
 
-    /// <summary>Whether so much waits that nothing more is taken.</summary>
-    public bool IsFull => WaitingCount >= MostWaiting || (WaitingBytes >= MostWaitingBytes && WaitingCount > 0);
+    /// <summary>Whether the worker is unreachable or has stopped confirming. The queue then holds no sender's budget.</summary>
+    public bool IsStalled { get; private set; }
 
-    /// <summary>Whether nothing is on its way.</summary>
-    public bool IsEmpty => Waiting.IsEmpty && UnderWay.IsEmpty;
+    /// <summary>Whether numbered requests are held back.</summary>
+    public bool IsPaused { get; set; }
 
-    /// <summary>Whether somebody has to look for the worker now.</summary>
-    public bool NeedsLink => Link is null && !IsSeeking && !Waiting.IsEmpty;
+    /// <summary>Whether no further question is accepted.</summary>
+    public bool IsFull => _questions >= MaxQuestions || _questionBytes >= MaxQuestionBytes;
 
-    private ImmutableQueue<QueuedExchange> Waiting { get; init; } = [];
+    /// <summary>Whether a question waits to be sent.</summary>
+    public bool HasQuestions => _questions > 0;
 
-    private int WaitingCount { get; init; }
+    /// <summary>Whether nothing waits or is in flight.</summary>
+    public bool IsEmpty => _gap is null && _waiting.Count == 0 && _urgent.Count == 0 && _inFlight.TrueForAll(each => each.Exchange.IsAbandoned);
 
-    private long WaitingBytes { get; init; }
+    /// <summary>The last request, if it is numbered and has never been sent. More messages may be added to it.</summary>
+    public NumberedExchange? OpenTail => _waiting.Last?.Value is NumberedExchange { WasSent: false } tail ? tail : null;
 
-    private PendingRequests<QueuedExchange> UnderWay { get; init; } = new(Window);
+    /// <summary>The oldest unconfirmed numbered request, or the notice that replaced it.</summary>
+    public NumberedExchange? Oldest => _gap ?? Unconfirmed.FirstOrDefault();
 
-    /// <summary>Takes an exchange behind all others.</summary>
-    public ExchangeQueue Add(QueuedExchange exchange) => this with
+    /// <summary>The unconfirmed numbered requests, oldest first.</summary>
+    public IEnumerable<NumberedExchange> Unconfirmed => _inFlight.Select(each => each.Exchange).Concat(_waiting)
+        .OfType<NumberedExchange>()
+        .Where(each => !each.IsAbandoned && each is not GapNotice);
+
+    /// <summary>Adds a question. An urgent one overtakes the numbered requests.</summary>
+    public void Add(QueuedQuestion question, bool isUrgent)
     {
-        Waiting = Waiting.Enqueue(exchange),
-        WaitingCount = WaitingCount + 1,
-        WaitingBytes = WaitingBytes + exchange.Bytes,
-    };
+        (isUrgent ? _urgent : _waiting).AddLast(question);
+        _questions++;
+        _questionBytes += question.Bytes;
+    }
 
-    /// <summary>The exchanges that are to be sent now, in this order.</summary>
-    public (ExchangeQueue Queue, ImmutableArray<QueuedExchange> Exchanges) Next()
+    /// <summary>Adds a request and gives it the next number.</summary>
+    public void Add(NumberedExchange exchange, TimeSpan now)
     {
-        if (Link is null || Waiting.IsEmpty || UnderWay.IsFull)
-            return (this, []);
-        var queue = this;
-        var exchanges = ImmutableArray.CreateBuilder<QueuedExchange>();
-        while (!queue.Waiting.IsEmpty && !queue.UnderWay.IsFull)
+        (exchange.Number, exchange.FirstAt, exchange.LastAt) = (++LastNumber, now, now);
+        _waiting.AddLast(exchange);
+        Bytes += exchange.Weight;
+        if (IsStalled)
+            exchange.Release();
+    }
+
+    /// <summary>Accounts for a message that was added to <see cref="OpenTail"/>.</summary>
+    public void Extend(NumberedExchange tail, int weight, TimeSpan now)
+    {
+        tail.LastAt = now;
+        Bytes += weight;
+    }
+
+    /// <summary>Starts the queue with a notice that anything sent after a given time may be missing.</summary>
+    public void AddGap(TimeSpan since)
+    {
+        _gap = options.CreateGapNotice();
+        (_gap.Number, _gap.FirstAt, _gap.LastAt) = (++LastNumber, since, since);
+        _gap.Include(null);
+    }
+
+    /// <summary>Starts the queue with copies of the numbered requests of another queue.</summary>
+    public void CopyFrom(ExchangeQueue other)
+    {
+        if (_gap is null && other._gap is { } gap)
+            _gap = (GapNotice)CopyOf(gap);
+        foreach (var exchange in other.Unconfirmed)
+            _waiting.AddLast(CopyOf(exchange));
+        Bytes += other.Bytes;
+    }
+
+    /// <summary>Takes the next request that the window allows.</summary>
+    /// <returns>Its sequence number on the link and the request; <see langword="null"/> if there is none.</returns>
+    public (long Seq, ExchangeRequest Request)? Next(TimeSpan now)
+    {
+        if (_inFlight.Count >= Window || TakeNext() is not { } exchange)
+            return null;
+        _inFlight.Add(new InFlight(++_lastSeq, exchange));
+        var request = exchange.ToRequest(now);
+        if (exchange is not NumberedExchange numbered)
         {
-            var exchange = queue.Waiting.Peek();
-            exchanges.Add(exchange);
-            queue = queue with
+            Uncount((QueuedQuestion)exchange);
+            return (_lastSeq, request);
+        }
+
+        _numberedInFlight++;
+        request = request with
+        {
+            Number = numbered.Number,
+            Age = (long)(now - numbered.LastAt).TotalMilliseconds,
+            IsResent = numbered.WasSent && numbered is not GapNotice,
+        };
+        numbered.WasSent = true;
+        return (_lastSeq, request);
+    }
+
+    /// <summary>Finds a request in flight.</summary>
+    public QueuedExchange? Find(long seq) => IndexOf(seq) is >= 0 and var index ? _inFlight[index].Exchange : null;
+
+    /// <summary>Removes a request that the worker has answered.</summary>
+    public void Complete(long seq, TimeSpan now)
+    {
+        var index = IndexOf(seq);
+        var exchange = _inFlight[index].Exchange;
+        _inFlight.RemoveAt(index);
+        if (exchange is not NumberedExchange numbered)
+            return;
+        _numberedInFlight--;
+        (_confirmedAt, IsStalled) = (now, false);
+        if (numbered == _gap)
+            _gap = null;
+        if (!numbered.IsAbandoned)
+            Uncount(numbered);
+    }
+
+    /// <summary>A link has opened: the worker gets a new chance to confirm.</summary>
+    public void Connected() => IsStalled &= Oldest is not null;
+
+    /// <summary>The link has ended. Its numbered requests return to the front of the queue.</summary>
+    /// <returns>The questions that were in flight.</returns>
+    public List<QueuedQuestion> Disconnected()
+    {
+        var open = _inFlight.Select(each => each.Exchange).Where(each => !each.IsAbandoned).ToList();
+        foreach (var exchange in open.Where(each => each is NumberedExchange and not GapNotice).Reverse())
+            _waiting.AddFirst(exchange);
+        _inFlight.Clear();
+        _numberedInFlight = 0;
+        _gap?.WasSent = false;
+        return [.. open.OfType<QueuedQuestion>()];
+    }
+
+    /// <summary>Releases the senders, because the worker cannot be reached or does not confirm.</summary>
+    public void Stall()
+    {
+        if (IsStalled)
+            return;
+        IsStalled = true;
+        foreach (var exchange in Unconfirmed)
+            exchange.Release();
+    }
+
+    /// <summary>Removes the unsent questions that are due at or before a time.</summary>
+    public List<QueuedQuestion> RemoveUnsent(TimeSpan dueBy)
+    {
+        List<QueuedQuestion> removed = [];
+        var unseen = _questions;
+        foreach (var list in (ReadOnlySpan<LinkedList<QueuedExchange>>)[_urgent, _waiting])
+        {
+            for (var node = list.First; node is not null && unseen > 0;)
             {
-                Waiting = queue.Waiting.Dequeue(),
-                WaitingCount = queue.WaitingCount - 1,
-                WaitingBytes = queue.WaitingBytes - exchange.Bytes,
-                UnderWay = queue.UnderWay.Add(exchange.Number, exchange, exchange.Due),
-            };
+                (var current, node) = (node, node.Next);
+                if (current.Value is not QueuedQuestion question)
+                    continue;
+                unseen--;
+                if (question.Due > dueBy)
+                    continue;
+                list.Remove(current);
+                Uncount(question);
+                removed.Add(question);
+            }
         }
 
-        return (queue, exchanges.DrainToImmutable());
+        return removed;
     }
 
-    /// <summary>The answer to an exchange has come; <see langword="null"/> when it is none that is waited for.</summary>
-    public (ExchangeQueue Queue, QueuedExchange? Exchange) Complete(long number)
+    /// <summary>Abandons the questions in flight that have timed out.</summary>
+    public List<QueuedQuestion> AbandonLate(TimeSpan now)
     {
-        var (rest, exchange) = UnderWay.Complete(number);
-        return (this with { UnderWay = rest }, exchange);
+        var late = _inFlight.Select(each => each.Exchange).OfType<QueuedQuestion>().Where(each => !each.IsAbandoned && each.Due <= now).ToList();
+        foreach (var question in late)
+            question.IsAbandoned = true;
+        return late;
     }
 
-    /// <summary>The link is over: what went over it will not be answered. What waits goes over the next one.</summary>
-    public (ExchangeQueue Queue, ImmutableArray<QueuedExchange> Exchanges) Lose() =>
-        (this with { Link = null, UnderWay = new(Window) }, UnderWay.Expire(TimeSpan.MaxValue).Late);
-
-    /// <summary>The worker cannot be reached: nothing that waits will be sent.</summary>
-    public (ExchangeQueue Queue, ImmutableArray<QueuedExchange> Exchanges) GiveUp(TimeSpan now) =>
-        (this with { IsSeeking = false, FailedAt = now, Waiting = [], WaitingCount = 0, WaitingBytes = 0 }, [.. Waiting]);
-
-    /// <summary>Ends the waiting that has taken too long.</summary>
-    /// <param name="now">On the clock of the exchange.</param>
-    /// <returns>Exchanges that were sent and not answered, and those that were not sent.</returns>
-    public (ExchangeQueue Queue, ImmutableArray<QueuedExchange> Sent, ImmutableArray<QueuedExchange> Unsent) Expire(TimeSpan now)
+    /// <summary>Detects a stall, and drops what a stalled worker has left unconfirmed for too long or beyond the memory limit.</summary>
+    /// <returns>How many messages were dropped.</returns>
+    public int Trim(TimeSpan now)
     {
-        var (rest, sent) = UnderWay.Expire(now);
-        ImmutableArray<QueuedExchange> unsent = [.. Waiting.Where(exchange => exchange.Due <= now)];
-        if (sent.IsEmpty && unsent.IsEmpty)
-            return (this, [], []);
-        return (this with
+        if (Oldest is { } first && SilentFor(first, now) >= StallTimeout)
+            Stall();
+        var dropped = 0;
+        while (IsStalled && Unconfirmed.FirstOrDefault() is { } oldest && (Bytes > options.ResendMemory || SilentFor(oldest, now) >= options.ResendTimeout))
+            dropped += Drop(oldest);
+        return dropped;
+    }
+
+    /// <summary>Removes all numbered requests without leaving a notice.</summary>
+    public List<NumberedExchange> RemoveNumbered()
+    {
+        var all = Unconfirmed.ToList();
+        foreach (var exchange in all)
+            Remove(exchange);
+        _gap?.IsAbandoned = true;
+        _gap = null;
+        return all;
+    }
+
+    private NumberedExchange CopyOf(NumberedExchange exchange)
+    {
+        var copy = exchange.Copy();
+        (copy.Number, copy.FirstAt, copy.LastAt) = (++LastNumber, exchange.FirstAt, exchange.LastAt);
+        return copy;
+    }
+
+    private TimeSpan SilentFor(NumberedExchange exchange, TimeSpan now) => now - (exchange.FirstAt > _confirmedAt ? exchange.FirstAt : _confirmedAt);
+
+    private int IndexOf(long seq)
+    {
+        var index = 0;
+        while (index < _inFlight.Count && _inFlight[index].Seq != seq)
+            index++;
+        return index < _inFlight.Count ? index : -1;
+    }
+
+    private QueuedExchange? TakeNext()
+    {
+        // Urgent questions leave room for numbered requests, because the peer's reply may wait for those.
+        if (_urgent.Count > 0 && _inFlight.Count - _numberedInFlight < Window - options.NumberedWindow)
+            return TakeFirst(_urgent);
+        var mayNumber = !IsPaused && _numberedInFlight < options.NumberedWindow;
+        if (_gap is { WasSent: false })
+            return mayNumber ? _gap : null;
+        return _waiting.First is { } first && (mayNumber || first.Value is QueuedQuestion) ? TakeFirst(_waiting) : null;
+
+        static QueuedExchange TakeFirst(LinkedList<QueuedExchange> list)
         {
-            UnderWay = rest,
-            Waiting = unsent.IsEmpty ? Waiting : [.. Waiting.Where(exchange => exchange.Due > now)],
-            WaitingCount = WaitingCount - unsent.Length,
-            WaitingBytes = WaitingBytes - unsent.Sum(exchange => (long)exchange.Bytes),
-        }, sent, unsent);
+            var first = list.First!.Value;
+            list.RemoveFirst();
+            return first;
+        }
     }
-}
 
-/// <summary>Content on its way to a worker.</summary>
-/// <param name="Number">Never used twice by one node in one run.</param>
-/// <param name="Request">The content.</param>
-/// <param name="Due">When waiting for the answer ends, on the clock of the exchange.</param>
-/// <param name="Waiter">Is told the answer.</param>
-internal sealed record QueuedExchange(long Number, ExchangeRequest Request, TimeSpan Due, IExchangeWaiter Waiter)
-{
-    /// <summary>Bytes of the content.</summary>
-    public int Bytes => Request.Content.Length;
-}
-
-/// <summary>An exchange of business code that is under way.</summary>
-/// <param name="told">Called when it is over.</param>
-internal sealed class PendingExchange(Action told) : IExchangeWaiter
-{
-    // What business code does with the answer is not to be done on the thread that brings it.
-    private readonly TaskCompletionSource<ExchangeReply> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    /// <summary>The answer.</summary>
-    public Task<ExchangeReply> Reply => _reply.Task;
-
-    /// <inheritdoc/>
-    public void Told(ExchangeReply reply)
+    private int Drop(NumberedExchange oldest)
     {
-        told();
-        _reply.TrySetResult(reply);
-    }
-}
-
-/// <summary>Waits for the answers of several workers to the same content, and tells somebody when the last is there.</summary>
-/// <param name="waiter">Who is told.</param>
-/// <param name="count">How many answers there will be, at least one.</param>
-internal sealed class SharedWaiter(IExchangeWaiter waiter, int count) : IExchangeWaiter
-{
-    private int _left = count;
-
-    /// <inheritdoc/>
-    public void Told(ExchangeReply reply)
-    {
-        if (Interlocked.Decrement(ref _left) == 0)
-            waiter.Told(reply);
-    }
-}
-
-/// <summary>The workers of the fleet and where they are, as the holder of management authority last said.</summary>
-internal sealed record WorkerDirectory
-{
-    /// <summary>Before anybody was asked.</summary>
-    public static WorkerDirectory Empty { get; } = new();
-
-    /// <summary>Cluster ports by node id.</summary>
-    public ImmutableSortedDictionary<string, HostAndPort> Workers { get; private init; } =
-        ImmutableSortedDictionary.Create<string, HostAndPort>(StringComparer.Ordinal);
-
-    /// <summary>When that was said; <see langword="null"/>: never.</summary>
-    public TimeSpan? ToldAt { get; private init; }
-
-    // Those that could not be reached where they were said to be: to be asked for again.
-    private ImmutableHashSet<string> Doubtful { get; init; } = [];
-
-    // Those of them that the holder does not see either: they are lost, and no names that nobody has.
-    private ImmutableHashSet<string> Lost { get; init; } = [];
-
-    /// <summary>Where a worker is, as far as there is no reason to ask again.</summary>
-    public HostAndPort? Find(string node) => !Doubtful.Contains(node) ? FindAny(node) : null;
-
-    /// <summary>Where a worker was when it was last heard of.</summary>
-    public HostAndPort? FindAny(string node) => Workers.TryGetValue(node, out var address) ? address : null;
-
-    /// <summary>Takes an answer of the holder. A new one may not know all workers yet: then the others stay.</summary>
-    public WorkerDirectory With(GatewayEvents.WorkersAnswered answer, TimeSpan now)
-    {
-        var workers = answer.Settled ? Empty.Workers : Workers;
-        foreach (var worker in answer.Workers)
+        Remove(oldest);
+        if (_gap is not { WasSent: false })
         {
-            if (HostAndPort.TryParse(worker.Address, out var address))
-                workers = workers.SetItem(worker.Node, address);
+            // A notice in flight covers less than the new one, so its reply must not clear the gap.
+            var earlier = _gap;
+            earlier?.IsAbandoned = true;
+            _gap = (GapNotice?)earlier?.Copy() ?? options.CreateGapNotice();
+            _gap.FirstAt = (earlier ?? oldest).FirstAt;
         }
 
-        return new WorkerDirectory { Workers = workers, ToldAt = now, Lost = Lost.Union(Doubtful).Except(workers.Keys) };
+        (_gap.Number, _gap.LastAt) = (oldest.Number, oldest.LastAt);
+        _gap.Include(oldest);
+        return oldest.Count;
     }
 
-    /// <summary>Whether a worker was reached before, and is not in the fleet now.</summary>
-    public bool IsLost(string node) => Lost.Contains(node);
+    private void Remove(NumberedExchange exchange)
+    {
+        exchange.IsAbandoned = true;
+        if (!_inFlight.Exists(each => each.Exchange == exchange))
+            _waiting.Remove(exchange);
+        Uncount(exchange);
+    }
 
-    /// <summary>A worker is not where it was said to be.</summary>
-    public WorkerDirectory Doubt(string node) => Workers.ContainsKey(node) ? this with { Doubtful = Doubtful.Add(node) } : this;
+    private void Uncount(NumberedExchange exchange)
+    {
+        Bytes -= exchange.Weight;
+        exchange.Release();
+    }
+
+    private void Uncount(QueuedQuestion question)
+    {
+        _questions--;
+        _questionBytes -= question.Bytes;
+    }
 }
+
+/// <summary>The limits of an <see cref="ExchangeQueue"/>.</summary>
+/// <param name="NumberedWindow">How many numbered requests may be in flight.</param>
+/// <param name="ResendTimeout">How long requests are held for a worker that confirms nothing.</param>
+/// <param name="ResendMemory">How many bytes are held for such a worker.</param>
+/// <param name="CreateGapNotice">Creates the notice that replaces dropped requests.</param>
+internal sealed record QueueOptions(int NumberedWindow, TimeSpan ResendTimeout, long ResendMemory, Func<GapNotice> CreateGapNotice);

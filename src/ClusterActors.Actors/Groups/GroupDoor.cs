@@ -1,5 +1,6 @@
 using System.Text;
 using Akka.Actor;
+using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
@@ -10,24 +11,20 @@ namespace ClusterActors.Actors.Groups;
 /// <summary>Business code's way to the <see cref="GroupsActor"/>. Bounds what is under way, so that nobody fills the memory. Safe to share.</summary>
 /// <param name="groups">The actor.</param>
 /// <param name="places">Counts memberships.</param>
-/// <param name="mostBytes">Bytes that a message may have.</param>
-internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, int mostBytes) : IGroups
+/// <param name="plan">What the actor was made of.</param>
+internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, GroupsPlan plan) : IGroups
 {
-    private const long MostBytes = 64 * 1024 * 1024;
-
-    // What a message weighs by itself.
-    private const int Overhead = 512;
-
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    private long _bytes;
+    /// <summary>Limits the messages that are in flight.</summary>
+    public SendBudget Budget => plan.Budget;
 
     public bool Add(IClient client, string group)
     {
         var (name, handle) = (GroupName.OfGroup(group), OwnClient(client));
         if (handle.IsGone)
             return false;
-        places.Take(handle);
+        places.Take(handle, name);
         groups.Tell(new GroupCommands.Add(name, handle, places), ActorRefs.NoSender);
         return true;
     }
@@ -38,14 +35,18 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, int mo
         var (name, handle) = (GroupName.OfGroup(group), OwnClient(client));
         if (handle.IsGone)
             return Task.FromResult(false);
-        places.Take(handle);
+        places.Take(handle, name);
         var answer = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         groups.Tell(new GroupCommands.Join(name, handle, places, after, most, answer.SetResult), ActorRefs.NoSender);
         return answer.Task;
     }
 
-    public void Remove(IClient client, string group) =>
-        groups.Tell(new GroupCommands.Remove(GroupName.OfGroup(group), OwnClient(client)), ActorRefs.NoSender);
+    public void Remove(IClient client, string group)
+    {
+        var (name, handle) = (GroupName.OfGroup(group), OwnClient(client));
+        places.Free(handle, name);
+        groups.Tell(new GroupCommands.Remove(name, handle), ActorRefs.NoSender);
+    }
 
     public Task<GroupMembers> WhoIsInAsync(string group, TimeSpan? timeout = null)
     {
@@ -56,41 +57,70 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, int mo
         return answer.Task;
     }
 
-    /// <summary>Puts a client into the group of the person that it has proven to be, alone or with others.</summary>
-    public void AddToOwn(ClientHandle client)
+    /// <summary>Adds an authenticated client to its user's group.</summary>
+    /// <returns>
+    /// A task that completes when the other workers know of the user. It waits at most two seconds for a worker, and not at
+    /// all for one that has already failed to answer. It never fails.
+    /// </returns>
+    public Task AddToOwnAsync(ClientHandle client)
     {
-        if (client.Admission.User is { } user && GroupName.IsUser(user))
-            groups.Tell(new GroupCommands.Add(GroupName.OfUser(user), client, null), ActorRefs.NoSender);
+        if (client.Admission.User is not { } user || !GroupName.IsUser(user))
+            return Task.CompletedTask;
+        var published = plan.IsAlone || Budget.Closed.IsCompleted ? null : new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        groups.Tell(new GroupCommands.Add(GroupName.OfUser(user), client, null, published is null ? null : published.SetResult), ActorRefs.NoSender);
+        return published?.Task ?? Task.CompletedTask;
+    }
+
+    /// <summary>
+    /// Waits until every other worker has confirmed the group messages, user messages and broadcasts accepted so far. It
+    /// does not wait for a worker that cannot be reached or has confirmed nothing for five seconds. The task never fails.
+    /// </summary>
+    public Task FlushAsync()
+    {
+        return Task.WhenAny(Task.WhenAll(Flush(groups), Flush(plan.Exchange)), Budget.Closed);
+
+        static Task Flush(IActorRef actor)
+        {
+            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            actor.Tell(new ExchangeCommands.Flush(done.SetResult), ActorRefs.NoSender);
+            return done.Task;
+        }
     }
 
     /// <summary>Sends a message to a group.</summary>
     /// <param name="name">Its <see cref="GroupName"/>.</param>
     /// <param name="kind">Text or binary.</param>
     /// <param name="payload">The message.</param>
-    /// <param name="keepAs">By what it is kept; <see langword="null"/>: it is not.</param>
-    /// <param name="owe">Owes somebody that it is on its way, and returns what to call when it is; <see langword="null"/>: nobody.</param>
-    /// <returns>False when too much is under way.</returns>
+    /// <param name="keepAs">The id under which it is kept; <see langword="null"/> if it is not.</param>
+    /// <param name="owe">
+    /// Pauses the client whose message is being handled, and returns the callback that resumes it. The client is resumed
+    /// when the local members have the message or, if the budget is congested, when the other workers have it too.
+    /// </param>
+    /// <returns>False if the message was refused.</returns>
     public bool Send(string name, MessageKind kind, ReadOnlySpan<byte> payload, string? keepAs, Func<Action>? owe)
     {
-        if (payload.Length > mostBytes)
-            throw new ArgumentException($"The message has {payload.Length} bytes; one for a group or a person has at most {mostBytes} (connection.maxMessageBytes less what stands in front of it).", nameof(payload));
+        if (payload.Length > plan.MostBytes)
+            throw new ArgumentException($"The message has {payload.Length} bytes; one for a group or a person has at most {plan.MostBytes} (connection.maxMessageBytes less what stands in front of it).", nameof(payload));
         if (keepAs is not null && !CommandRequest.IsName(keepAs))
             throw new ArgumentException($"The id {Wording.Quote(keepAs)} must have 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters.", nameof(keepAs));
-        var weight = payload.Length + Overhead;
-        if (Interlocked.Add(ref _bytes, weight) > MostBytes)
+        var weight = SendBudget.WeightOf(payload.Length);
+        if (!Budget.TryTake(weight))
         {
-            Interlocked.Add(ref _bytes, -weight);
+            plan.Counters.Add(DeliveryCount.Refused);
             return false;
         }
 
-        var sent = owe?.Invoke();
-        groups.Tell(new GroupCommands.Send(new GroupMessage(name, kind == MessageKind.Text, payload.ToArray()) { Id = keepAs ?? "" }, Done), ActorRefs.NoSender);
+        var resume = owe?.Invoke();
+        var (afterLocal, afterAll) = Budget.IsCongested ? (null, resume) : (resume, (Action?)null);
+        var delivery = new Delivery(Budget, weight, afterAll);
+        var message = new GroupMessage(name, kind == MessageKind.Text, payload.ToArray()) { Id = keepAs ?? "" };
+        groups.Tell(new GroupCommands.Send(message, Done) { Delivery = delivery }, ActorRefs.NoSender);
         return true;
 
         void Done()
         {
-            Interlocked.Add(ref _bytes, -weight);
-            sent?.Invoke();
+            delivery.Release();
+            afterLocal?.Invoke();
         }
     }
 
@@ -127,6 +157,9 @@ internal static class GroupName
     public static string OfUser(string user) => IsUser(user)
         ? UserMark + user
         : throw new ArgumentException($"The user {Wording.Quote(user ?? "")} must have 1-{MaxUserBytes} bytes of UTF-8.", nameof(user));
+
+    /// <summary>The user whose group has this name; <see langword="null"/> if it is an ordinary group.</summary>
+    public static string? ToUser(string name) => name is [UserMark, .. var user] ? user : null;
 
     /// <summary>Whether a person can be called so.</summary>
     public static bool IsUser(string? user) => user is { Length: > 0 } && Encoding.UTF8.GetByteCount(user) <= MaxUserBytes;

@@ -1,316 +1,157 @@
-using System.Collections.Immutable;
-using Akka.Actor;
-using Akka.Event;
 using ClusterActors.Actors.Exchange;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Groups;
 
 /// <summary>
-/// Groups between workers (PROTOCOL.md section 4.13). Each worker tells the others of which groups it wants the messages, and gets those alone. Whoever has not been told
-/// yet sends everything, and the receiver drops what it has no members for. Used by one actor alone.
+/// Routes group messages and questions to the other workers (PROTOCOL.md section 4.13). A worker gets the messages of the
+/// groups that it has asked for, and all messages until it has asked. Used by one actor.
 /// </summary>
-/// <param name="plan">What groups are made of.</param>
-/// <param name="own">The groups that are wanted here.</param>
-/// <param name="self">The actor; hears <see cref="Answered"/> and <see cref="TellNews"/>.</param>
-/// <param name="timers">Its timers.</param>
-/// <param name="log">Its log.</param>
-/// <param name="throttle">For what repeats there.</param>
-internal sealed class GroupFleet(GroupsPlan plan, Interest own, IActorRef self, ITimerScheduler timers, ILoggingAdapter log, LogThrottle throttle)
+internal sealed class GroupFleet
 {
-    /// <summary>A request to another worker is answered, or will not be.</summary>
-    /// <param name="Peer">The worker.</param>
-    /// <param name="HadMessages">Whether messages were in it; otherwise it told what is wanted here.</param>
-    /// <param name="Reply">What became of it.</param>
-    public sealed record Answered(GroupPeer Peer, bool HadMessages, ExchangeReply Reply) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <summary>How often a worker sends its list of wanted groups when nothing has changed.</summary>
+    public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>The others may be told again what is wanted here.</summary>
-    public sealed record TellNews : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        /// <summary>The only one.</summary>
-        public static TellNews Instance { get; } = new();
-    }
+    /// <summary>How many batches may be unconfirmed. Messages that are sent meanwhile share the next batch.</summary>
+    public const int BatchWindow = 4;
 
-    private sealed class PeerWaiter(IActorRef self, GroupPeer peer, bool hadMessages) : IExchangeWaiter
-    {
-        public void Told(ExchangeReply reply) => self.Tell(new Answered(peer, hadMessages, reply), ActorRefs.NoSender);
-    }
+    private const int MaxBatchBytes = 256 * 1024;
+    private const int MaxGroupsPerRequest = 4096;
 
-    private sealed class CallWaiter(Action<ExchangeReply> told) : IExchangeWaiter
-    {
-        public void Told(ExchangeReply reply) => told(reply);
-    }
-
-    /// <summary>A worker tells the others so often that it is there, even when nothing is new.</summary>
-    public static readonly TimeSpan TellsEvery = TimeSpan.FromSeconds(5);
-
-    private const int MostPeers = 1024;
-    private const int MostEarly = 10_000;
-    private const int BatchBytes = 256 * 1024;
-
-    // Groups in one message that tells what is wanted.
-    private const int MostAtOnce = 4096;
-
-    // A worker that starts is missed for as long, unless it tells by itself what it wants.
-    private static readonly TimeSpan FindsEvery = TimeSpan.FromSeconds(2);
-
-    // Without managers nobody says which others there are, and clients here are not to wait for that.
-    private static readonly TimeSpan FindsWithin = TimeSpan.FromSeconds(2);
-
-    // Of many changes the others hear together, and the more of them there are the less often.
-    private static readonly TimeSpan NewsPause = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan NewsPausePerPeer = TimeSpan.FromMilliseconds(0.5);
-
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan PausesFor = TimeSpan.FromSeconds(1);
-
-    // A worker of version 0.5 may have been replaced by then.
-    private static readonly TimeSpan AsksOldAgain = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan OldWorkerTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, GroupPeer> _peers = new(StringComparer.Ordinal);
-    private readonly Queue<Action> _early = [];
-    private readonly Queue<(long Version, TimeSpan Until, Action Act)> _untold = [];
-    private readonly long _start = plan.Time.GetTimestamp();
-    private bool _isFound = plan.IsAlone;
-    private TimeSpan _onSince;
-    private TimeSpan _foundAt;
+    private readonly GroupsPlan _plan;
+    private readonly LinkOptions _options;
+    private readonly WorkerRoster _roster;
+    private readonly WorkerLinks _links;
+    private readonly int _batchBytes;
 
-    /// <summary>Whether groups are used here. Until they are, no other worker is bothered with them.</summary>
-    public bool IsOn { get; private set; }
-
-    private bool IsFound => _isFound || Now - _onSince >= FindsWithin;
-
-    private TimeSpan Now => plan.Time.GetElapsedTime(_start);
-
-    /// <summary>Groups are used from now on.</summary>
-    public void TurnOn()
+    /// <param name="plan">Settings and collaborators.</param>
+    /// <param name="own">The groups that are wanted here.</param>
+    /// <param name="options">The options of the links.</param>
+    /// <param name="roster">The workers of the fleet.</param>
+    /// <param name="links">The links to them.</param>
+    public GroupFleet(GroupsPlan plan, Interest own, LinkOptions options, WorkerRoster roster, WorkerLinks links)
     {
-        if (IsOn)
-            return;
-        IsOn = true;
-        _onSince = Now;
-        FindWorkers();
+        (_plan, _options, _roster, _links) = (plan, options, roster, links);
+        _batchBytes = Math.Min(MaxBatchBytes, plan.MostBytes);
+        var groupsPerRequest = Math.Min(MaxGroupsPerRequest, plan.MostBytes / (2 * sizeof(ulong)));
+        roster.Joined += link =>
+        {
+            // A worker of version 0.5 would reject the batches, so they wait for its first answer.
+            link.Queue.IsPaused = true;
+            _peers[link.To] = new GroupPeer(link, new InterestTeller(own, groupsPerRequest)) { ConfirmedAt = options.Now() };
+        };
+        roster.Removed += link => _peers.Remove(link.To);
+
+        // The worker may come back as a new process with other groups.
+        links.Disconnected += link => Find(link.To)?.ForgetInterest();
     }
 
-    /// <summary>Does something as soon as it is known which other workers there are, or it has taken too long to find out.</summary>
-    public void WhenFound(Action act)
-    {
-        if (IsFound)
-            act();
-        else
-            _early.Enqueue(act);
-    }
+    /// <summary>The other workers.</summary>
+    public Dictionary<string, GroupPeer>.ValueCollection Peers => _peers.Values;
 
-    /// <summary>Does something as soon as the others know what is wanted here now: what is sent at any of them from then on comes here. It waits for none that does not answer.</summary>
-    public void WhenTold(Action act) => WhenFound(() =>
-    {
-        _untold.Enqueue((own.Version, Now + FindsWithin, act));
-        DoTold();
-    });
+    /// <summary>Whether this worker is alone or has learned of the fleet, from the leader or from another worker.</summary>
+    public bool IsKnown => _plan.IsAlone || _peers.Count > 0 || _roster.Discovery.Directory.ToldAt is not null;
 
-    /// <summary>Sends a message to the workers that want it.</summary>
-    public void Send(GroupMessage message)
-    {
-        var now = Now;
-        if (now - _foundAt > FindsEvery)
-            FindWorkers();
-        if (IsFound)
-            SendToWanting(message, now);
-        else if (_early.Count < MostEarly)
-            _early.Enqueue(() => SendToWanting(message, Now));
-    }
-
-    /// <summary>A message as members get it.</summary>
+    /// <summary>Converts a message to what members receive.</summary>
     public static ExchangeMessage ToExchange(GroupMessage message) => new(message.IsText ? MessageKind.Text : MessageKind.Binary, message.Payload);
 
-    /// <summary>The workers that want the messages of a group, or may have some of it.</summary>
-    public ImmutableArray<GroupPeer> WhoWants(string group)
-    {
-        var (hash, now) = (GroupCodec.Hash(group), Now);
-        return [.. _peers.Values.Where(peer => peer.KnowsGroups != false && peer.Wants(hash, now))];
-    }
+    /// <summary>Finds a worker.</summary>
+    public GroupPeer? Find(string node) => _peers.GetValueOrDefault(node);
 
-    /// <summary>Asks another worker something.</summary>
-    /// <param name="peer">The worker.</param>
-    /// <param name="question">What.</param>
-    /// <param name="timeout">How long to wait.</param>
-    /// <param name="told">Gets the answer, on any thread.</param>
-    public void Ask(GroupPeer peer, GroupContent question, TimeSpan timeout, Action<ExchangeReply> told) => Exchange(peer, question, timeout, new CallWaiter(told));
+    /// <summary>Records that a worker has sent a request, and finds it.</summary>
+    public GroupPeer? Contact(string node) => _roster.Contact(node) is null ? null : Find(node);
 
-    /// <summary>What is wanted here has changed.</summary>
-    public void Changed()
+    /// <summary>Queues a message for the workers that want it.</summary>
+    public void Send(GroupMessage message, Delivery? delivery, TimeSpan now)
     {
-        if (IsOn && !timers.IsTimerActive(nameof(TellNews)))
-            TellAll();
-    }
-
-    /// <summary>Tells the others what is new.</summary>
-    public void TellAll()
-    {
-        var hasTold = false;
-        foreach (var peer in _peers.Values)
-            hasTold |= peer.Teller.HasNews && Tell(peer);
-        if (hasTold)
-            timers.StartSingleTimer(nameof(TellNews), TellNews.Instance, NewsPause + (NewsPausePerPeer * _peers.Count));
-    }
-
-    /// <summary>A second has passed.</summary>
-    public void Tick()
-    {
-        if (!IsOn)
+        if (_plan.IsAlone)
             return;
-        var now = Now;
-        if (!_isFound || now - _foundAt > TellsEvery)
-            FindWorkers();
-        if (IsFound)
-            DoEarly();
-        DoTold();
-        foreach (var peer in _peers.Values)
-        {
-            if (now >= peer.TellsAt)
-                Tell(peer);
-        }
-    }
-
-    /// <summary>These are the other workers of the fleet, as far as somebody knows.</summary>
-    public void Found(ImmutableArray<string> nodes)
-    {
-        (_isFound, _foundAt) = (true, Now);
-        foreach (var gone in _peers.Values.Where(peer => _foundAt < peer.PausedUntil && !nodes.Contains(peer.Node)).ToList())
-            _peers.Remove(gone.Node);
-        foreach (var node in nodes)
-            PeerOf(node);
-        DoEarly();
-    }
-
-    /// <summary>Another worker has told which groups it wants.</summary>
-    public ExchangeReply Hear(string node, GroupContent.Interest told) => PeerOf(node)?.Hear(told, Now) == false
-        ? ExchangeReply.Failed(FailureCode.Conflict, "what was told before that is not known here; begin with number 0")
-        : "";
-
-    /// <summary>A request is answered, or will not be.</summary>
-    public void Handle(Answered answered)
-    {
-        var (peer, reply) = (answered.Peer, answered.Reply);
-        if (answered.HadMessages)
-            peer.UnderWay--;
-        else
-            peer.Teller.Answered(reply.IsAnswered);
-
-        if (reply.IsAnswered || reply.Code == FailureCode.Conflict)
-        {
-            peer.KnowsGroups = true;
-            if (peer.Teller.IsTellingAll || reply.Code == FailureCode.Conflict)
-                Tell(peer);
-            else
-                Changed();
-        }
-        else if (reply.Code is FailureCode.BadRequest or FailureCode.UnknownAction)
-        {
-            if (peer.KnowsGroups != false)
-                log.Info("{Node} knows no groups, which came with version 0.6: its clients are in none", peer.Node);
-            (peer.KnowsGroups, peer.TellsAt) = (false, Now + AsksOldAgain);
-        }
-        else
-        {
-            log.Debug("Groups: {Node} is passed over for a moment, {Reason}", peer.Node, reply.Reason);
-            peer.Pause(Now + PausesFor);
-            peer.TellsAt = peer.PausedUntil;
-        }
-
-        SendOn(peer);
-        DoTold();
-    }
-
-    private void SendToWanting(GroupMessage message, TimeSpan now)
-    {
+        if (_roster.BeginSend(now) is { } undiscovered)
+            GroupBatch.Append(undiscovered, message, null, _batchBytes, now);
         var group = GroupCodec.Hash(message.Group);
-        var isKeptElsewhere = message.Id.Length == 0;
+        var needsKeeper = message.Id.Length > 0;
         foreach (var peer in _peers.Values)
         {
             if (!peer.Wants(group, now))
+            {
+                peer.Withhold(group, now);
                 continue;
-            Send(peer, message);
-            isKeptElsewhere |= peer.KnowsGroups != false;
+            }
+
+            Send(peer, message, delivery, now);
+            needsKeeper &= peer.KnowsGroups == false || peer.IsSilent;
         }
 
-        // What is kept outlives this worker.
-        if (!isKeptElsewhere && _peers.Values.Where(peer => peer.KnowsGroups == true && now >= peer.PausedUntil).MinBy(peer => GroupCodec.Hash(peer.Node) ^ group) is { } keeper)
-            Send(keeper, message);
+        if (needsKeeper)
+            SendToKeeper(message, group, delivery, now);
     }
 
-    private void DoTold()
+    /// <summary>The workers that may have members or history of a group.</summary>
+    public List<GroupPeer> WhoMayHave(string group)
     {
-        var now = Now;
-        while (_untold.TryPeek(out var next) && (now >= next.Until || _peers.Values.All(peer => peer.KnowsGroups == false || now < peer.PausedUntil || peer.Teller.ToldVersion >= next.Version)))
-            _untold.Dequeue().Act();
+        var (hash, now) = (GroupCodec.Hash(group), _options.Now());
+        return [.. _peers.Values.Where(peer => peer.KnowsGroups != false && !peer.Link.HasLeft && (peer.IsSilent || peer.Wants(hash, now)))];
     }
 
-    private void DoEarly()
-    {
-        while (_early.TryDequeue(out var act))
-            act();
-    }
+    /// <summary>Asks a worker a question, which overtakes the queued messages.</summary>
+    /// <param name="peer">The worker.</param>
+    /// <param name="question">The question.</param>
+    /// <param name="timeout">How long to wait.</param>
+    /// <param name="replied">Receives the reply on the actor's thread, possibly during this call.</param>
+    public void Ask(GroupPeer peer, GroupContent question, TimeSpan timeout, Action<ExchangeReply> replied) =>
+        _links.Ask(peer.Node, GroupBatch.ToRequest(question), timeout, new CallbackWaiter(replied), isUrgent: true);
 
-    private void FindWorkers()
+    /// <summary>Records whether a worker supports groups, and sends what has waited for that.</summary>
+    public void SetKnowsGroups(GroupPeer peer, bool knowsGroups)
     {
-        _foundAt = Now;
-        if (!plan.IsAlone)
-            plan.Exchange.Tell(ExchangeCommands.FindWorkers.Instance, self);
-    }
-
-    private GroupPeer? PeerOf(string node)
-    {
-        if (_peers.TryGetValue(node, out var known) || node == plan.Node || _peers.Count >= MostPeers)
-            return known;
-        _peers[node] = known = new GroupPeer(node, new InterestTeller(own, Math.Min(MostAtOnce, plan.MostBytes / (2 * sizeof(ulong)))));
-        if (IsOn)
-            Tell(known);
-        return known;
-    }
-
-    private bool Tell(GroupPeer peer)
-    {
-        var now = Now;
-        if (peer.Teller.IsUnderWay || now < peer.PausedUntil || (peer.KnowsGroups == false && now < peer.TellsAt))
-            return false;
-        peer.TellsAt = now + TellsEvery;
-        Exchange(peer, peer.Teller.Next(), Patience, new PeerWaiter(self, peer, hadMessages: false));
-        return true;
-    }
-
-    private void Send(GroupPeer peer, GroupMessage message)
-    {
-        if (!peer.Add(message))
-            throttle.Log(log, LogLevel.WarningLevel, $"slow {peer.Node}", "{Node} does not keep up with the messages for groups, and misses some", peer.Node);
-        SendOn(peer);
-    }
-
-    private void SendOn(GroupPeer peer)
-    {
-        if (peer.KnowsGroups == false)
+        if (peer.KnowsGroups == knowsGroups)
+            return;
+        peer.KnowsGroups = knowsGroups;
+        var queue = peer.Link.Queue;
+        queue.IsPaused = !knowsGroups;
+        if (knowsGroups)
         {
-            foreach (var message in peer.Take(int.MaxValue))
-                TellOld(peer, message);
+            _links.Send(peer.Link, _options.Now());
             return;
         }
 
-        while (peer is { KnowsGroups: true, UnderWay: < GroupPeer.Window } && peer.Take(Math.Min(BatchBytes, plan.MostBytes)) is { IsEmpty: false } messages)
-        {
-            peer.UnderWay++;
-            Exchange(peer, new GroupContent.Messages(messages), Patience, new PeerWaiter(self, peer, hadMessages: true));
-        }
+        foreach (var message in queue.RemoveNumbered().Cast<GroupBatch>().SelectMany(batch => batch.Messages))
+            SendToOldWorker(peer, message);
     }
 
-    // Business code of that version may know what to do with it all the same.
-    private void TellOld(GroupPeer peer, GroupMessage message)
+    private void Send(GroupPeer peer, GroupMessage message, Delivery? delivery, TimeSpan now)
     {
-        if (plan.TellsOldHandlers)
-            plan.Exchange.Tell(new ExchangeCommands.Send(peer.Node, ToExchange(message), ExchangeUse.Handler, Patience, new CallWaiter(static _ => { })), self);
+        if (peer.KnowsGroups == false)
+        {
+            SendToOldWorker(peer, message);
+            return;
+        }
+
+        GroupBatch.Append(peer.Link.Queue, message, delivery, _batchBytes, now);
+        _links.Send(peer.Link, now);
     }
 
-    private void Exchange(GroupPeer peer, GroupContent content, TimeSpan timeout, IExchangeWaiter waiter) => plan.Exchange.Tell(
-        new ExchangeCommands.Send(peer.Node, new ExchangeMessage(MessageKind.Binary, GroupCodec.Write(content)), ExchangeUse.Groups, timeout, waiter), self);
+    // History must outlive this worker, even if no other worker has a member.
+    private void SendToKeeper(GroupMessage message, ulong group, Delivery? delivery, TimeSpan now)
+    {
+        if (_peers.Values.Where(peer => peer is { KnowsGroups: true, IsSilent: false }).MinBy(peer => GroupCodec.Hash(peer.Node) ^ group) is { } keeper)
+            Send(keeper, message, delivery, now);
+    }
+
+    // The chat of version 0.5 takes these messages in OnExchange.
+    private void SendToOldWorker(GroupPeer peer, GroupMessage message)
+    {
+        if (!_plan.TellsOldHandlers)
+            return;
+        var request = new ExchangeRequest(message.IsText, message.Payload);
+        _links.Ask(peer.Node, request, OldWorkerTimeout, new CallbackWaiter(reply =>
+        {
+            if (reply.Code is not (null or FailureCode.Refused))
+                _roster.ReportDropped(peer.Link, 1, $"it runs version 0.5, and the request failed ({reply.Code})");
+        }));
+    }
 }

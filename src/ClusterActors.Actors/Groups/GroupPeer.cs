@@ -1,91 +1,93 @@
-using System.Collections.Immutable;
+using ClusterActors.Actors.Exchange;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Groups;
 
-/// <summary>Another worker of the fleet, and what waits to be sent to the members of groups there. Used by one actor alone.</summary>
-/// <param name="node">Its node id.</param>
-/// <param name="teller">Tells it what is wanted here.</param>
-internal sealed class GroupPeer(string node, InterestTeller teller)
+/// <summary>Another worker of the fleet: which groups it wants, and what it knows of the groups here. Used by one actor.</summary>
+/// <param name="link">The link to it.</param>
+/// <param name="teller">Tells it which groups are wanted here.</param>
+internal sealed class GroupPeer(WorkerLink link, InterestTeller teller)
 {
-    /// <summary>Requests with messages that may be unanswered: what comes meanwhile goes together.</summary>
-    public const int Window = 4;
+    // Groups that share a slot can cause a gap notice too many, never one too few.
+    private const int WithheldSlots = 2048;
 
-    private const int MostWaitingBytes = 16 * 1024 * 1024;
+    // A list that has not been renewed for three heartbeats is out of date.
+    private static readonly TimeSpan InterestLifetime = 3 * GroupFleet.HeartbeatInterval;
 
-    // What a message weighs by itself.
-    private const int Overhead = 256;
-
-    // A worker tells a third as often that it is there.
-    private static readonly TimeSpan Trusted = 3 * GroupFleet.TellsEvery;
-
-    private readonly Queue<GroupMessage> _waiting = [];
     private readonly PeerInterest _interest = new();
-    private int _waitingBytes;
+    private TimeSpan[]? _withheldAt;
     private TimeSpan _heardAt;
 
     /// <summary>Its node id.</summary>
-    public string Node => node;
+    public string Node => link.To;
 
-    /// <summary>Tells it what is wanted here.</summary>
+    /// <summary>The link to it.</summary>
+    public WorkerLink Link => link;
+
+    /// <summary>Tells it which groups are wanted here.</summary>
     public InterestTeller Teller => teller;
 
-    /// <summary>Whether it knows groups, which one of version 0.5 does not; <see langword="null"/>: it has not answered yet.</summary>
+    /// <summary>Whether it supports groups, which version 0.5 does not; <see langword="null"/> until it has answered.</summary>
     public bool? KnowsGroups { get; set; }
 
-    /// <summary>When it is told something again at the latest.</summary>
-    public TimeSpan TellsAt { get; set; }
+    /// <summary>When the next heartbeat is due.</summary>
+    public TimeSpan HeartbeatAt { get; set; }
 
-    /// <summary>Until when nothing goes there, because it could not be reached.</summary>
+    /// <summary>Until when it is sent no list of wanted groups, because the last one failed.</summary>
     public TimeSpan PausedUntil { get; set; }
 
-    /// <summary>Requests with messages that are not answered.</summary>
-    public int UnderWay { get; set; }
+    /// <summary>When it last confirmed a list of wanted groups.</summary>
+    public TimeSpan ConfirmedAt { get; set; }
 
-    /// <summary>It has told which groups it wants.</summary>
-    /// <returns>False: it has to begin anew.</returns>
-    public bool Hear(GroupContent.Interest told, TimeSpan now)
+    /// <summary>Whether it has failed to answer in time. Joins and questions do not wait for it until it answers again.</summary>
+    public bool IsSilent { get; set; }
+
+    /// <summary>The groups that got members here before it had confirmed them; <see langword="null"/> if there are none.</summary>
+    public LateJoins? LateJoins { get; set; }
+
+    /// <summary>Applies its list of wanted groups.</summary>
+    /// <returns>False if an earlier part is missing, so that it has to start again.</returns>
+    public bool Hear(GroupContent.Interest interest, TimeSpan now)
     {
-        (_heardAt, KnowsGroups) = (now, true);
-        return _interest.Take(told);
+        _heardAt = now;
+        return _interest.Take(interest);
     }
 
-    /// <summary>Whether the messages of a group are to go there.</summary>
-    public bool Wants(ulong group, TimeSpan now) => now >= PausedUntil && (KnowsGroups == false || now - _heardAt > Trusted || _interest.Wants(group));
+    /// <summary>Forgets its list. It gets all messages until it has sent a new one.</summary>
+    public void ForgetInterest() => _interest.Forget();
 
-    /// <summary>Takes a message behind all others.</summary>
-    /// <returns>False: so much waits that the message is lost there.</returns>
-    public bool Add(GroupMessage message)
+    /// <summary>Whether the messages of a group must go to it.</summary>
+    public bool Wants(ulong group, TimeSpan now) => KnowsGroups == false || now - _heardAt > InterestLifetime || _interest.Wants(group);
+
+    /// <summary>Records that a message of a group was not sent to it.</summary>
+    public void Withhold(ulong group, TimeSpan now)
     {
-        if (_waitingBytes > MostWaitingBytes)
-            return false;
-        _waiting.Enqueue(message);
-        _waitingBytes += message.Payload.Length + Overhead;
-        return true;
+        if (_withheldAt is null)
+            Array.Fill(_withheldAt = new TimeSpan[WithheldSlots], TimeSpan.MinValue);
+        _withheldAt[group % WithheldSlots] = now;
     }
 
-    /// <summary>The messages that go next, in one request.</summary>
-    /// <param name="mostBytes">How many bytes they may have, unless it is a single one.</param>
-    public ImmutableArray<GroupMessage> Take(int mostBytes)
+    /// <summary>Finds the groups of a question for which messages were withheld.</summary>
+    public GroupContent.Gap FindWithheld(GroupContent.Withheld question, TimeSpan now)
     {
-        var taken = ImmutableArray.CreateBuilder<GroupMessage>();
-        while (_waiting.TryPeek(out var next) && (taken.Count == 0 || mostBytes >= WeightOf(next)))
-        {
-            mostBytes -= WeightOf(next);
-            _waitingBytes -= next.Payload.Length + Overhead;
-            taken.Add(_waiting.Dequeue());
-        }
-
-        return taken.DrainToImmutable();
+        var since = now - TimeSpan.FromMilliseconds(question.Age);
+        return _withheldAt is not { } times
+            ? new GroupContent.Gap(question.Age, IsAll: false, [])
+            : new GroupContent.Gap(
+                question.Age,
+                question.IsAll && times.Any(time => time >= since),
+                [.. question.Groups.Where(group => times[group % WithheldSlots] >= since)]);
     }
+}
 
-    /// <summary>It cannot be reached: what waits is lost there.</summary>
-    public void Pause(TimeSpan until)
-    {
-        PausedUntil = until;
-        _waiting.Clear();
-        _waitingBytes = 0;
-    }
+/// <summary>Groups whose members may have missed messages from a worker that did not know of them yet.</summary>
+/// <param name="Since">When that worker last knew of all groups here.</param>
+/// <param name="Groups">The groups.</param>
+internal sealed record LateJoins(TimeSpan Since, GroupSet Groups)
+{
+    /// <summary>The version of the interest that includes all of them.</summary>
+    public long Version { get; set; }
 
-    private static int WeightOf(GroupMessage message) => message.Payload.Length + (message.Group.Length * 3) + Overhead;
+    /// <summary>Whether the worker is being asked about them.</summary>
+    public bool IsAsked { get; set; }
 }

@@ -11,8 +11,9 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Groups;
 
 /// <summary>
-/// Knows which groups have members among the clients of this worker and on which lanes these are, keeps messages, and hears of other workers what they send. All that is
-/// done with groups here goes through it, so that it takes effect in the order in which it was asked for.
+/// Knows which groups have members on which lanes of this worker, keeps their history, and owns the links that carry
+/// group messages to other workers. Every group operation passes through it, so local members get messages in the order
+/// of its mailbox, however slow other workers are.
 /// </summary>
 internal sealed class GroupsActor : UntypedActor, IWithTimers
 {
@@ -21,21 +22,18 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         public static Tick Instance { get; } = new();
     }
 
-    /// <summary>Other workers have said what they keep of a group.</summary>
-    private sealed record Fetched(string Group, ImmutableArray<GroupMessage> Messages) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    // Those that have most of it are among them, and more would only say the same.
-    private const int AsksForKept = 4;
-
-    private static readonly TimeSpan KeptTimeout = TimeSpan.FromSeconds(2);
-
+    private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
     private readonly GroupsPlan _plan;
     private readonly long _start;
     private readonly Interest _interest = new();
     private readonly KeptMessages _kept;
     private readonly Dictionary<string, LocalGroup> _groups = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<(GroupCommands.Join Join, LaneMembers Members)>> _fetching = new(StringComparer.Ordinal);
+    private WorkerLinks _links = null!;
     private GroupFleet _fleet = null!;
+    private InterestPublisher _publisher = null!;
+    private HistorySync _history = null!;
 
     public GroupsActor(GroupsPlan plan)
     {
@@ -53,9 +51,35 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _fleet = new GroupFleet(_plan, _interest, Self, Timers, Context.GetPartLogger(), LogThrottle.Of(Context.System));
+        var options = new LinkOptions
+        {
+            Node = _plan.Node,
+            IsAlone = _plan.IsAlone,
+            Carries = "group messages",
+            Queue = new QueueOptions(GroupFleet.BatchWindow, _plan.ResendTimeout, _plan.ResendMemory, () => new GroupGapNotice(new GroupSet(_plan.MostBytes))),
+            Now = () => Now,
+            Counters = _plan.Counters,
+            Log = _log,
+            Throttle = _throttle,
+        };
+        var roster = new WorkerRoster(options, new WorkerDiscovery(_plan.Node, Self));
+        _links = new WorkerLinks(options, roster, Self);
+        _fleet = new GroupFleet(_plan, _interest, options, roster, _links);
+        _history = new HistorySync(_plan, _kept, _fleet, options.Now);
+        _publisher = new InterestPublisher(_plan, options, _fleet, roster.Discovery, Timers);
+        _publisher.GapFound += HandleGap;
+        _publisher.PeerSilent += _kept.DoubtAll;
+        _links.Disconnected += _ => _kept.DoubtAll();
+        _links.PeerConnected += link => _publisher.Retry(_fleet.Find(link.To)!);
         _plan.Exchange.Tell(new ExchangeCommands.ServeGroups(Self));
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TimeSpan.FromSeconds(1));
+        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, WorkerLinks.TickInterval);
+    }
+
+    protected override void PostStop()
+    {
+        _plan.Budget.Close();
+        _publisher.Stop();
+        _links.Stop();
     }
 
     protected override void OnReceive(object message)
@@ -65,9 +89,11 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             case GroupCommands.Send send:
                 Send(send);
                 break;
+            case ExchangeLinkEvents.Came came:
+                Receive(came);
+                break;
             case GroupCommands.Add add:
-                var joined = Reserve(add.Group, add.Client, add.Places);
-                _plan.Clients.Add(joined, add.Client);
+                Add(add);
                 break;
             case GroupCommands.Join join:
                 Join(join);
@@ -79,50 +105,61 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
                 Leave((LocalGroup)left.Members.Group, left.Members);
                 break;
             case GroupCommands.Count count:
-                _fleet.TurnOn();
-                _fleet.WhenFound(() => Count(count));
+                _publisher.TurnOn();
+                _publisher.WhenPublished(_groups.GetValueOrDefault(count.Group), () => Count(count));
                 break;
-            case ExchangeLinkEvents.Came came:
-                Take(came);
+            case ExchangeEvents.GroupGap gap:
+                HandleGap(gap.From, gap.Gap);
                 break;
-            case GroupFleet.Answered answered:
-                _fleet.Handle(answered);
+            case ExchangeCommands.Flush flush:
+                _links.Flush(flush.Done);
                 break;
-            case GroupFleet.TellNews:
-                _fleet.TellAll();
-                break;
-            case ExchangeEvents.WorkersFound found:
-                _fleet.Found(found.Nodes);
-                break;
-            case Fetched fetched:
-                EndFetch(fetched);
+            case InterestPublisher.PauseOver:
+                _publisher.EndPause();
                 break;
             case Tick:
-                _fleet.Tick();
+                _links.Tick();
+                _publisher.Tick();
+                _history.Tick();
+                break;
+            case GatewayEvents.WorkersAnswered:
+                _links.Handle(message);
+                _publisher.Publish();
                 break;
             default:
-                Unhandled(message);
+                if (!_links.Handle(message))
+                    Unhandled(message);
                 break;
         }
     }
+
+    private static ExchangeReply Binary(byte[] answer) => ExchangeReply.Of(new ExchangeMessage(MessageKind.Binary, answer));
 
     private ImmutableArray<LaneMembers> LanesOf(string group) => _groups.TryGetValue(group, out var found) ? found.Lanes : [];
 
     private void Send(GroupCommands.Send send)
     {
-        var message = send.Message;
+        var (message, now, version) = (send.Message, Now, _interest.Version);
         if (message.Id.Length > 0)
-            _kept.Add(message with { Origin = send.Origin ?? _plan.Node }, Now);
+            _kept.Add(message with { Origin = send.Origin ?? _plan.Node }, now);
 
-        // The others first: it takes them longer.
+        // The other workers first: it takes them longer.
         if (send.Origin is null)
         {
-            _fleet.TurnOn();
-            _fleet.Send(message);
+            _publisher.TurnOn();
+            _fleet.Send(message, send.Delivery, now);
         }
 
         _plan.Clients.Send(LanesOf(message.Group), GroupFleet.ToExchange(message), send.Done);
-        _fleet.Changed();
+        if (_interest.Version != version)
+            _publisher.Publish();
+    }
+
+    private void Add(GroupCommands.Add add)
+    {
+        var members = Reserve(add.Group, add.Client, add.Places);
+        _plan.Clients.Add(members, add.Client);
+        _publisher.WhenPublished((LocalGroup)members.Group, add.Published ?? (static () => { }));
     }
 
     /// <summary>Counts a client as a member that it is about to be.</summary>
@@ -130,14 +167,11 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     {
         if (!_groups.TryGetValue(name, out var group))
         {
-            _groups[name] = group = new LocalGroup(name);
             _interest.Add(name);
-            _fleet.Changed();
+            _groups[name] = group = new LocalGroup(name, _interest.Version);
         }
 
-        // Nobody has to hear of people as long as nobody uses groups.
-        if (places is not null)
-            _fleet.TurnOn();
+        _publisher.TurnOn();
         return group.Join(client.Lane, lane => new LaneMembers(lane, group, Self, places));
     }
 
@@ -149,7 +183,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         _groups.Remove(group.Name);
         _interest.Remove(group.Name);
         _kept.Leave(group.Name);
-        _fleet.Changed();
+        _publisher.Publish();
     }
 
     private void Remove(GroupCommands.Remove remove)
@@ -157,7 +191,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         foreach (var waiting in _fetching.GetValueOrDefault(remove.Group)?.Where(each => each.Join.Client == remove.Client).ToList() ?? [])
         {
             _fetching[remove.Group].Remove(waiting);
-            waiting.Members.Leave(remove.Client);
+            waiting.Members.Leave();
             waiting.Join.Told(false);
         }
 
@@ -169,68 +203,65 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     {
         var members = Reserve(join.Group, join.Client, join.Places);
         if (_fetching.TryGetValue(join.Group, out var waiting))
-            waiting.Add((join, members));
-        else if (_kept.IsWhole(join.Group))
-            Join(join, members);
-        else
-            Fetch(join, members);
-    }
-
-    private void Join(GroupCommands.Join join, LaneMembers members)
-    {
-        var (missed, isAll) = _kept.Behind(join.Group, join.After, join.Most);
-        _plan.Clients.Add(members, join.Client, [.. missed.Select(GroupFleet.ToExchange)], isThere => join.Told(isThere && isAll));
-    }
-
-    private void Fetch(GroupCommands.Join join, LaneMembers members)
-    {
-        _fetching[join.Group] = [(join, members)];
-        _fleet.WhenTold(() => Fetch(join.Group));
-    }
-
-    private void Fetch(string group)
-    {
-        var asked = _fleet.WhoWants(group).Take(AsksForKept).ToList();
-        var (self, left, all) = (Self, asked.Count, ImmutableList<GroupMessage>.Empty);
-        if (left == 0)
         {
-            EndFetch(new Fetched(group, []));
+            waiting.Add((join, members));
             return;
         }
 
-        foreach (var peer in asked)
+        // A client may have seen a message elsewhere that is still on its way here.
+        if (_kept.IsWhole(join.Group) && (join.After is null || _kept.Find(join.Group)!.Contains(join.After)))
         {
-            _fleet.Ask(peer, new GroupContent.Kept(group), KeptTimeout, reply =>
-            {
-                if (reply.Answer is { } answer && GroupCodec.ReadKept(answer.Payload) is { } some)
-                    ImmutableInterlocked.Update(ref all, static (all, some) => all.AddRange(some), some);
-                if (Interlocked.Decrement(ref left) == 0)
-                    self.Tell(new Fetched(group, [.. all]), ActorRefs.NoSender);
-            });
+            Replay(join, members);
+            return;
         }
+
+        // The group stays wanted until the fetch ends, even if the clients that wait for it leave.
+        _interest.Add(join.Group);
+        _fetching[join.Group] = waiting = [(join, members)];
+        _publisher.WhenPublished((LocalGroup)members.Group, () =>
+        {
+            if (waiting.TrueForAll(each => each.Join is { After: null, Most: 0 }))
+                EndFetch(join.Group);
+            else
+                _history.Fetch(join.Group, () => EndFetch(join.Group));
+        });
     }
 
-    private void EndFetch(Fetched fetched)
+    private void EndFetch(string group)
     {
-        _kept.Merge(fetched.Group, fetched.Messages, Now);
-        _fetching.Remove(fetched.Group, out var waiting);
+        _fetching.Remove(group, out var waiting);
         foreach (var (join, members) in waiting!)
-            Join(join, members);
-        _fleet.Changed();
+            Replay(join, members);
+        _interest.Remove(group);
+        if (!_groups.ContainsKey(group))
+            _kept.Leave(group);
+        _publisher.Publish();
+    }
+
+    private void Replay(GroupCommands.Join join, LaneMembers members)
+    {
+        var (missed, isAll) = _kept.After(join.Group, join.After, join.Most);
+        _plan.Clients.Add(members, join.Client, [.. missed.Select(GroupFleet.ToExchange)], isThere => join.Told(isThere && isAll));
     }
 
     private void Count(GroupCommands.Count count)
     {
-        var others = _fleet.WhoWants(count.Group);
-        var census = new Census(others.Length + 1, count.Told);
+        var others = _fleet.WhoMayHave(count.Group);
+        var census = new Census(others.Count + 1, count.Told);
         CountHere(count.Group, (number, users) => census.Add(_plan.Node, number, users));
         foreach (var peer in others)
         {
+            if (peer.IsSilent)
+            {
+                census.Miss(peer.Node);
+                continue;
+            }
+
             _fleet.Ask(peer, new GroupContent.Who(count.Group), count.Timeout, reply =>
             {
                 if (reply.Answer is { } answer && GroupCodec.ReadMembers(answer.Payload) is var (number, users))
                     census.Add(peer.Node, number, users);
-                else if (reply.Code is FailureCode.BadRequest or FailureCode.UnknownAction)
+                else if (reply.Code is FailureCode.BadRequest or FailureCode.UnknownAction || peer.Link.HasLeft)
                     census.Add(peer.Node, 0, []);
                 else
                     census.Miss(peer.Node);
@@ -246,156 +277,101 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             told(0, []);
     }
 
-    /// <summary>Another worker tells, sends or asks something.</summary>
-    private void Take(ExchangeLinkEvents.Came came)
+    /// <summary>Handles a request from another worker.</summary>
+    private void Receive(ExchangeLinkEvents.Came came)
     {
-        _fleet.TurnOn();
+        _publisher.TurnOn();
+        var (peer, now) = (_fleet.Contact(came.From), Now);
         switch (GroupCodec.Read(came.Request.Content))
         {
             case GroupContent.Messages messages:
-                Take(came, messages.All);
+                _history.ReportDelay(TimeSpan.FromMilliseconds(Math.Min(came.Request.Age, int.MaxValue)), now);
+                Deliver(came, messages.All);
                 break;
             case GroupContent.Interest interest:
-                Answer(came, _fleet.Hear(came.From, interest));
+                came.Reply(Hear(peer, interest, now));
                 break;
             case GroupContent.Who who:
-                CountHere(who.Group, (count, users) => Answer(came, Binary(GroupCodec.WriteMembers(count, Fitting(users)))));
+                CountHere(who.Group, (count, users) => came.Reply(Binary(GroupCodec.WriteMembers(count, Fitting(users)))));
                 break;
             case GroupContent.Kept kept:
-                Answer(came, Binary(GroupCodec.WriteKept(_kept.Of(kept.Group, _plan.MostBytes, Now))));
+                _history.Answer(came, peer, kept.Group);
+                break;
+            case GroupContent.Withheld question when peer is not null:
+                came.Reply(Binary(GroupCodec.Write(peer.FindWithheld(question, now))));
+                break;
+            case GroupContent.Delay delay:
+                _kept.Delays.Add(now - TimeSpan.FromMilliseconds(delay.Age), now);
+                came.Reply("");
                 break;
             default:
-                Answer(came, ExchangeReply.Failed(FailureCode.OutOfRange, "what was said about groups is malformed, or of a later version"));
+                came.Reply(ExchangeReply.Failed(FailureCode.OutOfRange, "what was said about groups is malformed, or of a later version"));
                 break;
         }
     }
 
-    private void Take(ExchangeLinkEvents.Came came, ImmutableArray<GroupMessage> messages)
+    private ExchangeReply Hear(GroupPeer? peer, GroupContent.Interest interest, TimeSpan now)
+    {
+        if (peer is null)
+            return "";
+        var isTaken = peer.Hear(interest, now);
+        if (peer.KnowsGroups != true || interest.Number == 0)
+        {
+            _fleet.SetKnowsGroups(peer, true);
+            _publisher.Retry(peer);
+        }
+
+        return isTaken ? "" : ExchangeReply.Failed(FailureCode.Conflict, "what was told before that is not known here; begin with number 0");
+    }
+
+    private void Deliver(ExchangeLinkEvents.Came came, ImmutableArray<GroupMessage> messages)
     {
         var left = messages.Length;
         if (left == 0)
-            Answer(came, "");
-        foreach (var message in messages)
-        {
-            Send(new GroupCommands.Send(message, Done) { Origin = came.From });
-        }
-
-        void Done()
+            came.Reply("");
+        Action done = () =>
         {
             if (Interlocked.Decrement(ref left) == 0)
-                Answer(came, "");
-        }
+                came.Reply("");
+        };
+        foreach (var message in messages)
+            Send(new GroupCommands.Send(message, done) { Origin = came.From });
+    }
+
+    /// <summary>Reports missing messages to the history, the members, the log and the handler.</summary>
+    private void HandleGap(string from, GroupContent.Gap gap)
+    {
+        var (hashes, now) = (gap.Groups.ToHashSet(), Now);
+        _kept.MarkGap(from, IsAffected, now);
+        _history.ReportDelay(TimeSpan.FromMilliseconds(gap.Age), now);
+        var affected = _groups.Values.Where(group => IsAffected(group.Name)).ToList();
+        if (affected.Count == 0)
+            return;
+        _plan.Counters.Add(DeliveryCount.Gaps);
+        _throttle.Log(
+            _log,
+            LogLevel.WarningLevel,
+            $"group gap {from}",
+            "This worker has missed messages from {Node} for {Count} groups or users; their members {Consequence}",
+            from,
+            affected.Count,
+            _plan.CloseOnGap ? "are disconnected" : "stay connected (worker.groups.closeOnGap = off)");
+        foreach (var group in affected.Where(_ => _plan.CloseOnGap))
+            _plan.Clients.CloseAfterGap(group.Lanes);
+        var names = affected.Select(group => group.Name).Order(StringComparer.Ordinal).ToList();
+        _plan.Exchange.Tell(new ExchangeCommands.NotifyHandler(new MessageGap
+        {
+            From = from,
+            Groups = [.. names.Where(name => GroupName.ToUser(name) is null)],
+            Users = [.. names.Select(GroupName.ToUser).OfType<string>()],
+        }));
+
+        bool IsAffected(string group) => gap.IsAll || hashes.Contains(GroupCodec.Hash(group));
     }
 
     private IEnumerable<string> Fitting(IEnumerable<string> users)
     {
         var bytes = _plan.MostBytes;
         return users.TakeWhile(user => (bytes -= (user.Length * 3) + sizeof(ushort)) > 0);
-    }
-
-    private static ExchangeReply Binary(byte[] answer) => ExchangeReply.Of(new ExchangeMessage(MessageKind.Binary, answer));
-
-    private static void Answer(ExchangeLinkEvents.Came came, ExchangeReply reply) =>
-        came.Link.Tell(new ExchangeLinkCommands.Answer(came.Request, reply), ActorRefs.NoSender);
-}
-
-/// <summary>What the groups can be told to do.</summary>
-internal static class GroupCommands
-{
-    /// <summary>Add a client.</summary>
-    /// <param name="Group">The <see cref="GroupName"/>.</param>
-    /// <param name="Client">The client.</param>
-    /// <param name="Places">Where its place was taken; <see langword="null"/>: it takes none.</param>
-    public sealed record Add(string Group, ClientHandle Client, MembershipLimit? Places) : INoSerializationVerificationNeeded;
-
-    /// <summary>Add a client, and send it what is kept of the group.</summary>
-    /// <param name="Group">The <see cref="GroupName"/>.</param>
-    /// <param name="Client">The client.</param>
-    /// <param name="Places">Where its place was taken.</param>
-    /// <param name="After">Id of the last message that it has seen; <see langword="null"/>: none.</param>
-    /// <param name="Most">How many messages it gets at most.</param>
-    /// <param name="Told">Gets, on any thread, whether the client has got all that it missed.</param>
-    public sealed record Join(string Group, ClientHandle Client, MembershipLimit Places, string? After, int Most, Action<bool> Told) : INoSerializationVerificationNeeded;
-
-    /// <summary>Remove a client.</summary>
-    /// <param name="Group">The <see cref="GroupName"/>.</param>
-    /// <param name="Client">The client.</param>
-    public sealed record Remove(string Group, ClientHandle Client) : INoSerializationVerificationNeeded;
-
-    /// <summary>Send a message to the members.</summary>
-    /// <param name="Message">The message; its group is a <see cref="GroupName"/>.</param>
-    /// <param name="Done">Called, on any thread, once it is on its way to those of this worker.</param>
-    public sealed record Send(GroupMessage Message, Action Done) : INoSerializationVerificationNeeded
-    {
-        /// <summary>The worker at which it was sent, which has told all others; <see langword="null"/>: this one.</summary>
-        public string? Origin { get; init; }
-    }
-
-    /// <summary>Find out who the members are.</summary>
-    /// <param name="Group">The <see cref="GroupName"/>.</param>
-    /// <param name="Timeout">How long to wait for other workers.</param>
-    /// <param name="Told">Gets the answer, on any thread.</param>
-    public sealed record Count(string Group, TimeSpan Timeout, Action<GroupMembers> Told) : INoSerializationVerificationNeeded;
-}
-
-/// <summary>What groups are made of.</summary>
-internal sealed record GroupsPlan
-{
-    /// <summary>Node id of this worker.</summary>
-    public required string Node { get; init; }
-
-    /// <summary>The clients of this worker, by lane.</summary>
-    public required GroupLanes Clients { get; init; }
-
-    /// <summary>Whether the worker is in no fleet (<c>clustersSwitch = 0</c>).</summary>
-    public bool IsAlone { get; init; }
-
-    /// <summary>The way to other workers.</summary>
-    public required IActorRef Exchange { get; init; }
-
-    /// <summary>Whether business code of workers of version 0.5, which know no groups, is handed what is sent to groups.</summary>
-    public bool TellsOldHandlers { get; init; }
-
-    /// <summary>Bytes that fit into one message between workers.</summary>
-    public required int MostBytes { get; init; }
-
-    /// <summary>Messages that are kept of each group: <c>worker.groups.keepMessages</c>.</summary>
-    public required int KeptPerGroup { get; init; }
-
-    /// <summary>Memory for all that is kept: <c>worker.groups.keepMemory</c>.</summary>
-    public required long KeptBytes { get; init; }
-
-    /// <summary>Clock.</summary>
-    public required TimeProvider Time { get; init; }
-}
-
-/// <summary>Adds up who is in a group at several workers. Safe to share.</summary>
-/// <param name="workers">How many there are.</param>
-/// <param name="told">Gets the sum when the last has answered.</param>
-internal sealed class Census(int workers, Action<GroupMembers> told)
-{
-    private readonly record struct Answer(string Node, int Count, ImmutableArray<string> Users, bool IsMissing);
-
-    private ImmutableList<Answer> _answers = [];
-
-    /// <summary>A worker has answered.</summary>
-    public void Add(string node, int count, IEnumerable<string> users) => Add(new Answer(node, count, [.. users], false));
-
-    /// <summary>A worker does not answer.</summary>
-    public void Miss(string node) => Add(new Answer(node, 0, [], true));
-
-    private void Add(Answer answer)
-    {
-        // Whoever adds the last one tells.
-        var all = _answers;
-        ImmutableInterlocked.Update(ref _answers, answers => all = answers.Add(answer));
-        if (all.Count < workers)
-            return;
-        told(new GroupMembers
-        {
-            Users = [.. all.SelectMany(each => each.Users).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
-            Workers = all.Where(each => each.Count > 0).ToImmutableSortedDictionary(each => each.Node, each => each.Count, StringComparer.Ordinal),
-            Unanswered = [.. all.Where(each => each.IsMissing).Select(each => each.Node).Order(StringComparer.Ordinal)],
-        });
     }
 }

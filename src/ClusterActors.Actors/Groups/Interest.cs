@@ -66,7 +66,10 @@ internal sealed class InterestTeller(Interest own, int mostAtOnce)
     private long _version;
     private int _number;
 
-    /// <summary>The version of all that the other worker knows; -1: it does not know all.</summary>
+    /// <summary>
+    /// The newest version that the other worker has confirmed; -1 before the first. A worker that has lost the list since then
+    /// sends all messages, so the version does not fall.
+    /// </summary>
     public long ToldVersion { get; private set; } = -1;
 
     /// <summary>Whether a message is not answered.</summary>
@@ -105,7 +108,8 @@ internal sealed class InterestTeller(Interest own, int mostAtOnce)
     public void Answered(bool isTaken)
     {
         IsUnderWay = false;
-        ToldVersion = isTaken && _all is null ? _version : -1;
+        if (isTaken && _all is null)
+            ToldVersion = _version;
         if (!isTaken)
             _number = 0;
     }

@@ -1,129 +1,91 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Groups;
 
 /// <summary>
-/// The newest messages of groups that were sent to be kept, in the order in which they came here. In memory: when that is full, the groups in which nothing was said for
-/// longest lose theirs first. As long as something of a group is kept, its messages are wanted. Used by one actor alone.
+/// The message histories of all groups, in memory. When the memory is full, the groups that have been quiet longest lose
+/// their messages first. A group's messages are wanted as long as it has a history. Used by one actor.
 /// </summary>
-/// <param name="perGroup">Messages of one group.</param>
-/// <param name="mostBytes">Memory for all together.</param>
+/// <param name="perGroup">How many messages are kept of one group.</param>
+/// <param name="maxBytes">The memory for all groups together.</param>
 /// <param name="own">The groups that are wanted here.</param>
-internal sealed class KeptMessages(int perGroup, long mostBytes, Interest own)
+internal sealed class KeptMessages(int perGroup, long maxBytes, Interest own)
 {
-    private sealed class KeptGroup(string name)
-    {
-        public string Name => name;
-
-        /// <summary>They, the oldest first.</summary>
-        public List<(GroupMessage Message, TimeSpan At)> Messages { get; } = [];
-
-        /// <summary>Whether what others kept before is there too.</summary>
-        public bool IsWhole { get; set; }
-    }
-
     /// <summary>
-    /// Other workers may have got messages in another order. Whoever was at one of them has not seen what was sent elsewhere and came here at most so long before the last
-    /// message that it has seen: it gets that too, perhaps for a second time.
+    /// Workers receive the messages of different origins in different orders. A replay therefore includes the messages of
+    /// other origins that arrived up to this long before the client's last message.
     /// </summary>
     public static readonly TimeSpan Overlap = TimeSpan.FromSeconds(2);
 
-    // What a message weighs by itself.
-    private const int Overhead = 300;
+    // The group that has been quiet longest comes first.
+    private readonly LinkedList<GroupHistory> _groups = [];
+    private readonly Dictionary<string, LinkedListNode<GroupHistory>> _byName = new(StringComparer.Ordinal);
+    private int _epoch;
 
-    // The one in which nothing was said for longest first.
-    private readonly LinkedList<KeptGroup> _groups = [];
-    private readonly Dictionary<string, LinkedListNode<KeptGroup>> _byName = new(StringComparer.Ordinal);
-
-    /// <summary>Memory that they take, about.</summary>
+    /// <summary>Approximate memory use, in bytes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Whether all is there that any worker keeps of a group.</summary>
-    public bool IsWhole(string group) => _byName.TryGetValue(group, out var node) && node.Value.IsWhole;
+    /// <summary>When workers saw messages in different orders.</summary>
+    public DelayPeriods Delays { get; } = new();
 
-    /// <summary>Keeps a message. One whose id is there already is the same.</summary>
+    /// <summary>Finds the history of a group.</summary>
+    public GroupHistory? Find(string group) => _byName.GetValueOrDefault(group)?.Value;
+
+    /// <summary>Whether the history here includes what the other workers keep of a group.</summary>
+    public bool IsWhole(string group) => Find(group)?.CompleteIn == _epoch;
+
+    /// <summary>Makes the next join of each group fetch again. A worker that has failed may have reached only the others.</summary>
+    public void DoubtAll() => _epoch++;
+
+    /// <summary>Keeps a message, unless one with its id is kept.</summary>
     public void Add(GroupMessage message, TimeSpan at)
     {
-        var group = Touch(message.Group);
-        if (group.Messages.Exists(each => each.Message.Id == message.Id))
-            return;
-        group.Messages.Add((Alone(message), at));
-        Bytes += WeightOf(message);
-        Trim(group);
+        var history = Touch(message.Group);
+        var before = history.Bytes;
+        history.Add(message, at);
+        Trim(history, before);
     }
 
-    /// <summary>Takes what other workers keep of a group: from now on it is whole here.</summary>
-    public void Merge(string name, IEnumerable<GroupMessage> others, TimeSpan now)
-    {
-        var group = Touch(name);
-        group.IsWhole = true;
-        var known = group.Messages.Select(each => each.Message.Id).ToHashSet(StringComparer.Ordinal);
-        foreach (var message in others.Where(message => message.Group == name && message.Id.Length > 0 && known.Add(message.Id)))
-        {
-            group.Messages.Add((Alone(message), now - TimeSpan.FromMilliseconds(message.Age)));
-            Bytes += WeightOf(message);
-        }
-
-        // In order where times are equal.
-        var sorted = group.Messages.OrderBy(each => each.At).ToList();
-        group.Messages.Clear();
-        group.Messages.AddRange(sorted);
-        Trim(group);
-    }
-
-    /// <summary>What somebody has missed of a group.</summary>
+    /// <summary>Merges what other workers keep of a group.</summary>
     /// <param name="group">The group.</param>
-    /// <param name="after">Id of the last message that it has seen; <see langword="null"/>: none.</param>
-    /// <param name="most">How many messages at most: the newest.</param>
-    /// <returns>The messages, the oldest first, and whether that is all.</returns>
-    public (ImmutableArray<GroupMessage> Messages, bool IsAll) Behind(string group, string? after, int most)
+    /// <param name="answers">The history of each worker that answered.</param>
+    /// <param name="isComplete">Whether every worker answered.</param>
+    /// <param name="now">The current time.</param>
+    public void Merge(string group, IEnumerable<FetchedHistory> answers, bool isComplete, TimeSpan now)
     {
-        List<(GroupMessage Message, TimeSpan At)> kept = _byName.TryGetValue(group, out var node) ? node.Value.Messages : [];
-        var last = kept.Count - 1;
-        while (last >= 0 && kept[last].Message.Id != after)
-            last--;
-        var missed = kept.Where((each, index) => last < 0 || index > last || IsDoubtful(each, kept[last])).Select(each => each.Message).ToImmutableArray();
-        return missed.Length > most
-            ? (missed[^most..], after is null)
-            : (missed, after is null || last >= 0);
+        var history = Touch(group);
+        var before = history.Bytes;
+        history.Merge(answers, isComplete ? _epoch : null, now);
+        Trim(history, before);
     }
 
-    /// <summary>What is kept of a group, for another worker: the newest that fit.</summary>
+    /// <summary>Records that messages from a worker are missing in some groups.</summary>
+    public void MarkGap(string origin, Func<string, bool> isAffected, TimeSpan now)
+    {
+        foreach (var history in _groups.Where(history => isAffected(history.Name)))
+            history.MarkGap(origin, now);
+    }
+
+    /// <summary>Finds what a client has missed of a group.</summary>
     /// <param name="group">The group.</param>
-    /// <param name="bytes">How many bytes they may have.</param>
-    /// <param name="now">On the clock of <see cref="Add"/>.</param>
-    public ImmutableArray<GroupMessage> Of(string group, int bytes, TimeSpan now)
+    /// <param name="after">The id of the last message that it has seen; <see langword="null"/> if it has seen none.</param>
+    /// <param name="max">How many messages it gets at most: the newest.</param>
+    /// <returns>The messages, oldest first, and whether nothing after <paramref name="after"/> is missing.</returns>
+    public (ImmutableArray<GroupMessage> Messages, bool IsAll) After(string group, string? after, int max)
     {
-        if (!_byName.TryGetValue(group, out var node))
-            return [];
-        return
-        [
-            .. node.Value.Messages.AsEnumerable().Reverse()
-                .TakeWhile(each => (bytes -= (int)WeightOf(each.Message)) >= 0)
-                .Select(each => each.Message with { Age = (int)Math.Min(int.MaxValue, (now - each.At).TotalMilliseconds) })
-                .Reverse(),
-        ];
+        var (messages, isAll) = Find(group)?.After(after, max, Delays) ?? ([], false);
+        return (messages, after is null || (isAll && IsWhole(group)));
     }
 
-    /// <summary>A group has no members here any more: if nothing is kept of it, it is forgotten.</summary>
+    /// <summary>A group has no members here any more. It is forgotten if nothing is kept of it.</summary>
     public void Leave(string group)
     {
-        if (_byName.TryGetValue(group, out var node) && node.Value.Messages.Count == 0)
+        if (_byName.TryGetValue(group, out var node) && node.Value.Count == 0)
             Forget(node);
     }
 
-    // One that came from another worker lies among many in one array, all of which would be kept with it.
-    private static GroupMessage Alone(GroupMessage message) =>
-        MemoryMarshal.TryGetArray(message.Payload, out var part) && part.Count < part.Array!.Length ? message with { Payload = message.Payload.ToArray() } : message;
-
-    private static long WeightOf(GroupMessage message) => message.Payload.Length + ((message.Id.Length + message.Group.Length) * 3) + Overhead;
-
-    private static bool IsDoubtful((GroupMessage Message, TimeSpan At) each, (GroupMessage Message, TimeSpan At) last) =>
-        each.Message.Origin != last.Message.Origin && last.At - each.At <= Overlap;
-
-    private KeptGroup Touch(string name)
+    private GroupHistory Touch(string name)
     {
         if (_byName.TryGetValue(name, out var node))
         {
@@ -133,30 +95,27 @@ internal sealed class KeptMessages(int perGroup, long mostBytes, Interest own)
         }
 
         own.Add(name);
-        _byName[name] = node = _groups.AddLast(new KeptGroup(name));
+        _byName[name] = node = _groups.AddLast(new GroupHistory(name));
         return node.Value;
     }
 
-    private void Trim(KeptGroup group)
+    private void Trim(GroupHistory changed, long bytesBefore)
     {
-        while (group.Messages.Count > perGroup)
-            Drop(group);
-        while (Bytes > mostBytes && _groups.First is { } quiet)
+        while (changed.Count > perGroup)
+            changed.DropOldest();
+        Bytes += changed.Bytes - bytesBefore;
+        while (Bytes > maxBytes && _groups.First is { Value: var quiet } first)
         {
-            if (quiet.Value.Messages.Count > 0)
-                Drop(quiet.Value);
-            if (quiet.Value.Messages.Count == 0)
-                Forget(quiet);
+            var before = quiet.Bytes;
+            if (quiet.Count > 0)
+                quiet.DropOldest();
+            Bytes += quiet.Bytes - before;
+            if (quiet.Count == 0)
+                Forget(first);
         }
     }
 
-    private void Drop(KeptGroup group)
-    {
-        Bytes -= WeightOf(group.Messages[0].Message);
-        group.Messages.RemoveAt(0);
-    }
-
-    private void Forget(LinkedListNode<KeptGroup> node)
+    private void Forget(LinkedListNode<GroupHistory> node)
     {
         _groups.Remove(node);
         _byName.Remove(node.Value.Name);

@@ -5,12 +5,16 @@ namespace ClusterActors.Actors.Groups;
 
 /// <summary>A group that has members among the clients of this worker, or is about to. Used by one actor alone.</summary>
 /// <param name="name">Its <see cref="GroupName"/>.</param>
-internal sealed class LocalGroup(string name)
+/// <param name="wantedSince">The version of the <see cref="Interest"/> that first included it.</param>
+internal sealed class LocalGroup(string name, long wantedSince)
 {
     private readonly List<(LaneMembers Members, int Count)> _lanes = new(1);
 
     /// <summary>Its <see cref="GroupName"/>.</summary>
     public string Name => name;
+
+    /// <summary>The version of the <see cref="Interest"/> that first included it.</summary>
+    public long WantedSince => wantedSince;
 
     /// <summary>Where its members are.</summary>
     public ImmutableArray<LaneMembers> Lanes { get; private set; } = [];

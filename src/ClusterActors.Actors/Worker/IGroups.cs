@@ -30,14 +30,15 @@ public interface IGroups
     /// </summary>
     /// <remarks>
     /// At whatever worker it comes back, it gets every message that is behind the one it names there. What was sent at other workers at most 2 s before that one may come twice,
-    /// since workers may have got it in another order.
+    /// since workers may have got it in another order. After a delay between workers, that applies to the whole delay.
     /// </remarks>
     /// <param name="client">A client of this worker.</param>
     /// <param name="group">Name of the group.</param>
     /// <param name="after">Id of the last message that the client has seen; <see langword="null"/>: it has seen none.</param>
     /// <param name="most">How many messages it gets at most: the newest.</param>
     /// <returns>
-    /// Whether the client has got all that it missed. False: it is gone, or some of that is not kept any more; it has got what there is, and should be told so.
+    /// True if the client has got everything after <paramref name="after"/>. False if it has disconnected, if some of that is no longer kept or was lost between
+    /// workers, or if a worker that may have some did not answer. The client has then got what there is; have it reload its state.
     /// </returns>
     /// <exception cref="ArgumentException">The name is none.</exception>
     /// <exception cref="InvalidOperationException">As for <see cref="Add"/>.</exception>
@@ -74,7 +75,10 @@ public sealed record GroupMembers
     /// <summary>How many clients are in it at each worker, by node id. Workers without any are left out.</summary>
     public IReadOnlyDictionary<string, int> Workers { get; init; } = ImmutableSortedDictionary<string, int>.Empty;
 
-    /// <summary>Workers that have not answered, by node id: nobody knows who is in it there.</summary>
+    /// <summary>
+    /// The node ids of the workers that may have members and did not answer. A worker that has crashed or frozen is named
+    /// until a minute after the managers have lost it.
+    /// </summary>
     public IReadOnlyList<string> Unanswered { get; init; } = [];
 }
 

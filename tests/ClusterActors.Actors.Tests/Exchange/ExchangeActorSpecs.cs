@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Text;
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
@@ -28,20 +29,76 @@ public class ExchangeActorSpecs : TestKit
         }
     }
 
+    /// <summary>Reports the ambient state that each call finds, and changes it.</summary>
+    private sealed class Polluting : IBusinessHandler
+    {
+        public static AsyncLocal<string> Tenant { get; } = new();
+
+        public ConcurrentQueue<(string?, SynchronizationContext?, bool)> Found { get; } = new();
+
+        public void OnMessage(IClient client, in ClientMessage message)
+        {
+        }
+
+        public ExchangeReply OnExchange(string from, ExchangeMessage message)
+        {
+            Pollute();
+            return "";
+        }
+
+        public void OnMessageGap(MessageGap gap) => Pollute();
+
+        private void Pollute()
+        {
+            Found.Enqueue((Tenant.Value, SynchronizationContext.Current, CultureInfo.CurrentCulture.NumberFormat.NumberDecimalSeparator == "#"));
+            Tenant.Value = "earlier call";
+            SynchronizationContext.SetSynchronizationContext(new SynchronizationContext());
+            CultureInfo.CurrentCulture = new CultureInfo("") { NumberFormat = { NumberDecimalSeparator = "#" } };
+        }
+    }
+
+    private IActorRef Start(IBusinessHandler handler) => Sys.ActorOf(ExchangeActor.Props(new ExchangePlan
+    {
+        Node = "w-1",
+        Handler = handler,
+        Failures = new BusinessFailures(Log, handler.GetType().Name),
+        ToClients = (_, _) => { },
+        ThreadProps = WorkerThreadActor.Props,
+        MostThreads = 1,
+        ResendTimeout = TimeSpan.FromSeconds(30),
+        ResendMemory = 0,
+        Time = TimeProvider.System,
+    }));
+
+    [Fact]
+    public async Task Each_call_starts_without_ambient_state()
+    {
+        Polluting.Tenant.Value = "the thread that started the node";
+        var handler = new Polluting();
+        var exchange = Start(handler);
+
+        for (var i = 0; i < 3; i++)
+        {
+            exchange.Tell(new ExchangeLinkEvents.Came(TestActor, "w-2", new ExchangeRequest(IsText: true, default)));
+            exchange.Tell(new ExchangeCommands.NotifyHandler(new MessageGap { From = "w-2" }));
+        }
+
+        await Eventually.EqualsAsync(6, () => handler.Found.Count, "calls");
+        Assert.All(handler.Found, found => Assert.Equal((null, null, false), found));
+    }
+
+    [Fact]
+    public void A_reply_can_be_printed_with_or_without_an_answer()
+    {
+        Assert.Equal("ExchangeReply { Code = refused, Reason = not today }", ExchangeReply.Refuse("not today").ToString());
+        Assert.Contains("Text = 12", ExchangeReply.FromString("12").ToString(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task It_holds_no_thread_and_keeps_the_order_of_each_sender()
     {
         var handler = new Awaiting();
-        var exchange = Sys.ActorOf(ExchangeActor.Props(new ExchangePlan
-        {
-            Node = "w-1",
-            Handler = handler,
-            Failures = new BusinessFailures(Log, nameof(Awaiting)),
-            ToClients = (_, _) => { },
-            ThreadProps = WorkerThreadActor.Props,
-            MostThreads = 1,
-            Time = TimeProvider.System,
-        }));
+        var exchange = Start(handler);
         var (patient, other) = (CreateTestProbe(), CreateTestProbe());
         ExchangeLinkEvents.Came Of(Akka.TestKit.TestProbe link, string text) => new(link, "w-2", new ExchangeRequest(IsText: true, Encoding.UTF8.GetBytes(text)));
 

@@ -1,75 +1,154 @@
-using Akka.Actor;
 using ClusterActors.Actors.Exchange;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Tests.Exchange;
 
-/// <summary>What is on its way to one worker, without actors.</summary>
+/// <summary>The requests for one worker, without actors.</summary>
 public class ExchangeQueueSpecs
 {
-    private sealed class Nobody : IExchangeWaiter
+    private readonly SendBudget _budget = new();
+    private readonly ExchangeQueue _queue = new(new QueueOptions(4, At(30), 10_000, () => new BroadcastGapNotice()));
+
+    private static TimeSpan At(int seconds) => TimeSpan.FromSeconds(seconds);
+
+    private void Ask(int count, int due = 10, int bytes = 1, bool isUrgent = false)
     {
-        public void Told(ExchangeReply reply)
+        for (var i = 0; i < count; i++)
+            _queue.Add(new QueuedQuestion(new ExchangeRequest(true, new byte[bytes]), At(due), new CallbackWaiter(_ => { })), isUrgent);
+    }
+
+    private void Broadcast(int count, int at = 0)
+    {
+        for (var i = 0; i < count; i++)
         {
+            Assert.True(_budget.TryTake(1));
+            var delivery = new Delivery(_budget, 1, null);
+            _queue.Add(new QueuedBroadcast(new ExchangeRequest(true, default), delivery), At(at));
+            delivery.Release();
         }
     }
 
-    private static readonly ExchangeQueue Linked = new("w-2") { Link = ActorRefs.Nobody };
+    private List<(long Seq, ExchangeRequest Request)> Send(int at = 0)
+    {
+        List<(long, ExchangeRequest)> sent = [];
+        while (_queue.Next(At(at)) is { } next)
+            sent.Add(next);
+        return sent;
+    }
 
-    private static QueuedExchange Letter(long number, int due = 10, int bytes = 1) =>
-        new(number, new ExchangeRequest(true, new byte[bytes]), TimeSpan.FromSeconds(due), new Nobody());
-
-    private static ExchangeQueue With(ExchangeQueue queue, int count, int due = 10) =>
-        Enumerable.Range(1, count).Aggregate(queue, (all, number) => all.Add(Letter(number, due)));
-
-    private static IEnumerable<long> Numbers(IEnumerable<QueuedExchange> exchanges) => exchanges.Select(exchange => exchange.Number);
+    /// <summary>The numbers of what is sent: <c>?</c> is a question, <c>+</c> a resend and <c>!</c> a gap notice.</summary>
+    private string Sent(int at = 0) => string.Join(' ', Send(at).Select(each => each.Request switch
+    {
+        { Number: 0 } => "?",
+        { Use: ExchangeUse.Gap } => $"{each.Request.Number}!",
+        _ => $"{each.Request.Number}{(each.Request.IsResent ? "+" : "")}",
+    }));
 
     [Fact]
-    public void Letters_go_out_in_their_order_a_window_at_a_time()
+    public void Questions_go_out_in_order_a_window_at_a_time()
     {
-        var (queue, first) = With(Linked, 40).Next();
-        Assert.Equal(Enumerable.Range(1, ExchangeQueue.Window).Select(number => (long)number), Numbers(first));
-        Assert.Empty(queue.Next().Exchanges);
+        Ask(40);
+        Assert.Equal(Enumerable.Range(1, ExchangeQueue.Window).Select(seq => (long)seq), Send().Select(each => each.Seq));
 
-        (queue, var answered) = queue.Complete(5);
-        Assert.Equal(5, answered!.Number);
-        Assert.Null(queue.Complete(5).Exchange);
-        Assert.Equal([33], Numbers(queue.Next().Exchanges));
+        _queue.Complete(5, default);
+
+        Assert.Null(_queue.Find(5));
+        Assert.Equal([33], Send().Select(each => each.Seq));
     }
 
     [Fact]
-    public void What_was_on_a_lost_link_is_not_sent_again_and_what_waits_is_sent_on_the_next()
+    public void After_a_lost_link_numbered_requests_are_resent_and_questions_are_not()
     {
-        var (queue, _) = With(Linked, 34).Next();
+        Broadcast(2);
+        Ask(1);
+        Broadcast(3);
+        Ask(1);
+        Assert.Equal("1 2 ? 3 4", Sent());
+        _queue.Complete(1, default);
 
-        (queue, var lost) = queue.Lose();
+        Assert.Single(_queue.Disconnected());
 
-        Assert.Equal(32, lost.Length);
-        Assert.True(queue.NeedsLink);
-        Assert.Equal([33, 34], Numbers((queue with { Link = ActorRefs.Nobody }).Next().Exchanges));
+        Assert.Equal("2+ 3+ 4+ 5 ?", Sent());
     }
 
     [Fact]
-    public void Waiting_ends_when_it_is_due_sent_or_not()
+    public void Urgent_questions_overtake_numbered_requests_and_leave_room_for_them()
     {
-        var (queue, _) = With(Linked, 33, due: 2).Next();
-        queue = queue.Add(Letter(34, due: 9));
-        Assert.Empty(queue.Expire(TimeSpan.FromSeconds(1)).Sent);
+        Broadcast(5);
+        Ask(40, isUrgent: true);
 
-        (queue, var sent, var unsent) = queue.Expire(TimeSpan.FromSeconds(2));
-
-        Assert.Equal(32, sent.Length);
-        Assert.Equal([33], Numbers(unsent));
-        Assert.Equal([34], Numbers(queue.Next().Exchanges));
+        Assert.Equal($"{string.Join(' ', Enumerable.Repeat("?", 28))} 1 2 3 4", Sent());
     }
 
     [Fact]
-    public void Only_so_much_waits()
+    public void A_question_times_out_sent_or_not_and_keeps_its_place_in_the_window()
     {
-        Assert.False(With(new ExchangeQueue("w-2"), 4095).IsFull);
-        Assert.True(With(new ExchangeQueue("w-2"), 4096).IsFull);
-        Assert.True(new ExchangeQueue("w-2").Add(Letter(1, bytes: 16 * 1024 * 1024)).IsFull);
-        Assert.False(With(new ExchangeQueue("w-2"), 4096).GiveUp(default).Queue.IsFull);
+        Ask(33, due: 2);
+        Ask(1, due: 9);
+        Send();
+        Assert.Empty(_queue.AbandonLate(At(1)));
+
+        Assert.Equal(32, _queue.AbandonLate(At(2)).Count);
+        Assert.Single(_queue.RemoveUnsent(At(2)));
+
+        Assert.Equal("", Sent());
+        _queue.Complete(1, At(3));
+        Assert.Equal("?", Sent());
+    }
+
+    [Fact]
+    public void Only_so_many_questions_wait()
+    {
+        Ask(4095);
+        Assert.False(_queue.IsFull);
+        Ask(1);
+        Assert.True(_queue.IsFull);
+        _queue.RemoveUnsent(TimeSpan.MaxValue);
+        Assert.False(_queue.IsFull);
+        Ask(1, bytes: 16 * 1024 * 1024);
+        Assert.True(_queue.IsFull);
+    }
+
+    [Fact]
+    public void A_slow_worker_holds_the_budget_and_loses_nothing()
+    {
+        Broadcast(100);
+
+        for (var second = 4; second < 200; second += 4)
+        {
+            Send(second);
+            _queue.Complete(second / 4, At(second));
+            Assert.Equal((0, false), (_queue.Trim(At(second + 3)), _queue.IsStalled));
+        }
+
+        Assert.Equal(100 - 49, _budget.Bytes);
+    }
+
+    [Fact]
+    public void A_silent_worker_frees_the_budget_and_later_gets_a_gap_notice_before_what_is_still_held()
+    {
+        Broadcast(2);
+        Broadcast(2, at: 20);
+        Send();
+
+        Assert.Equal((0, true, 0), (_queue.Trim(At(25)), _queue.IsStalled, _budget.Bytes));
+        Assert.Equal(2, _queue.Trim(At(30)));
+        _queue.Disconnected();
+
+        Assert.Equal("2! 3+ 4+", Sent(30));
+    }
+
+    [Fact]
+    public void The_reply_to_a_gap_notice_does_not_confirm_what_was_dropped_after_it()
+    {
+        Broadcast(1);
+        _queue.Trim(At(30));
+        var notice = Assert.Single(Send(30));
+        Broadcast(25, at: 31);
+        Assert.Equal(6, _queue.Trim(At(31)));
+
+        _queue.Complete(notice.Seq, At(32));
+
+        Assert.Equal("7! 8 9 10", Sent(32));
     }
 }

@@ -159,24 +159,28 @@ public abstract class GroupSpecs(string execution)
         for (var i = 0; i < 5; i++)
             Assert.True(groups.Add(own, $"g{i}"));
         Assert.Contains("is in 5 groups, the most that it may be in (worker.groups.perClient)", Assert.Throws<InvalidOperationException>(() => groups.Add(own, "g5")).Message, StringComparison.Ordinal);
-        groups.Remove(own, "g1");
-        await Eventually.HoldsAsync(() => Accepts("g5"), "there is a place again");
+        for (var i = 0; i < 1000; i++)
+        {
+            Assert.True(groups.Add(own, "g0"));
+            groups.Remove(own, $"g{i + 1}");
+            Assert.True(groups.Add(own, $"g{i + 5}"));
+        }
 
         Assert.Contains("must have 1-128 bytes of UTF-8 without control characters", Assert.Throws<ArgumentException>(() => groups.Add(own, "a\nb")).Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentException>(() => _handler.Host.SendToGroup("", "x"));
         Assert.Throws<ArgumentException>(() => _handler.Host.SendToUser(new string('u', 1025), "x"));
         Assert.Throws<ArgumentException>(() => groups.Add(new ChatClient(1), "g"));
+    }
 
-        bool Accepts(string group)
+    [Fact]
+    public async Task The_memberships_of_a_client_that_disconnects_are_free_again()
+    {
+        await using var node = await StartAsync("worker.groups.memberships = 1");
+        for (var i = 0; i < 3; i++)
         {
-            try
-            {
-                return groups.Add(own, group);
-            }
-            catch (InvalidOperationException)
-            {
-                return false;
-            }
+            (await JoinAsync(node, "tea")).Dispose();
+            while ((await _handler.Host.Groups.WhoIsInAsync("tea")).Count > 0)
+                await Task.Delay(10);
         }
     }
 

@@ -12,6 +12,19 @@ internal sealed class RoomsHandler : IBusinessHandler, IClientGate
 
     public ConcurrentQueue<IClient> Clients { get; } = new();
 
+    /// <summary>What other workers have told this one.</summary>
+    public ConcurrentQueue<string> Told { get; } = new();
+
+    public ConcurrentQueue<MessageGap> Gaps { get; } = new();
+
+    public void OnMessageGap(MessageGap gap) => Gaps.Enqueue(gap);
+
+    public ExchangeReply OnExchange(string from, ExchangeMessage message)
+    {
+        Told.Enqueue(message.Text);
+        return "";
+    }
+
     public void Start(IBusinessHost host) => Host = host;
 
     public ValueTask<ClientAdmission> AdmitAsync(ClientRequest request, CancellationToken cancellation) =>

@@ -70,11 +70,16 @@ internal sealed class BusinessHost(ConnectionLimit clients, Broadcaster hubs) : 
 
     public bool SendToFleet(ExchangeMessage message)
     {
-        ArgumentNullException.ThrowIfNull(message);
+        var scope = HandlerScope.OfThisThread;
+        if (scope.Client is null)
+            return Exchange!.Publish(message, ExchangeUse.Clients, scope.Owe, Publish);
 
-        // Last, since it can be refused, and then nobody is to have got it.
-        return Exchange!.Publish(message, ExchangeUse.Clients) && SendToOwn(message);
+        // The other workers first: if that is refused, no client gets the message.
+        return Exchange!.Publish(message, ExchangeUse.Clients, scope.Owe) && SendToAll(message.Kind, message.Payload.Span);
     }
+
+    public ValueTask<bool> SendToFleetAsync(ExchangeMessage message, CancellationToken cancellation = default) =>
+        Exchange!.Budget.SendAsync(() => SendToFleet(message), cancellation);
 
     public bool SendToGroup(string group, MessageKind kind, ReadOnlySpan<byte> payload, string? keepAs = null) =>
         Door!.Send(GroupName.OfGroup(group), kind, payload, keepAs, HandlerScope.OfThisThread.Owe);
@@ -82,9 +87,19 @@ internal sealed class BusinessHost(ConnectionLimit clients, Broadcaster hubs) : 
     public bool SendToUser(string user, MessageKind kind, ReadOnlySpan<byte> payload) =>
         Door!.Send(GroupName.OfUser(user), kind, payload, null, HandlerScope.OfThisThread.Owe);
 
+    public ValueTask<bool> SendToGroupAsync(
+        string group, MessageKind kind, ReadOnlyMemory<byte> payload, string? keepAs = null, CancellationToken cancellation = default) =>
+        Door!.Budget.SendAsync(() => SendToGroup(group, kind, payload.Span, keepAs), cancellation);
+
+    public ValueTask<bool> SendToUserAsync(string user, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
+        Door!.Budget.SendAsync(() => SendToUser(user, kind, payload.Span), cancellation);
+
     public void SendToGroupHere(string group, string text, string id, string from) => Door!.SendHere(GroupName.OfGroup(group), text, id, from);
 
-    public bool TellWorkers(ExchangeMessage message) => Exchange!.Publish(message, ExchangeUse.Handler);
+    public bool TellWorkers(ExchangeMessage message) => Exchange!.Publish(message, ExchangeUse.Handler, HandlerScope.OfThisThread.Owe);
+
+    public ValueTask<bool> TellWorkersAsync(ExchangeMessage message, CancellationToken cancellation = default) =>
+        Exchange!.Budget.SendAsync(() => TellWorkers(message), cancellation);
 
     public Task<ExchangeReply> ExchangeAsync(string to, ExchangeMessage message, TimeSpan? timeout = null) => Exchange!.SendAsync(to, message, timeout);
 
@@ -92,14 +107,6 @@ internal sealed class BusinessHost(ConnectionLimit clients, Broadcaster hubs) : 
     /// <param name="message">It.</param>
     /// <param name="done">Called, on any thread, once it is on its way to all.</param>
     public void Publish(ExchangeMessage message, Action done) => Publish(ClientHandle.ToOpcode(message.Kind), message.Payload.Span, done);
-
-    private bool SendToOwn(ExchangeMessage message)
-    {
-        if (HandlerScope.OfThisThread.Client is not null)
-            return SendToAll(message.Kind, message.Payload.Span);
-        Publish(message, static () => { });
-        return true;
-    }
 
     private void Publish(Opcode opcode, ReadOnlySpan<byte> payload, Action done)
     {

@@ -17,6 +17,7 @@ internal static class ClientEnding
         _ when isLost => ClientCount.ClosedIdle,
         (ConnectionEnd.SlowConsumer, _) => ClientCount.ClosedSlow,
         (ConnectionEnd.Evicted, _) or (_, CloseCode.TryAgainLater) => ClientCount.ClosedForMemory,
+        (_, CloseCode.MessageGap) => ClientCount.ClosedForGap,
         (_, CloseCode.Normal) => ClientCount.ClosedByHandler,
         (_, CloseCode.GoingAway) => ClientCount.ClosedLeaving,
         (_, CloseCode.InternalError) => ClientCount.ClosedForFailure,

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;
@@ -20,12 +21,11 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
     // Of each worker; a page of them fits into a message.
     private const int MostUsers = 1000;
 
+    private static readonly FramedActor.SayGoodbye GapGoodbye = new(
+        CloseCode.MessageGap, "Messages were lost between servers. Reconnect and catch up.", TimeSpan.FromSeconds(1));
+
     /// <summary>Adds a client. Where it is gone or a member already, <see cref="Left"/> takes it back.</summary>
-    public void Add(LaneMembers members, ClientHandle client) => loops.RunOnLane(members.Lane, _ =>
-    {
-        if (client.Present?.Memberships.Add(members) != true)
-            members.Leave(client);
-    });
+    public void Add(LaneMembers members, ClientHandle client) => loops.RunOnLane(members.Lane, _ => members.Admit(client));
 
     /// <summary>Adds a client, and sends it messages in front of all that come to the group from then on.</summary>
     /// <param name="members">Where to.</param>
@@ -36,8 +36,7 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
     {
         var isRunning = loops.RunOnLane(members.Lane, _ =>
         {
-            if (client.Present?.Memberships.Add(members) != true)
-                members.Leave(client);
+            members.Admit(client);
             foreach (var message in messages)
                 client.Send(message.Kind, message.Payload.Span);
             told(client.Present is not null);
@@ -48,6 +47,24 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
 
     /// <summary>Removes a client, which is told by <see cref="Left"/>.</summary>
     public void Remove(LaneMembers members, ClientHandle client) => loops.RunOnLane(members.Lane, _ => client.Present?.Memberships.Remove(members));
+
+    /// <summary>Disconnects the members of a group that have missed messages.</summary>
+    /// <param name="lanes">Where they are.</param>
+    public void CloseAfterGap(ImmutableArray<LaneMembers> lanes)
+    {
+        foreach (var members in lanes)
+        {
+            loops.RunOnLane(members.Lane, _ =>
+            {
+                // They leave first: the close waits for a running call, and a later message would hide the gap from the replay.
+                foreach (var client in members.Clients.ToArray())
+                {
+                    client.Memberships.Remove(members);
+                    client.Client.Tell(GapGoodbye);
+                }
+            });
+        }
+    }
 
     /// <summary>Sends a message to all members of a group.</summary>
     /// <param name="lanes">Where they are.</param>
@@ -122,6 +139,18 @@ internal sealed class LaneMembers(int lane, object group, IActorRef owner, Membe
     /// <summary>They.</summary>
     public ReadOnlySpan<ClientActor> Clients => _clients.AsSpan(0, _count);
 
+    /// <summary>Where memberships are counted; <see langword="null"/> if these are not.</summary>
+    public MembershipLimit? Places => places;
+
+    /// <summary>Makes a client a member, unless it is one or has disconnected.</summary>
+    public void Admit(ClientHandle client)
+    {
+        if (client.Present is null)
+            places?.FreeAll(client);
+        if (client.Present?.Memberships.Add(this) != true)
+            Leave();
+    }
+
     /// <summary>Takes a client.</summary>
     /// <returns>Its place.</returns>
     public int Add(ClientActor client)
@@ -145,17 +174,14 @@ internal sealed class LaneMembers(int lane, object group, IActorRef owner, Membe
     }
 
     /// <summary>A client is not a member any more, or was not made one.</summary>
-    public void Leave(ClientHandle client)
-    {
-        places?.Free(client);
-        owner.Tell(new GroupLanes.Left(this), ActorRefs.NoSender);
-    }
+    public void Leave() => owner.Tell(new GroupLanes.Left(this), ActorRefs.NoSender);
 }
 
 /// <summary>The groups that a client is in, and its place in each. Used on the thread of its loop only.</summary>
 internal sealed class ClientMemberships(ClientActor client)
 {
     private readonly List<(LaneMembers Members, int Place)> _all = [];
+    private MembershipLimit? _places;
 
     /// <summary>Makes the client a member.</summary>
     /// <returns>False when it is one.</returns>
@@ -164,6 +190,7 @@ internal sealed class ClientMemberships(ClientActor client)
         if (Find(members) >= 0)
             return false;
         _all.Add((members, members.Add(client)));
+        _places ??= members.Places;
         return true;
     }
 
@@ -177,6 +204,7 @@ internal sealed class ClientMemberships(ClientActor client)
     /// <summary>The client is gone.</summary>
     public void RemoveAll()
     {
+        _places?.FreeAll(client.Client);
         for (var index = _all.Count - 1; index >= 0; index--)
             RemoveAt(index);
     }
@@ -195,42 +223,8 @@ internal sealed class ClientMemberships(ClientActor client)
         _all[index] = _all[^1];
         _all.RemoveAt(_all.Count - 1);
         members.Free(place)?.Memberships.Move(members, place);
-        members.Leave(client.Client);
+        members.Leave();
     }
 
     private void Move(LaneMembers members, int place) => _all[Find(members)] = (members, place);
-}
-
-/// <summary>How many memberships there may be. Safe to share.</summary>
-/// <param name="perClient">Groups that a client may be in.</param>
-/// <param name="all">Memberships of all clients together.</param>
-internal sealed class MembershipLimit(int perClient, int all)
-{
-    private int _taken;
-
-    /// <summary>Memberships that there are.</summary>
-    public int Taken => Volatile.Read(ref _taken);
-
-    /// <summary>Takes a place for a client.</summary>
-    /// <exception cref="InvalidOperationException">There is none.</exception>
-    public void Take(ClientHandle client)
-    {
-        if (client.CountGroups(1) > perClient)
-        {
-            client.CountGroups(-1);
-            throw new InvalidOperationException($"Client {client.Id} is in {perClient} groups, the most that it may be in (worker.groups.perClient).");
-        }
-
-        if (Interlocked.Increment(ref _taken) <= all)
-            return;
-        Free(client);
-        throw new InvalidOperationException($"The groups of this worker have {all} memberships, the most that there may be (worker.groups.memberships).");
-    }
-
-    /// <summary>Gives a place back.</summary>
-    public void Free(ClientHandle client)
-    {
-        client.CountGroups(-1);
-        Interlocked.Decrement(ref _taken);
-    }
 }

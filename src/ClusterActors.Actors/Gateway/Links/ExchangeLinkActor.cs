@@ -20,6 +20,7 @@ internal sealed class ExchangeLinkActor : DialedActor
     private readonly IActorRef _owner;
     private bool _belongs;
     private bool _farEndIsGone;
+    private bool _hasSentAddress;
     private int _owed;
 
     public ExchangeLinkActor(Connection connection, GatewaySettings settings, string to, IActorRef owner, IActorRef dialer)
@@ -44,6 +45,8 @@ internal sealed class ExchangeLinkActor : DialedActor
 
     protected override void PostStop()
     {
+        if (_belongs && FarEndLeft)
+            _owner.Tell(new ExchangeEvents.PeerLeft(_to));
         if (_belongs)
             _owner.Tell(new ExchangeLinkEvents.Ended(_to, Self, End));
         base.PostStop();
@@ -118,11 +121,14 @@ internal sealed class ExchangeLinkActor : DialedActor
             return;
         }
 
-        var request = send.Request with { Seq = send.Number.ToString(CultureInfo.InvariantCulture) };
+        // With the address, the peer can dial back while no manager is running.
+        var address = send.Request.Stream != 0 && !_hasSentAddress ? Settings.ToPeer().Host : null;
+        var request = send.Request with { Seq = send.Number.ToString(CultureInfo.InvariantCulture), Address = address };
         var size = Connection.Output.WriteExchange(request, Settings.MaxMessageBytes);
         if (size <= Settings.MaxMessageBytes)
         {
             _owed++;
+            _hasSentAddress |= address is not null;
             return;
         }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using Akka.Actor;
+using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Manager;
@@ -290,6 +291,8 @@ internal sealed class ExchangeRequestHandler(RequestContext context, Connection 
 
         if (_open++ == 0)
             connection.Settings = Bounds(connection.Settings, MostOpen, context.Settings.MaxMessageBytes);
+        if (request is { Node: { } node, Address: { } address } && FarAddress.Of(address, connection.Remote.Address) is { Port: > 0 } peer)
+            context.Exchange!.Tell(new ExchangeEvents.PeerConnected(node, new Configuration.HostAndPort(peer.Ip, peer.Port)), self);
         context.Exchange!.Tell(new ExchangeLinkEvents.Came(self, request.Node ?? connection.Remote.ToString(), request), self);
     }
 

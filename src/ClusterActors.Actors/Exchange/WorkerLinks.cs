@@ -1,0 +1,323 @@
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Actors.Exchange;
+
+/// <summary>
+/// One actor's links to the other workers: it dials, sends the queues, redials and resends. The exchange and the groups
+/// each have an instance, so that a slow <see cref="IBusinessHandler.OnExchange"/> cannot delay group messages.
+/// </summary>
+/// <param name="options">Limits and names.</param>
+/// <param name="roster">The workers of the fleet.</param>
+/// <param name="self">The actor. It passes the messages that it does not know to <see cref="Handle"/>.</param>
+internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IActorRef self)
+{
+    /// <summary>How often the actor calls <see cref="Tick"/>.</summary>
+    public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan RedialInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Raised when the connection to a worker has ended.</summary>
+    public event Action<WorkerLink>? Disconnected;
+
+    /// <summary>Raised when a worker has opened a new connection to this one.</summary>
+    public event Action<WorkerLink>? PeerConnected;
+
+    private WorkerDiscovery Discovery => roster.Discovery;
+
+    private TimeSpan Now => options.Now();
+
+    /// <summary>Handles a message from the gateway or from a link.</summary>
+    /// <returns>False if the message is something else.</returns>
+    public bool Handle(object message)
+    {
+        switch (message)
+        {
+            case ExchangeLinkEvents.Answered answered:
+                HandleReply(answered);
+                break;
+            case ExchangeLinkEvents.Opened opened:
+                HandleOpened(opened);
+                break;
+            case ExchangeLinkEvents.Failed failed:
+                Fail(roster.Find(failed.To), FailureCode.Unreachable, $"{failed.To} cannot be reached: {failed.Reason}");
+                break;
+            case ExchangeLinkEvents.Ended ended:
+                HandleEnded(ended);
+                break;
+            case ExchangeEvents.PeerLeft left:
+                roster.Find(left.Node)?.SaidGoodbye = true;
+                break;
+            case ExchangeEvents.PeerConnected connected:
+                HandlePeerConnected(connected);
+                break;
+            case GatewayEvents.WorkersAnswered answer:
+                roster.Update(answer);
+                HandleLookup(answer.Ticket, null);
+                break;
+            case GatewayEvents.WorkersUnavailable unavailable:
+                HandleLookup(unavailable.Ticket, unavailable.Reason);
+                break;
+            case ExchangeCommands.Begin begin:
+                Discovery.Begin(begin.Gateway);
+                SendAll();
+                break;
+            default:
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>Queues a question.</summary>
+    /// <param name="to">A node id, or the address of a cluster port.</param>
+    /// <param name="request">The question.</param>
+    /// <param name="timeout">How long to wait for the reply.</param>
+    /// <param name="waiter">Receives the reply on the actor's thread, possibly during this call.</param>
+    /// <param name="isUrgent">Whether the question overtakes numbered requests.</param>
+    public void Ask(string to, ExchangeRequest request, TimeSpan timeout, IExchangeWaiter waiter, bool isUrgent = false)
+    {
+        if (roster.FindOrCreate(to) is not { Queue.IsFull: false } link)
+        {
+            waiter.Told(ExchangeReply.Failed(FailureCode.NoCapacity, $"too much waits for {to} already, or for too many others; it was not sent"));
+            return;
+        }
+
+        var now = Now;
+        link.Queue.Add(new QueuedQuestion(request, now + timeout, waiter), isUrgent);
+        Send(link, now);
+    }
+
+    /// <summary>Sends what was just added to a queue, and enforces the queue's memory limit.</summary>
+    public void Send(WorkerLink link, TimeSpan now)
+    {
+        link.UsedAt = now;
+        if (link.Queue.IsStalled && link.Queue.Bytes > options.Queue.ResendMemory)
+            Trim(link, now);
+        Advance(link, now);
+    }
+
+    /// <summary>Calls back when every worker has confirmed what is queued now, or has stalled.</summary>
+    public void Flush(Action done) => Discovery.WhenRefreshed(() =>
+    {
+        var left = roster.Members.Count + 1;
+        foreach (var link in roster.Members.ToList())
+            link.WhenConfirmed(null, CountDown, Now);
+        CountDown(true);
+
+        void CountDown(bool isConfirmed)
+        {
+            if (--left == 0)
+                done();
+        }
+    });
+
+    /// <summary>Applies the timeouts.</summary>
+    public void Tick()
+    {
+        var now = Now;
+        roster.Tick(now);
+        foreach (var link in roster.All.Where(link => !link.Queue.IsEmpty || link.Connection is not null).ToList())
+        {
+            Reply(link.Queue.AbandonLate(now), FailureCode.Timeout, $"{link.To} has not answered in time; it may have got the content");
+            Reply(link.Queue.RemoveUnsent(now), FailureCode.Unreachable, $"{link.To} could not be reached in time; it was not sent");
+            Trim(link, now);
+            link.CheckBarriers(now);
+            Advance(link, now);
+            if (link.Connection is not null && link.Queue.IsEmpty && now - link.UsedAt >= options.IdleTimeout)
+                CloseIdle(link);
+        }
+    }
+
+    /// <summary>Fails all questions, and logs and counts the unconfirmed messages.</summary>
+    public void Stop()
+    {
+        foreach (var link in roster.All.ToList())
+        {
+            Reply(link.Queue.Disconnected(), FailureCode.Timeout, "this server has ended the exchange before the answer came");
+            Reply(link.Queue.RemoveUnsent(TimeSpan.MaxValue), FailureCode.Unreachable, "this server has ended the exchange; it was not sent");
+            roster.Abandon(link, "this node is stopping");
+        }
+
+        roster.Stop();
+    }
+
+    private static void Reply(List<QueuedQuestion> questions, string code, string reason)
+    {
+        foreach (var question in questions)
+            question.Waiter.Told(ExchangeReply.Failed(code, reason));
+    }
+
+    private void SendAll()
+    {
+        foreach (var link in roster.All.ToList())
+            Advance(link, Now);
+    }
+
+    private void Advance(WorkerLink link, TimeSpan now)
+    {
+        if (link.Connection is not null)
+        {
+            if (link.Transmit(options.Node, now) is > 0 and var resent)
+                options.Counters.Add(DeliveryCount.Resent, resent);
+            return;
+        }
+
+        if (link.IsDialing || Discovery.Gateway is null || (now < link.RetryAt && !link.Queue.HasQuestions) || link.Queue.IsEmpty)
+            return;
+        link.IsDialing = true;
+        if ((HostAndPort.TryParse(link.To, out var given) ? given : Discovery.Directory.Find(link.To)) is { } address)
+            Dial(link, address);
+        else
+            Discovery.LookUp(link.To);
+    }
+
+    private void Dial(WorkerLink link, HostAndPort address) => Discovery.Gateway!.Tell(new ExchangeLinkCommands.Dial(address, link.To), self);
+
+    private void HandleLookup(long ticket, string? failure)
+    {
+        var to = roster.Complete(ticket);
+        if (to is not null && roster.Find(to) is { } link)
+            DialOrFail(link, failure);
+        SendAll();
+    }
+
+    private void DialOrFail(WorkerLink link, string? failure)
+    {
+        var listed = Discovery.Directory.FindAny(link.To);
+        if (listed is { } address)
+        {
+            // Without a leader the list can be out of date, so the worker's own address gets every second attempt.
+            Dial(link, failure is not null && link.Failures % 2 == 1 ? link.OwnAddress ?? address : address);
+            return;
+        }
+
+        var (code, reason) = failure switch
+        {
+            not null => (FailureCode.Unreachable, $"nobody says where {link.To} is: {failure}"),
+            null when Discovery.Directory.IsLost(link.To) => (FailureCode.Unreachable, $"{link.To} was lost, and the managers do not see it either"),
+            null => (FailureCode.UnknownNode, $"no worker '{link.To}' is in the fleet now, existing CshBBrain (Java) servers left out; a worker is named by its node id or by the host:port of its cluster port"),
+        };
+
+        // A worker that the leader has lost may still be running. Questions fail early unless it has been in contact since.
+        if (link.UnlistedSince > link.ContactAt)
+            Reply(link.Queue.RemoveUnsent(TimeSpan.MaxValue), code, reason);
+        if ((link.OwnAddress ?? link.ListedAddress) is { } last && !link.Queue.IsEmpty)
+            Dial(link, last);
+        else
+            Fail(link, code, reason);
+    }
+
+    private void HandleOpened(ExchangeLinkEvents.Opened opened)
+    {
+        if (roster.Find(opened.To) is not { Connection: null } link)
+        {
+            opened.Link.Tell(ExchangeLinkCommands.Close.Instance, self);
+            return;
+        }
+
+        (link.Connection, link.IsDialing, link.Failures, link.SaidGoodbye) = (opened.Link, false, 0, false);
+        link.Queue.Connected();
+        Send(link, Now);
+    }
+
+    private void HandlePeerConnected(ExchangeEvents.PeerConnected connected)
+    {
+        if (roster.Contact(connected.Node) is not { } link)
+            return;
+        (link.OwnAddress, link.RetryAt, link.SaidGoodbye) = (connected.Address, TimeSpan.Zero, false);
+        PeerConnected?.Invoke(link);
+        Advance(link, Now);
+    }
+
+    private void Fail(WorkerLink? link, string code, string reason)
+    {
+        if (link is null)
+            return;
+        var now = Now;
+        Discovery.Doubt(link.To);
+        (link.IsDialing, link.RetryAt) = (false, now + RedialInterval);
+        link.Failures++;
+        link.Queue.Stall();
+        Reply(link.Queue.RemoveUnsent(TimeSpan.MaxValue), code, reason);
+        link.CheckBarriers(now);
+    }
+
+    private void HandleEnded(ExchangeLinkEvents.Ended ended)
+    {
+        if (roster.Find(ended.To) is not { } link || !ended.Link.Equals(link.Connection))
+            return;
+        Discovery.Doubt(link.To);
+        (link.Connection, link.RetryAt) = (null, Now + TickInterval);
+        var unanswered = link.Queue.Disconnected();
+        Disconnected?.Invoke(link);
+        Reply(unanswered, FailureCode.Timeout, $"the link to {link.To} was lost before it answered ({ended.Reason}); it may have got the content");
+        Advance(link, Now);
+    }
+
+    private void HandleReply(ExchangeLinkEvents.Answered answered)
+    {
+        if (roster.Find(answered.To) is not { } link || link.Queue.Find(answered.Number) is not { } exchange)
+            return;
+
+        // The link is closing and did not send the request. It stays in flight, and is resent on the next link.
+        var reply = answered.Reply;
+        if (exchange is NumberedExchange && reply.Code == FailureCode.Unreachable)
+            return;
+        var now = link.ContactAt = Now;
+        link.Queue.Complete(answered.Number, now);
+        if (exchange is QueuedQuestion { IsAbandoned: false } question)
+            question.Waiter.Told(reply);
+        else if (exchange is NumberedExchange { IsAbandoned: false } numbered && reply.Code is not (null or FailureCode.Refused or FailureCode.Internal))
+            roster.ReportDropped(link, numbered.Count, $"the request was rejected ({reply.Code}: {reply.Reason})");
+        link.CheckBarriers(now);
+        Send(link, now);
+    }
+
+    private void Trim(WorkerLink link, TimeSpan now) => roster.ReportDropped(
+        link, link.Queue.Trim(now), "it does not answer, and worker.groups.resendTimeout or resendMemory is exceeded");
+
+    private void CloseIdle(WorkerLink link)
+    {
+        options.Log.Debug("Nothing was exchanged with {Node} for {Seconds} s: its link is closed", link.To, options.IdleTimeout.TotalSeconds);
+        link.Connection!.Tell(ExchangeLinkCommands.Close.Instance, self);
+        link.Connection = null;
+        link.Queue.Disconnected();
+    }
+}
+
+/// <summary>What <see cref="WorkerLinks"/> and <see cref="WorkerRoster"/> need.</summary>
+internal sealed record LinkOptions
+{
+    /// <summary>The node id of this worker.</summary>
+    public required string Node { get; init; }
+
+    /// <summary>Whether this worker is in no fleet.</summary>
+    public required bool IsAlone { get; init; }
+
+    /// <summary>What the numbered requests carry, for the log.</summary>
+    public required string Carries { get; init; }
+
+    /// <summary>The limits of each queue.</summary>
+    public required QueueOptions Queue { get; init; }
+
+    /// <summary>How long an unused link stays open.</summary>
+    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>The actor's clock.</summary>
+    public required Func<TimeSpan> Now { get; init; }
+
+    /// <summary>Counts resent and dropped messages.</summary>
+    public required DeliveryCounters Counters { get; init; }
+
+    /// <summary>The actor's log.</summary>
+    public required ILoggingAdapter Log { get; init; }
+
+    /// <summary>Limits repeated log lines.</summary>
+    public required LogThrottle Throttle { get; init; }
+}

@@ -1,0 +1,96 @@
+using Akka.Actor;
+using ClusterActors.Actors.Exchange;
+using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Actors.Groups;
+
+/// <summary>What the groups can be told to do.</summary>
+internal static class GroupCommands
+{
+    /// <summary>Add a client.</summary>
+    /// <param name="Group">The <see cref="GroupName"/>.</param>
+    /// <param name="Client">The client.</param>
+    /// <param name="Places">Where its membership is counted; <see langword="null"/> if it is not.</param>
+    /// <param name="Published">Called when the other workers know of the member, or have not answered in time.</param>
+    public sealed record Add(string Group, ClientHandle Client, MembershipLimit? Places, Action? Published = null) : INoSerializationVerificationNeeded;
+
+    /// <summary>Add a client, and send it what is kept of the group.</summary>
+    /// <param name="Group">The <see cref="GroupName"/>.</param>
+    /// <param name="Client">The client.</param>
+    /// <param name="Places">Where its place was taken.</param>
+    /// <param name="After">Id of the last message that it has seen; <see langword="null"/>: none.</param>
+    /// <param name="Most">How many messages it gets at most.</param>
+    /// <param name="Told">Gets, on any thread, whether the client has got all that it missed.</param>
+    public sealed record Join(string Group, ClientHandle Client, MembershipLimit Places, string? After, int Most, Action<bool> Told) : INoSerializationVerificationNeeded;
+
+    /// <summary>Remove a client.</summary>
+    /// <param name="Group">The <see cref="GroupName"/>.</param>
+    /// <param name="Client">The client.</param>
+    public sealed record Remove(string Group, ClientHandle Client) : INoSerializationVerificationNeeded;
+
+    /// <summary>Send a message to the members.</summary>
+    /// <param name="Message">The message; its group is a <see cref="GroupName"/>.</param>
+    /// <param name="Done">Called, on any thread, once it is on its way to those of this worker.</param>
+    public sealed record Send(GroupMessage Message, Action Done) : INoSerializationVerificationNeeded
+    {
+        /// <summary>The worker at which it was sent, which has told all others; <see langword="null"/>: this one.</summary>
+        public string? Origin { get; init; }
+
+        /// <summary>Its share of the budget, which the queues to other workers hold.</summary>
+        public Delivery? Delivery { get; init; }
+    }
+
+    /// <summary>Find out who the members are.</summary>
+    /// <param name="Group">The <see cref="GroupName"/>.</param>
+    /// <param name="Timeout">How long to wait for other workers.</param>
+    /// <param name="Told">Gets the answer, on any thread.</param>
+    public sealed record Count(string Group, TimeSpan Timeout, Action<GroupMembers> Told) : INoSerializationVerificationNeeded;
+}
+
+/// <summary>What groups are made of.</summary>
+internal sealed record GroupsPlan
+{
+    /// <summary>Node id of this worker.</summary>
+    public required string Node { get; init; }
+
+    /// <summary>The clients of this worker, by lane.</summary>
+    public required GroupLanes Clients { get; init; }
+
+    /// <summary>Whether the worker is in no fleet (<c>clustersSwitch = 0</c>).</summary>
+    public bool IsAlone { get; init; }
+
+    /// <summary>The exchange actor, which receives what other workers send and calls the handler.</summary>
+    public required IActorRef Exchange { get; init; }
+
+    /// <summary>Whether business code of workers of version 0.5, which know no groups, is handed what is sent to groups.</summary>
+    public bool TellsOldHandlers { get; init; }
+
+    /// <summary>Bytes that fit into one message between workers.</summary>
+    public required int MostBytes { get; init; }
+
+    /// <summary>Messages that are kept of each group: <c>worker.groups.keepMessages</c>.</summary>
+    public required int KeptPerGroup { get; init; }
+
+    /// <summary>Memory for all that is kept: <c>worker.groups.keepMemory</c>.</summary>
+    public required long KeptBytes { get; init; }
+
+    /// <summary><c>worker.groups.resendTimeout</c>.</summary>
+    public required TimeSpan ResendTimeout { get; init; }
+
+    /// <summary><c>worker.groups.resendMemory</c>.</summary>
+    public required long ResendMemory { get; init; }
+
+    /// <summary>Whether members that have missed messages are disconnected: <c>worker.groups.closeOnGap</c>.</summary>
+    public required bool CloseOnGap { get; init; }
+
+    /// <summary>Limits what the handler sends. It is closed when the actor stops.</summary>
+    public SendBudget Budget { get; } = new();
+
+    /// <summary>Counts refused, resent and dropped messages, and gaps.</summary>
+    public required DeliveryCounters Counters { get; init; }
+
+    /// <summary>Clock.</summary>
+    public required TimeProvider Time { get; init; }
+}

@@ -1,0 +1,271 @@
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Exchange;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Actors.Groups;
+
+/// <summary>
+/// Tells the other workers which groups are wanted here, and lets a join wait until they know. Each worker has one such
+/// request in flight, so the changes of many joins share a request. Used by one actor.
+/// </summary>
+internal sealed class InterestPublisher
+{
+    /// <summary>The pause between two updates is over.</summary>
+    public sealed record PauseOver : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        /// <summary>The only instance.</summary>
+        public static PauseOver Instance { get; } = new();
+    }
+
+    private readonly record struct Waiter(LocalGroup? Group, long DueTick, Action Callback);
+
+    // Two seconds. Counted in ticks, so that the wait also ends when the node's clock is a test's, or the process was frozen.
+    private const int WaitTicks = 8;
+
+    // Updates that joins may send without waiting for the pause.
+    private const int UrgentRequestsPerPause = 64;
+
+    private static readonly TimeSpan UpdatePause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan UpdatePausePerPeer = TimeSpan.FromMilliseconds(0.5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+
+    // A worker of version 0.5 may have been upgraded by then.
+    private static readonly TimeSpan OldWorkerInterval = TimeSpan.FromSeconds(60);
+
+    private readonly Queue<Waiter> _waiters = [];
+    private readonly GroupsPlan _plan;
+    private readonly LinkOptions _options;
+    private readonly GroupFleet _fleet;
+    private readonly WorkerDiscovery _discovery;
+    private readonly ITimerScheduler _timers;
+    private long _ticks;
+    private long? _onSinceTick;
+    private bool _isFleetKnown;
+    private bool _isPaused;
+    private int _requestsInPause;
+
+    public InterestPublisher(GroupsPlan plan, LinkOptions options, GroupFleet fleet, WorkerDiscovery discovery, ITimerScheduler timers)
+    {
+        (_plan, _options, _fleet, _discovery, _timers) = (plan, options, fleet, discovery, timers);
+        _isFleetKnown = plan.IsAlone;
+    }
+
+    /// <summary>Raised when a worker reports that it withheld messages from members here.</summary>
+    public event Action<string, GroupContent.Gap>? GapFound;
+
+    /// <summary>Raised when a worker stops answering.</summary>
+    public event Action? PeerSilent;
+
+    private bool IsOn => _onSinceTick is not null;
+
+    /// <summary>Starts publishing. A worker that has no users and uses no groups opens no links for them.</summary>
+    public void TurnOn()
+    {
+        if (IsOn || _plan.IsAlone)
+            return;
+        _onSinceTick = _ticks;
+        FindFleet();
+    }
+
+    /// <summary>Calls back when the other workers know that a group is wanted here, or after two seconds.</summary>
+    /// <param name="group">The group; <see langword="null"/> to wait only until the workers are known.</param>
+    /// <param name="callback">The callback.</param>
+    public void WhenPublished(LocalGroup? group, Action callback)
+    {
+        if (IsPublished(group))
+        {
+            Complete(group, callback);
+            return;
+        }
+
+        _waiters.Enqueue(new Waiter(group, _ticks + WaitTicks, callback));
+        Publish();
+    }
+
+    /// <summary>Sends the changes, unless an update was sent a moment ago and no join is waiting.</summary>
+    public void Publish()
+    {
+        if (!IsOn || (_isPaused && (_waiters.Count == 0 || _requestsInPause >= UrgentRequestsPerPause)))
+            return;
+        var before = _requestsInPause;
+        foreach (var peer in _fleet.Peers)
+        {
+            if (peer.Teller.HasNews && Update(peer))
+                _requestsInPause++;
+        }
+
+        if (_isPaused || _requestsInPause == before)
+            return;
+        _isPaused = true;
+        _timers.StartSingleTimer(nameof(PauseOver), PauseOver.Instance, UpdatePause + (UpdatePausePerPeer * _fleet.Peers.Count));
+    }
+
+    /// <summary>Handles <see cref="PauseOver"/>.</summary>
+    public void EndPause()
+    {
+        (_isPaused, _requestsInPause) = (false, 0);
+        Publish();
+    }
+
+    /// <summary>A worker has connected to this one, so it is worth trying again immediately.</summary>
+    public void Retry(GroupPeer peer)
+    {
+        (peer.IsSilent, peer.PausedUntil, peer.HeartbeatAt) = (false, TimeSpan.Zero, TimeSpan.Zero);
+        if (IsOn)
+            Update(peer);
+    }
+
+    /// <summary>Sends heartbeats and ends the waits that have timed out.</summary>
+    public void Tick()
+    {
+        _ticks++;
+        if (!IsOn)
+            return;
+        if (!_isFleetKnown)
+            FindFleet();
+        var now = _options.Now();
+        foreach (var peer in _fleet.Peers)
+        {
+            if (now >= peer.HeartbeatAt)
+                Update(peer);
+        }
+
+        CompleteWaiters();
+    }
+
+    /// <summary>Ends all waits.</summary>
+    public void Stop()
+    {
+        _onSinceTick = null;
+        while (_waiters.TryDequeue(out var waiter))
+            waiter.Callback();
+    }
+
+    private void FindFleet()
+    {
+        if (_ticks - _onSinceTick >= WaitTicks)
+        {
+            if (!_fleet.IsKnown)
+                _options.Log.Warning("No manager has listed the other workers: groups and users reach only workers that connect to this one");
+            _isFleetKnown = true;
+            return;
+        }
+
+        if (_discovery.IsRefreshing && _ticks != _onSinceTick)
+            return;
+        _discovery.Refresh(_options.Now());
+        _discovery.WhenRefreshed(() =>
+        {
+            _isFleetKnown |= _discovery.Directory.ToldAt is not null;
+            Publish();
+            CompleteWaiters();
+        });
+    }
+
+    private static bool Lacks(GroupPeer peer, LocalGroup group) => peer.KnowsGroups != false && peer.Teller.ToldVersion < group.WantedSince;
+
+    private bool IsPublished(LocalGroup? group)
+    {
+        if (group is null)
+            return _isFleetKnown;
+        foreach (var peer in _fleet.Peers)
+        {
+            if (!peer.IsSilent && Lacks(peer, group))
+                return false;
+        }
+
+        return _isFleetKnown;
+    }
+
+    private void CompleteWaiters()
+    {
+        while (_waiters.TryPeek(out var next) && (_ticks >= next.DueTick || IsPublished(next.Group)))
+            Complete(_waiters.Dequeue().Group, next.Callback);
+    }
+
+    private void Complete(LocalGroup? group, Action callback)
+    {
+        foreach (var peer in _fleet.Peers)
+        {
+            if (group is null || !Lacks(peer, group))
+                continue;
+            MarkSilent(peer);
+            peer.LateJoins ??= new LateJoins(peer.ConfirmedAt, new GroupSet(_plan.MostBytes));
+            peer.LateJoins.Groups.Add(GroupCodec.Hash(group.Name));
+            peer.LateJoins.Version = Math.Max(peer.LateJoins.Version, group.WantedSince);
+        }
+
+        callback();
+    }
+
+    private void MarkSilent(GroupPeer peer)
+    {
+        if (peer.IsSilent)
+            return;
+        peer.IsSilent = true;
+        PeerSilent?.Invoke();
+    }
+
+    private bool Update(GroupPeer peer)
+    {
+        var now = _options.Now();
+        if (peer.Teller.IsUnderWay || now < peer.PausedUntil)
+            return false;
+        peer.HeartbeatAt = now + GroupFleet.HeartbeatInterval;
+        _fleet.Ask(peer, peer.Teller.Next(), RequestTimeout, reply => HandleReply(peer, reply));
+        return true;
+    }
+
+    private void HandleReply(GroupPeer peer, ExchangeReply reply)
+    {
+        var now = _options.Now();
+        peer.Teller.Answered(reply.IsAnswered);
+        if (reply.IsAnswered || reply.Code == FailureCode.Conflict)
+        {
+            peer.IsSilent = false;
+            _fleet.SetKnowsGroups(peer, true);
+            if (reply.IsAnswered)
+                Confirmed(peer, now);
+            if (peer.Teller.IsTellingAll || !reply.IsAnswered)
+                Update(peer);
+        }
+        else if (reply.Code is FailureCode.BadRequest or FailureCode.UnknownAction)
+        {
+            if (peer.KnowsGroups != false)
+                _options.Log.Info("{Node} knows no groups, which came with version 0.6: its clients are in none", peer.Node);
+            _fleet.SetKnowsGroups(peer, false);
+            peer.HeartbeatAt = peer.PausedUntil = now + OldWorkerInterval;
+        }
+        else
+        {
+            _options.Log.Debug("Groups: {Node} does not answer: {Reason}", peer.Node, reply.Reason);
+            MarkSilent(peer);
+            peer.HeartbeatAt = peer.PausedUntil = now + RetryInterval;
+        }
+
+        CompleteWaiters();
+        Publish();
+    }
+
+    /// <summary>Asks a worker that answers again whether it has withheld messages from those who joined meanwhile.</summary>
+    private void Confirmed(GroupPeer peer, TimeSpan now)
+    {
+        peer.ConfirmedAt = now;
+        if (peer.LateJoins is not { IsAsked: false } late || peer.Teller.ToldVersion < late.Version)
+            return;
+        late.IsAsked = true;
+        var version = late.Version;
+        _fleet.Ask(peer, new GroupContent.Withheld(WireAge.Of(now - late.Since), late.Groups.IsAll, late.Groups.Hashes), RequestTimeout, reply =>
+        {
+            // Version 0.6 rejects the question as out of range. After any other failure it is repeated.
+            late.IsAsked = false;
+            if ((reply.IsAnswered || reply.Code == FailureCode.OutOfRange) && late.Version == version)
+                peer.LateJoins = null;
+            if (reply.Answer is { } answer && GroupCodec.Read(answer.Payload) is GroupContent.Gap gap && (gap.IsAll || !gap.Groups.IsEmpty))
+                GapFound?.Invoke(peer.Node, gap);
+        });
+    }
+}

@@ -1,0 +1,22 @@
+namespace ClusterActors.Actors.Worker;
+
+/// <summary>
+/// Describes messages from another worker that may never arrive at this one. See <see cref="IBusinessHandler.OnMessageGap"/>.
+/// </summary>
+public sealed record MessageGap
+{
+    /// <summary>The node id of the worker that sent the messages.</summary>
+    public required string From { get; init; }
+
+    /// <summary>The affected groups that have members at this worker, in ordinal order.</summary>
+    public IReadOnlyList<string> Groups { get; init; } = [];
+
+    /// <summary>The affected users that are connected to this worker, in ordinal order.</summary>
+    public IReadOnlyList<string> Users { get; init; } = [];
+
+    /// <summary>
+    /// Whether messages of <see cref="IBusinessHost.TellWorkers"/> or <see cref="IBusinessHost.SendToFleet"/> are missing.
+    /// No client is disconnected for these.
+    /// </summary>
+    public bool Broadcasts { get; init; }
+}

@@ -1,0 +1,25 @@
+using ClusterActors.Actors.Groups;
+using ClusterActors.Actors.Tests.Worker.Chat;
+
+namespace ClusterActors.Actors.Tests.Groups;
+
+public class MembershipLimitSpecs
+{
+    [Fact]
+    public void Only_real_memberships_count()
+    {
+        var (limit, ann, bo) = (new MembershipLimit(perClient: 2, total: 3), new ChatClient(1), new ChatClient(2));
+        foreach (var group in new[] { "a", "b", "a", "b" })
+            limit.Take(ann, group);
+        limit.Take(bo, "a");
+        limit.Free(bo, "never joined");
+
+        Assert.Contains("perClient", Assert.Throws<InvalidOperationException>(() => limit.Take(ann, "c")).Message, StringComparison.Ordinal);
+        Assert.Contains("memberships", Assert.Throws<InvalidOperationException>(() => limit.Take(bo, "c")).Message, StringComparison.Ordinal);
+        limit.Free(ann, "a");
+        limit.Take(ann, "c");
+        Assert.Equal(3, limit.Taken);
+        limit.FreeAll(ann);
+        Assert.Equal(1, limit.Taken);
+    }
+}

@@ -1,0 +1,34 @@
+using System.Text;
+using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Actors.Tests.Groups;
+
+/// <summary>A worker that chats with one of version 0.5, which the test plays.</summary>
+public sealed class OlderWorkerSpecs
+{
+    [Fact]
+    public async Task A_worker_that_knows_no_groups_gets_the_chat_in_its_handler()
+    {
+        using var port = TcpPort.Open();
+        await using var node = await TestNode.StartAsync("node = w-1, worker.handler = chat");
+        using var reports = await FramePeer.OpenAsync(node.ClusterPort);
+        await reports.AskAsync($"action=31&seq=1&node=old&stream=1&address=127.0.0.1:{port.Port}&content=");
+        using var client = await FramePeer.UpgradeAsync(node.BusinessPort);
+        await client.SendAsync(Wire.Masked("op=enter&room=tea&name=ann"), Wire.Masked("op=say&text=hello"));
+
+        using var old = new FramePeer(await port.AcceptAsync());
+        await ManagerStub.AnswerAsync(old.Tcp, await ManagerStub.ReadRequestAsync(old.Tcp), null);
+        List<string> heard = [];
+        while (heard.Count < 2)
+        {
+            var frame = await old.ReadAsync();
+            if (frame.Opcode == Wire.BinaryOpcode && ExchangeCodec.TryReadBinary(frame.Payload, out var groups, out _))
+                await old.SendTextAsync($"action=2000&seq={groups!.Seq}&code=bad-request&msg=for must be handler, clients or entries");
+            else if (frame.Opcode == Wire.TextOpcode && MessageReader.TryRead(frame.Payload, out var message, out _))
+                heard.Add(Encoding.UTF8.GetString(((ExchangeRequest)message!).Content.Span));
+        }
+
+        Assert.Equal(["came", "said"], heard.Select(line => new Parameters(line)["event"]));
+    }
+}
