@@ -53,10 +53,17 @@ internal static class WorkerRegistration
         var dispatchers = ClientDispatcher.For(handler, settings.Worker.Execution);
         var host = parts.Host;
         host.Store = data;
+        var (budget, counters) = (new SendBudget(), new DeliveryCounters());
+        NodeInstruments.ShowDelivery(metrics.Meter, counters);
         var exchange = system.ActorOf(
             ExchangeActor.Props(new ExchangePlan
             {
                 Node = settings.Node,
+                IsAlone = !settings.ClustersSwitch,
+                Budget = budget,
+                Counters = counters,
+                ResendTimeout = settings.Worker.Groups.ResendTimeout,
+                ResendMemory = settings.Worker.Groups.ResendMemory,
                 Handler = handler,
                 Failures = failures,
                 ToClients = host.Publish,
@@ -65,8 +72,8 @@ internal static class WorkerRegistration
                 Time = time,
             }),
             "exchange");
-        host.Exchange = new ExchangeDoor(exchange);
-        host.Door = StartGroups(system, settings, handler, exchange, new GroupLanes(loops, hubs), order, time);
+        host.Exchange = new ExchangeDoor(exchange, budget, counters);
+        host.Door = StartGroups(system, settings, handler, exchange, new GroupLanes(loops, hubs), counters, order, time);
         handler.Start(host);
         var gatekeeper = GatekeeperOf(system, settings, handler, log, time);
         var plan = new WorkerPlan(
@@ -87,7 +94,7 @@ internal static class WorkerRegistration
             system.ActorOf(ProcessorActor.Props(() => loops.Rounds, new ProcessorLatency()), "processors");
         var search = system.ActorOf(ClientSearchActor.Props(loops, hubs, gateway.MaxMessageBytes / 2), "clients");
         var actor = system.ActorOf(WorkerActor.Props(plan, threads, startup), "worker");
-        List<(string, Func<Task>)> outputs = [("messages to other workers", () => Task.CompletedTask)];
+        List<(string, Func<Task>)> outputs = [("messages to other workers", host.Door.FlushAsync)];
         if (data is not null)
             outputs.Add(("writes", () => DataExtensions.WriteAsync(data, PrimaryWrite.Barrier)));
         return (new LeavingWorker(actor, work, outputs), exchange, search);
@@ -124,25 +131,28 @@ internal static class WorkerRegistration
     }
 
     private static GroupDoor StartGroups(
-        ActorSystem system, NodeSettings settings, IBusinessHandler handler, IActorRef exchange, GroupLanes clients, DeliveryOrder order, TimeProvider time)
+        ActorSystem system, NodeSettings settings, IBusinessHandler handler, IActorRef exchange, GroupLanes clients, DeliveryCounters counters, DeliveryOrder order, TimeProvider time)
     {
         var (bounds, mostBytes) = (settings.Worker.Groups, settings.Connection.MaxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, settings.Connection.MaxMessageBytes / 2));
-        var groups = system.ActorOf(
-            GroupsActor.Props(new GroupsPlan
-            {
-                Node = settings.Node,
-                Clients = clients,
-                IsAlone = !settings.ClustersSwitch,
-                Exchange = exchange,
-                TellsOldHandlers = handler is ChatHandler,
-                MostBytes = mostBytes,
-                KeptPerGroup = bounds.KeepMessages,
-                KeptBytes = bounds.KeepMemory,
-                Time = time,
-            }),
-            "groups");
+        var plan = new GroupsPlan
+        {
+            Node = settings.Node,
+            Clients = clients,
+            IsAlone = !settings.ClustersSwitch,
+            Exchange = exchange,
+            TellsOldHandlers = handler is ChatHandler,
+            MostBytes = mostBytes,
+            KeptPerGroup = bounds.KeepMessages,
+            KeptBytes = bounds.KeepMemory,
+            ResendTimeout = bounds.ResendTimeout,
+            ResendMemory = bounds.ResendMemory,
+            CloseOnGap = bounds.CloseOnGap,
+            Counters = counters,
+            Time = time,
+        };
+        var groups = system.ActorOf(GroupsActor.Props(plan), "groups");
         order.RunWithGroups = action => groups.Tell(new GroupCommands.RunInOrder(action), ActorRefs.NoSender);
-        return new GroupDoor(groups, new MembershipLimit(bounds.PerClient, bounds.Memberships), mostBytes, order);
+        return new GroupDoor(groups, new MembershipLimit(bounds.PerClient, bounds.Memberships), plan, order);
     }
 
     /// <summary>Business code may take its time, but a client waits for its answer no longer than it may take for the handshake.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using ClusterActors.Actors.Backup;
+using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Manager;
@@ -43,6 +44,7 @@ internal static class NodeInstruments
         (ClientCount.ClosedByHandler, "handler"),
         (ClientCount.ClosedForFailure, "handler_failure"),
         (ClientCount.ClosedLeaving, "leaving"),
+        (ClientCount.ClosedForGap, "message_gap"),
     ];
 
     private static readonly (ServerState State, string Name)[] ServerStates =
@@ -98,6 +100,15 @@ internal static class NodeInstruments
         meter.CreateObservableUpDownCounter("clusteractors.worker_thread.count", () => worker.Threads.Count, "{thread}", "Threads for business code that may block.");
         meter.CreateObservableUpDownCounter("clusteractors.handler.queue.length", () => worker.Threads.Waiting, "{client}", "Clients whose messages wait for a worker thread, or are handled there.");
         meter.CreateObservableGauge("clusteractors.worker.draining", () => worker.Readiness.WhyNot is null ? 0 : 1, unit: null, "1 while no new clients are wanted here: the worker drains, leaves or takes no writes.");
+    }
+
+    /// <summary>Shows the messages between workers that did not take the normal path.</summary>
+    public static void ShowDelivery(Meter meter, DeliveryCounters counters)
+    {
+        meter.CreateObservableCounter("clusteractors.delivery.refused_messages", () => counters[DeliveryCount.Refused], "{message}", "Sends to groups, users or all workers that returned false.");
+        meter.CreateObservableCounter("clusteractors.delivery.resent_messages", () => counters[DeliveryCount.Resent], "{message}", "Messages sent to another worker again after a link was lost.");
+        meter.CreateObservableCounter("clusteractors.delivery.dropped_messages", () => counters[DeliveryCount.Dropped], "{message}", "Messages for another worker that were given up unconfirmed.");
+        meter.CreateObservableCounter("clusteractors.delivery.gaps", () => counters[DeliveryCount.Gaps], "{gap}", "Gaps in the messages from other workers.");
     }
 
     /// <summary>Shows what a manager has; nothing while the node is none.</summary>

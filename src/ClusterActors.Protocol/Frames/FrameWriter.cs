@@ -199,6 +199,9 @@ public static class CloseCode
     /// <summary>The server is overloaded. Reconnect later.</summary>
     public const int TryAgainLater = 1013;
 
+    /// <summary>Messages for the client were lost between servers. Reconnect and catch up.</summary>
+    public const int MessageGap = 3010;
+
     /// <summary>Returns whether the code is allowed in a close frame (RFC 6455 section 7.4).</summary>
     public static bool MayBeSent(int code) => code is (>= 1000 and <= 1003) or (>= 1007 and <= 1014) or (>= 3000 and <= 4999);
 }

@@ -25,7 +25,8 @@ public sealed record FleetEvent(long TimeMs, FleetEventKind Kind, string Node, s
     public string? By { get; init; }
 
     /// <summary>When it happened.</summary>
-    public DateTimeOffset At => DateTimeOffset.FromUnixTimeMilliseconds(TimeMs);
+    public DateTimeOffset At => DateTimeOffset.FromUnixTimeMilliseconds(
+        Math.Clamp(TimeMs, DateTimeOffset.MinValue.ToUnixTimeMilliseconds(), DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
 }
 
 /// <summary>The type of a <see cref="FleetEvent"/> (PROTOCOL.md section 4.3).</summary>

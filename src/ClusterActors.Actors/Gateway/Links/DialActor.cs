@@ -178,13 +178,15 @@ internal sealed class PeerLinksActor : UntypedActor
                     dial.Address,
                     (connection, dialer) => PeerLinkActor.Props(connection, settings, dial, owner, dialer),
                     reason => owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason)),
+                    MostLinks,
                     dial.IsForReserved);
                 break;
             case ExchangeLinkCommands.Dial dial:
                 Dial(
                     dial.Address,
                     (connection, dialer) => ExchangeLinkActor.Props(connection, settings, dial.To, owner, dialer),
-                    reason => owner.Tell(new ExchangeLinkEvents.Failed(dial.To, reason)));
+                    reason => owner.Tell(new ExchangeLinkEvents.Failed(dial.To, reason)),
+                    2 * MostLinks); // one link for the exchange, one for groups
                 break;
             case LinkEvents.Opened:
                 _links[Sender] = null;
@@ -199,10 +201,10 @@ internal sealed class PeerLinksActor : UntypedActor
         }
     }
 
-    private void Dial(HostAndPort address, Func<Connection, IActorRef, Props> link, Action<string> fail, bool isForReserved = false)
+    private void Dial(HostAndPort address, Func<Connection, IActorRef, Props> link, Action<string> fail, int maxLinks, bool isForReserved = false)
     {
-        if (_links.Count >= MostLinks)
-            fail($"this server has dialed {MostLinks} links to other workers already, the most it may have");
+        if (_links.Count >= maxLinks)
+            fail($"this server has dialed {maxLinks} links to other workers already, the most it may have");
         else
             _links.Add(Context.ActorOf(DialActor.Props(address, link, _plan, isForReserved)), fail);
     }
