@@ -1,25 +1,15 @@
-using System.Collections.Immutable;
-using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Exchange;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Membership;
-using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
-using ClusterActors.Store.Entries;
-using ClusterActors.Transport.Loops;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -34,8 +24,6 @@ public static class NodeRegistration
     /// the one that it is added to may have any name.
     /// </summary>
     public const string SystemName = "cluster-actors";
-
-    private const string AkkaReference = "ClusterActors.reference-akka.hocon";
 
     private static readonly Config HostLog = ConfigurationFactory.ParseString($"akka.loggers = [\"{typeof(HostLogger).FullName}, ClusterActors.Actors\"]");
 
@@ -156,7 +144,7 @@ public static class NodeRegistration
         var (ofNode, ofMembership) = settings.JoinsAkkaCluster ? AkkaClusterConfig.Divide(akka) : (akka, Config.Empty);
         return builder
             .AddHocon(settings.Log.IsJson ? JsonLog : Config.Empty, HoconAddMode.Append)
-            .AddHocon(ReadAkkaReference(), HoconAddMode.Append)
+            .AddHocon(AkkaReference.Read(), HoconAddMode.Append)
             .AddSetup(new NodeSetup(settings, handler?.Type, stores, time))
             .WithActors(StartAsync)
             .AddHocon(ofNode, HoconAddMode.Prepend);
@@ -177,176 +165,7 @@ public static class NodeRegistration
 
             if (created is not { UsesData: true })
                 stores.Own.Refuse(DataRefusal.Unavailable("this node has no store; it needs a worker whose handler returns true from UsesData"));
-            Start(system, registry, settings, ofMembership, startup, created, stores, time);
+            NodeStart.Run(system, registry, settings, ofMembership, startup, created, time);
         }
-    }
-
-    private static void Start(
-        ActorSystem system,
-        IActorRegistry registry,
-        NodeSettings settings,
-        Config akka,
-        Startup startup,
-        IBusinessHandler? handler,
-        OriginStores stores,
-        TimeProvider time)
-    {
-        var file = KeptChanges.FileOf(settings);
-        var changes = WorkerChanges.None;
-        MembershipSystem? member = null;
-        try
-        {
-            if (handler is { UsesData: true })
-                EntryStore.CheckLibrary();
-            if (settings.JoinsAkkaCluster)
-            {
-                member = new MembershipSystem(system, settings, akka);
-                startup.AkkaPort = member.Port;
-                system.RegisterOnTermination(member.Dispose);
-            }
-
-            if (settings.ClustersSwitch || handler is { UsesData: true })
-            {
-                var folder = NodeFolderLock.Acquire(settings.DataDirectory, settings.Node, system.Log);
-                system.RegisterOnTermination(folder.Dispose);
-            }
-
-            if (file is not null)
-            {
-                changes = file.Load(SettingsMapping.ToLimits(settings.Worker), settings.ClustersSwitch ? settings.ClustersPort : 0);
-                settings = KeptChanges.Over(settings, changes, file, system.Log);
-                startup.ExpectBusinessPorts(settings.Ports.Count);
-            }
-        }
-        catch (Exception failure) when (failure is StartupException or EntriesLibraryException)
-        {
-            startup.Failed(failure.Message);
-            return;
-        }
-
-        LogThrottle.Install(system, time);
-        var metrics = NodeMetrics.Install(system, settings.Node);
-        var gatewaySettings = SettingsMapping.ToGateway(settings);
-        var loops = NodeParts.Of(system).Loops;
-        var io = system.ActorOf(
-            IoActor.Props(
-                loops, SettingsMapping.ReaderWriters(settings), SettingsMapping.ToEngine(settings.Connection.Engine), time, reserves: handler is { UsesData: true }),
-            "io");
-        registry.Register<IoActor>(io);
-        system.ActorOf(HeapActor.Props(), "heap");
-        if (gatewaySettings.BusinessTls is { All.Count: > 0 } tls)
-            system.ActorOf(CertificateActor.Props(tls.All, time), "certificates");
-
-        var gate = new LeadershipGate(BootClock.Instance);
-        var origins = new OriginStatusTable();
-        NodeInstruments.ShowNode(metrics.Meter, SettingsMapping.ToFigures(loops, gatewaySettings.BusinessTls, time));
-        IActorRef? worker = null, commands = null, authority = null, backup = null, exchange = null, clients = null;
-        LeavingWorker? leaving = null;
-        if (settings.RunsWorker)
-        {
-            backup = handler!.UsesData ? WorkerRegistration.StartBackup(system, settings, stores, origins, io, startup, time) : null;
-            (leaving, exchange, clients) = WorkerRegistration.StartWorker(
-                system, settings, gatewaySettings, handler, handler.UsesData ? stores.Own : null, io, loops, backup, startup, time);
-            worker = leaving.Actor;
-            registry.Register<WorkerActor>(worker);
-        }
-
-        if (worker is not null && settings.ClustersSwitch)
-        {
-            commands = WorkerRegistration.StartCommands(system, settings, worker, backup, exchange!, clients!, io, loops, file, changes, time, gate);
-            registry.Register<CommandActor>(commands);
-        }
-
-        // A worker becomes a manager when authority is handed over to it.
-        var manager = new ManagerOnDemand(() => system.ActorOf(
-            ManagerActor.Props(SettingsMapping.ToManager(settings), time, Random.Shared, gate, authority!), "manager"));
-        if (settings.ClustersSwitch)
-        {
-            authority = system.ActorOf(LeadershipActor.Props(SettingsMapping.ToAuthority(settings, manager, commands, gate)), "authority");
-            registry.Register<LeadershipActor>(authority);
-            NodeInstruments.ShowManager(metrics.Meter, metrics.Manager);
-            NodeInstruments.ShowAuthority(metrics.Meter, gate);
-        }
-
-        if (settings.RunsManager)
-            registry.Register<ManagerActor>(manager.Begin());
-
-        var cluster = new LivingCluster();
-        var links = new ConnectionLimit(settings.Links.MaxCount) { RollCall = new RollCall(loops, time) };
-        var portalClients = new ConnectionLimit(settings.Worker.MaxClientCount) { RollCall = new RollCall(loops, time) };
-        var gateway = system.ActorOf(
-            GatewayActor.Props(new GatewayPlan(
-                gatewaySettings, io, loops, links, portalClients, manager, startup, time, Random.Shared, gate, authority, cluster, backup, exchange)),
-            "gateway");
-        registry.Register<GatewayActor>(gateway);
-        backup?.Tell(new BackupCommands.Begin(gateway));
-        exchange?.Tell(new ExchangeCommands.Begin(gateway));
-
-        IActorRef? membership = null;
-        if (member is not null)
-        {
-            var joining = MembershipActor.Props(gateway, manager, cluster, () => gate.Epoch is not null, time);
-            membership = system.ActorOf(MembershipSystemActor.Props(startup, () => member.Create(joining), time), "membership");
-            registry.Register<MembershipSystemActor>(membership);
-        }
-
-        if (worker is not null && commands is not null)
-        {
-            var reporter = system.ActorOf(
-                MetricsReporterActor.Props(
-                    SettingsMapping.ToReporter(settings),
-                    MachineSampler.Create(time),
-                    worker,
-                    gateway,
-                    commands,
-                    gate,
-                    manager,
-                    origins),
-                "metrics-reporter");
-            registry.Register<MetricsReporterActor>(reporter);
-        }
-
-        Leave.Register(system, io, authority, gateway, leaving, membership, loops);
-    }
-
-    /// <summary>What a node sets in the configuration of Akka itself, below what its user sets.</summary>
-    internal static Config ReadAkkaReference()
-    {
-        using var resource = typeof(NodeRegistration).Assembly.GetManifestResourceStream(AkkaReference)
-            ?? throw new InvalidOperationException($"The assembly lacks {AkkaReference}.");
-        using var reader = new StreamReader(resource);
-        return ConfigurationFactory.ParseString(reader.ReadToEnd());
-    }
-}
-
-/// <summary>
-/// What becomes of a duty at the top of the node (<c>/user/manager</c>, <c>/user/worker</c>, ...) that fails at a message: it goes on
-/// with the state it had, so that one bad message does not empty a registry or close a port. One that cannot start is stopped.
-/// </summary>
-public sealed class DutySupervision : SupervisorStrategyConfigurator
-{
-    /// <inheritdoc/>
-    public override SupervisorStrategy Create() =>
-        new OneForOneStrategy(failure => failure is ActorInitializationException ? Directive.Stop : Directive.Resume);
-}
-
-/// <summary>
-/// The manager of a node, if it has one: from its start on by its role, or since management authority was handed over to it. Safe to share.
-/// </summary>
-/// <param name="start">Starts the manager; called at most once.</param>
-internal sealed class ManagerOnDemand(Func<IActorRef> start)
-{
-    private IActorRef? _manager;
-
-    /// <summary>The manager; null while this node is none.</summary>
-    public IActorRef? Current => Volatile.Read(ref _manager);
-
-    /// <summary>Begins to manage, if this node does not yet. To be called by one thread at a time.</summary>
-    /// <returns>The manager.</returns>
-    public IActorRef Begin()
-    {
-        if (_manager is null)
-            Volatile.Write(ref _manager, start());
-        return _manager!;
     }
 }

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors;
 

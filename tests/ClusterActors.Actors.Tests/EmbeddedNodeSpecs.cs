@@ -5,6 +5,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.TestSupport;
 using ClusterActors.Transport.Loops;

@@ -6,7 +6,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Backup;

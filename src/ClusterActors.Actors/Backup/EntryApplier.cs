@@ -1,5 +1,4 @@
 using System.Runtime.ExceptionServices;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 

@@ -5,7 +5,6 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;

@@ -5,7 +5,7 @@ using Akka.Event;
 using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;

@@ -1,8 +1,5 @@
 using System.Net;
 using ClusterActors.Actors.Gateway.Certificates;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Access;
 
 namespace ClusterActors.Actors.Configuration;

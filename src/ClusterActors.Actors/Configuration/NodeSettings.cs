@@ -1,8 +1,5 @@
 using System.Net;
 using Akka.Configuration;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Actors.Configuration;
@@ -208,7 +205,7 @@ public sealed record AuthorityLeaseSettings
 
     internal static AuthorityLeaseSettings Read(SettingsReader reader) => reader.Complete(new AuthorityLeaseSettings
     {
-        Lease = reader.Time("lease", LeadershipSettings.MinLease, LeadershipSettings.MaxLease),
+        Lease = reader.Time("lease", LeadershipLimits.MinLease, LeadershipLimits.MaxLease),
     });
 }
 

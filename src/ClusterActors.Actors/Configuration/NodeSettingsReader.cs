@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using ClusterActors.Actors.Configuration.Hocon;
-using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Configuration;
 

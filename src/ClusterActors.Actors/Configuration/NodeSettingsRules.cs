@@ -1,7 +1,3 @@
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Rules;
-
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>Which values go together; each alone is good already.</summary>
@@ -91,12 +87,12 @@ internal static class NodeSettingsRules
         }
 
         var voters = settings.Voters.Count();
-        if (voters > VoterSet.MaxVoters)
+        if (voters > LeadershipLimits.MaxVoters)
         {
             refuse(
-                settings.ClustersServer.Count > VoterSet.MaxVoters ? "clustersServer" : "clustersWitness",
-                $"together with {(settings.ClustersServer.Count > VoterSet.MaxVoters ? "clustersWitness" : "clustersServer")} these are {voters} that vote",
-                $"at most {VoterSet.MaxVoters}; 1, 3 or 5 are best",
+                settings.ClustersServer.Count > LeadershipLimits.MaxVoters ? "clustersServer" : "clustersWitness",
+                $"together with {(settings.ClustersServer.Count > LeadershipLimits.MaxVoters ? "clustersWitness" : "clustersServer")} these are {voters} that vote",
+                $"at most {LeadershipLimits.MaxVoters}; 1, 3 or 5 are best",
                 "clustersServer",
                 "clustersWitness");
         }

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Logs;
@@ -90,6 +89,9 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
                 break;
             case ExchangeCommands.Publish publish:
                 Publish(publish);
+                break;
+            case ExchangeCommands.RefreshWorkers refresh:
+                _links.RefreshWorkers(refresh.Done);
                 break;
             case ExchangeCommands.Flush flush:
                 _links.Flush(flush.Done);
@@ -232,6 +234,10 @@ internal static class ExchangeCommands
     /// <param name="Delivery">Its share of the budget. The actor releases one hold.</param>
     public sealed record Publish(ExchangeMessage Message, ExchangeUse Use, Delivery Delivery) : INoSerializationVerificationNeeded;
 
+    /// <summary>Ask the leader for the list of workers, and call back when that has succeeded or failed.</summary>
+    /// <param name="Done">The callback.</param>
+    public sealed record RefreshWorkers(Action Done) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     /// <summary>Call back when every other worker has confirmed the messages accepted so far, or has stalled.</summary>
     /// <param name="Done">The callback.</param>
     public sealed record Flush(Action Done) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -239,28 +245,6 @@ internal static class ExchangeCommands
     /// <summary>Call <see cref="IBusinessHandler.OnMessageGap"/>.</summary>
     /// <param name="Gap">Its argument.</param>
     public sealed record NotifyHandler(MessageGap Gap) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-}
-
-/// <summary>What the exchange of business data tells others.</summary>
-internal static class ExchangeEvents
-{
-    /// <summary>Another worker of the fleet has opened a link to this one.</summary>
-    /// <param name="Node">Its node id.</param>
-    /// <param name="Address">Its cluster port.</param>
-    public sealed record PeerConnected(string Node, HostAndPort Address) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    /// <summary>A worker has closed the link to it with "going away".</summary>
-    /// <param name="Node">Its node id.</param>
-    public sealed record PeerLeft(string Node) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    /// <summary>Group messages from another worker are missing.</summary>
-    /// <param name="From">Its node id.</param>
-    /// <param name="Gap">The affected groups.</param>
-    public sealed record GroupGap(string From, GroupContent.Gap Gap) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    /// <summary>Sends the reply to a request. May be called on any thread.</summary>
-    public static void Reply(this ExchangeLinkEvents.Came came, ExchangeReply reply) =>
-        came.Link.Tell(new ExchangeLinkCommands.Answer(came.Request, reply), ActorRefs.NoSender);
 }
 
 /// <summary>What the exchange of business data is made of.</summary>

@@ -1,3 +1,4 @@
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Exchange;
@@ -13,7 +14,7 @@ internal sealed class ExchangeQueue(QueueOptions options)
     private readonly record struct InFlight(long Seq, QueuedExchange Exchange);
 
     /// <summary>How many requests may be unanswered on a link.</summary>
-    public const int Window = 32;
+    public const int Window = ExchangeLinkCommands.Window;
 
     /// <summary>A worker that confirms nothing for this long no longer slows senders down.</summary>
     public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(5);

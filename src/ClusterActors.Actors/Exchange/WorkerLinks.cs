@@ -102,6 +102,13 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
         Advance(link, now);
     }
 
+    /// <summary>Updates the list of workers if it is old, and then calls back.</summary>
+    public void RefreshWorkers(Action done)
+    {
+        Discovery.Refresh(options.Now());
+        Discovery.WhenRefreshed(done);
+    }
+
     /// <summary>Calls back when every worker has confirmed what is queued now, or has stalled.</summary>
     public void Flush(Action done) => Discovery.WhenRefreshed(() =>
     {

@@ -1,6 +1,6 @@
 using Akka.Event;
 using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Handshake;

@@ -104,6 +104,9 @@ public static class PeerLinkEvents
 /// <summary>What those who exchange business data tell the gateway and its links to other workers (PROTOCOL.md section 4.11).</summary>
 internal static class ExchangeLinkCommands
 {
+    /// <summary>How many requests may be in flight on one link.</summary>
+    public const int Window = 32;
+
     /// <summary>
     /// To the gateway: open a link to another worker. One attempt, answered with <see cref="ExchangeLinkEvents.Opened"/> or
     /// <see cref="ExchangeLinkEvents.Failed"/>; the sender owns the link, which ends with it.

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Gateway;

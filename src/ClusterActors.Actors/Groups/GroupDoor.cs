@@ -80,17 +80,10 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, Groups
     /// Waits until every other worker has confirmed the group messages, user messages and broadcasts accepted so far. It
     /// does not wait for a worker that cannot be reached or has confirmed nothing for five seconds. The task never fails.
     /// </summary>
-    public Task FlushAsync()
-    {
-        return Task.WhenAny(Task.WhenAll(Flush(groups), Flush(plan.Exchange)), Budget.Closed);
+    public Task FlushAsync() => AskBothAsync(done => new ExchangeCommands.Flush(done));
 
-        static Task Flush(IActorRef actor)
-        {
-            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            actor.Tell(new ExchangeCommands.Flush(done.SetResult), ActorRefs.NoSender);
-            return done.Task;
-        }
-    }
+    /// <summary>Updates the list of workers while the managers can still be asked. The task never fails.</summary>
+    public Task RefreshWorkersAsync() => AskBothAsync(done => new ExchangeCommands.RefreshWorkers(done));
 
     /// <summary>Sends a message to a group.</summary>
     /// <param name="name">Its <see cref="GroupName"/>.</param>
@@ -134,6 +127,18 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, Groups
     /// <summary>Sends a text that came from elsewhere to the members at this worker alone.</summary>
     public void SendHere(string name, string text, string id, string from) => groups.Tell(
         new GroupCommands.Send(new GroupMessage(name, true, Encoding.UTF8.GetBytes(text)) { Id = id }, static () => { }) { Origin = from }, ActorRefs.NoSender);
+
+    private Task<Task> AskBothAsync(Func<Action, object> command)
+    {
+        return Task.WhenAny(Task.WhenAll(Ask(groups), Ask(plan.Exchange)), Budget.Closed);
+
+        Task Ask(IActorRef actor)
+        {
+            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            actor.Tell(command(done.SetResult), ActorRefs.NoSender);
+            return done.Task;
+        }
+    }
 
     private static ClientHandle OwnClient(IClient client)
     {

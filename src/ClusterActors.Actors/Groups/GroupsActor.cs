@@ -114,6 +114,9 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             case ExchangeEvents.GroupGap gap:
                 HandleGap(gap.From, gap.Gap);
                 break;
+            case ExchangeCommands.RefreshWorkers refresh:
+                _links.RefreshWorkers(refresh.Done);
+                break;
             case ExchangeCommands.Flush flush:
                 _links.Flush(flush.Done);
                 break;

@@ -1,6 +1,5 @@
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
 
 namespace ClusterActors.Actors.Hosting;

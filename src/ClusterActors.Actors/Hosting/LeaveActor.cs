@@ -12,7 +12,8 @@ using ClusterActors.Transport.Loops;
 namespace ClusterActors.Actors.Hosting;
 
 /// <summary>
-/// Takes a node out of its fleet, one state per step. HandingOver passes on leadership. TellingManagers stops allocation to this node.
+/// Takes a node out of its fleet, one state per step. ListingWorkers finds the workers to which the handler's last calls may send.
+/// HandingOver passes on leadership. TellingManagers stops allocation to this node.
 /// ClosingPorts and EmptyingConnections send every client a close frame. FinishingCalls waits for the handler's last calls, and
 /// Flushing for what they sent and stored. EndingStreams then closes the links to other workers, and EndingThreads ends the worker
 /// threads. Each state is left when its step is done or has taken too long.
@@ -22,6 +23,11 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
     private sealed record Emptied : INoSerializationVerificationNeeded
     {
         public static Emptied Instance { get; } = new();
+    }
+
+    private sealed record WorkersListed : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static WorkersListed Instance { get; } = new();
     }
 
     private sealed record CallsFinished : INoSerializationVerificationNeeded, IDeadLetterSuppression
@@ -82,6 +88,29 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
+        if (_worker is null || _authority is null)
+        {
+            HandOver();
+            return;
+        }
+
+        _worker.RefreshWorkers().PipeTo(Self, success: static () => WorkersListed.Instance);
+        Limit(ShortestWait);
+        Become(ListingWorkers);
+    }
+
+    protected override void OnReceive(object message) => Unhandled(message);
+
+    private void ListingWorkers(object message)
+    {
+        if (message is WorkersListed or StepTookTooLong)
+            HandOver();
+        else
+            Unhandled(message);
+    }
+
+    private void HandOver()
+    {
         if (_authority is null)
         {
             TellManagers();
@@ -92,8 +121,6 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
         Limit(AuthorityLimit);
         Become(HandingOver);
     }
-
-    protected override void OnReceive(object message) => Unhandled(message);
 
     private void HandingOver(object message)
     {
@@ -268,8 +295,10 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
 /// <summary>The parts of a worker that a leaving node waits for.</summary>
 /// <param name="Actor">The worker actor.</param>
 /// <param name="Calls">The handler's unfinished calls.</param>
+/// <param name="RefreshWorkers">Updates the list of workers.</param>
 /// <param name="Outputs">What the handler sends and stores: a name for the log, and a function that waits for all that was accepted so far.</param>
-internal sealed record LeavingWorker(IActorRef Actor, HandlerWork Calls, IReadOnlyList<(string What, Func<Task> Flush)> Outputs);
+internal sealed record LeavingWorker(
+    IActorRef Actor, HandlerWork Calls, Func<Task> RefreshWorkers, IReadOnlyList<(string What, Func<Task> Flush)> Outputs);
 
 /// <summary>Makes the graceful leave of a node, on SIGTERM and Ctrl-C, the first part of Akka's coordinated shutdown.</summary>
 internal static class Leave

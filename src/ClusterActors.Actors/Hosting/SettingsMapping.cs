@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Akka.Actor;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Backup.Rules;
@@ -11,8 +10,8 @@ using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Files;
 using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Transport.Listening;
 using ClusterActors.Transport.Loops;
@@ -116,10 +115,10 @@ internal static class SettingsMapping
         Node = settings.Node,
         Host = settings.Host,
         ClusterHost = settings.ClustersHost,
-        ClusterEndpoint = settings.ClustersSwitch ? Endpoint(settings.ClustersBindAddress, settings.ClustersPort) : null,
+        ClusterEndpoint = settings.ClustersSwitch ? ListenAddress.Endpoint(settings.ClustersBindAddress, settings.ClustersPort) : null,
         PortalEndpoints = settings.RunsWorker
             ? []
-            : [.. settings.Ports.Select(port => Endpoint(settings.BusinessBindAddress, port))],
+            : [.. settings.Ports.Select(port => ListenAddress.Endpoint(settings.BusinessBindAddress, port))],
         Managers = settings.ClustersSwitch ? settings.ClustersServer : [],
         Witnesses = settings.ClustersSwitch ? settings.ClustersWitness : [],
         IsWorker = settings.RunsWorker,
@@ -152,10 +151,6 @@ internal static class SettingsMapping
         var isPublic = !IPAddress.IsLoopback(settings.BusinessBindAddress);
         return isPublic && settings.Security.AllowedOrigins is [PageOrigin.Opaque] ? null : new OriginPolicy(settings.Security.AllowedOrigins, isPublic);
     }
-
-    /// <summary>Where to listen: "every address" is one socket for both families, where the system has both.</summary>
-    public static IPEndPoint Endpoint(IPAddress address, int port) =>
-        new(address.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6 ? IPAddress.Any : address, port);
 
     public static PollEngine ToEngine(ConnectionEngine engine) => engine switch
     {

@@ -5,7 +5,6 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager.Commands;
-using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerEvents;
@@ -49,7 +48,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
-    private readonly ManagerFigures _figures = NodeMetrics.Of(Context.System).Manager;
+    private readonly ManagerFigures _figures = ManagerFigures.Of(Context.System);
     private readonly TimeProvider _time;
     private readonly Random _random;
     private readonly long _startedAt;

@@ -1,16 +1,25 @@
+using Akka.Actor;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerQueries;
 
 namespace ClusterActors.Actors.Manager;
 
 /// <summary>What a manager has counted, and the newest it knows of its servers. Written by the manager alone, read on any thread.</summary>
-internal sealed class ManagerFigures
+internal sealed class ManagerFigures : IExtension
 {
+    private sealed class Id : ExtensionIdProvider<ManagerFigures>
+    {
+        public override ManagerFigures CreateExtension(ExtendedActorSystem system) => new();
+    }
+
     private ManagerState? _state;
     private long _granted;
     private long _withoutCapacity;
     private long _wrong;
     private long _withoutAuthority;
+
+    /// <summary>The figures of the node in an actor system.</summary>
+    public static ManagerFigures Of(ActorSystem system) => new Id().Apply(system);
 
     /// <summary>Whether the node manages.</summary>
     public bool IsThere => Volatile.Read(ref _state) is not null;

@@ -5,7 +5,6 @@ using Akka.Configuration;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Configuration.Hocon;
 using ClusterActors.Actors.Gateway.Remote;
-using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Membership;
 
@@ -109,7 +108,7 @@ internal static class AkkaClusterConfig
     /// </summary>
     public static Config Of(NodeSettings settings)
     {
-        var bind = SettingsMapping.Endpoint(settings.ClustersBindAddress, settings.AkkaPort);
+        var bind = ListenAddress.Endpoint(settings.ClustersBindAddress, settings.AkkaPort);
         var role = ((int)settings.ClustersRole).ToString(CultureInfo.InvariantCulture);
         var own = string.Create(CultureInfo.InvariantCulture, $$"""
             akka.remote.dot-netty.tcp {

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;

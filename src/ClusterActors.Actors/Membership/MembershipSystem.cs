@@ -5,7 +5,6 @@ using Akka.Configuration;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway.Remote;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Logs;
 
 namespace ClusterActors.Actors.Membership;
@@ -37,9 +36,9 @@ internal sealed class MembershipSystem : IDisposable
             .WithFallback(akka)
             .WithFallback(AkkaClusterConfig.SetInCode(node))
             .WithFallback(AkkaClusterConfig.Of(settings))
-            .WithFallback(NodeRegistration.ReadAkkaReference());
+            .WithFallback(AkkaReference.Read());
         var address = IPAddress.TryParse(_config.GetString($"{Tcp}.hostname"), out var named) ? named : settings.ClustersBindAddress;
-        _configured = SettingsMapping.Endpoint(address, _config.GetInt($"{Tcp}.port"));
+        _configured = ListenAddress.Endpoint(address, _config.GetInt($"{Tcp}.port"));
         _held = AkkaPort.Hold(_configured);
     }
 

@@ -4,6 +4,7 @@ using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 

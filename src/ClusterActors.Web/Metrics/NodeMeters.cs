@@ -1,5 +1,5 @@
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Telemetry;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 

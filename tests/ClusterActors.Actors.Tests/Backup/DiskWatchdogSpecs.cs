@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Backup;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Tests.Manager;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
@@ -8,7 +9,7 @@ using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Backup;
 
-public sealed class DiskWatchdogSpecs() : TestKit(NodeRegistration.ReadAkkaReference())
+public sealed class DiskWatchdogSpecs() : TestKit(AkkaReference.Read())
 {
     private static readonly OriginView Serving = new("worker-1", OriginState.Serving) { Owner = "worker-1", Acks = AckLevel.One };
 

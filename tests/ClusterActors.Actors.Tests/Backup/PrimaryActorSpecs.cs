@@ -5,6 +5,7 @@ using Akka.Event;
 using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Tests.Leadership;
@@ -54,7 +55,7 @@ public class PrimaryActorSpecs : TestKit
     private long _free = long.MaxValue;
 
     public PrimaryActorSpecs()
-        : base(NodeRegistration.ReadAkkaReference())
+        : base(AkkaReference.Read())
     {
     }
 

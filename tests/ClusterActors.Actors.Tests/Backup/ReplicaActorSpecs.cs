@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Protocol.Backup;
@@ -30,7 +31,7 @@ public sealed class ReplicaActorSpecs : TestKit
     private int _measurements;
 
     public ReplicaActorSpecs()
-        : base(NodeRegistration.ReadAkkaReference())
+        : base(AkkaReference.Read())
     {
     }
 

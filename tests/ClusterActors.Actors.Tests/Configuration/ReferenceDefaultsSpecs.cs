@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Actors.Tests.Configuration;

@@ -1,5 +1,4 @@
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Tests.Configuration;
 

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Groups;
+using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Tests.Worker.Chat;
 
 namespace ClusterActors.Actors.Tests.Groups;

@@ -1,5 +1,4 @@
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Files;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Actors.Worker;

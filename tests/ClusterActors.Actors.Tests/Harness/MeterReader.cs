@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Akka.Actor;
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Telemetry;
 
 namespace ClusterActors.Actors.Tests.Harness;
 

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Tests.Hosting;
 

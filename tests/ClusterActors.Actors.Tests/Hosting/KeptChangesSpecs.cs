@@ -5,7 +5,6 @@ using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.TestSupport;
 

@@ -1,5 +1,3 @@
-using ClusterActors.Actors.Hosting;
-
 namespace ClusterActors.Actors.Tests.Hosting;
 
 public class NodeFolderSpecs

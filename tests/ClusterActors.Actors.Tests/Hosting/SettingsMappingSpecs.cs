@@ -3,7 +3,6 @@ using Akka.Configuration;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Transport.Polling;
 
 namespace ClusterActors.Actors.Tests.Hosting;

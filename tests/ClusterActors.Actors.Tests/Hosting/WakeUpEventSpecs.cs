@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Tests.Hosting;
 

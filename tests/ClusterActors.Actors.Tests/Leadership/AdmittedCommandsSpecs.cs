@@ -1,7 +1,5 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Files;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Protocol.Messages;

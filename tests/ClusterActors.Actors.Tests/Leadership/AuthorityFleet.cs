@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.TestSupport;
@@ -26,7 +26,7 @@ internal sealed class AuthorityFleet : IAsyncDisposable
 
     public ActorSystem System { get; } = ActorSystem.Create(
         "fleet",
-        ConfigurationFactory.ParseString("akka { loglevel = DEBUG, stdout-loglevel = OFF, loggers = [] }").WithFallback(NodeRegistration.ReadAkkaReference()));
+        ConfigurationFactory.ParseString("akka { loglevel = DEBUG, stdout-loglevel = OFF, loggers = [] }").WithFallback(AkkaReference.Read()));
 
     public TimeSpan Lease { get; }
 

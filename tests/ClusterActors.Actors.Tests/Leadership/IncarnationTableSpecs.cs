@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Rules;
 
 namespace ClusterActors.Actors.Tests.Leadership;

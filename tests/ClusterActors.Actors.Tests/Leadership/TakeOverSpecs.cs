@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Rules;
 using static ClusterActors.Actors.Tests.Leadership.AuthorityDriver;
 

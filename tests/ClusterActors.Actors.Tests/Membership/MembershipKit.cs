@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Membership;
 using ClusterActors.Actors.Tests.Configuration;
 using ClusterActors.TestSupport;

@@ -3,6 +3,7 @@ using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;

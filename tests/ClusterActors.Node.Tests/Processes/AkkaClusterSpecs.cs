@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;
 

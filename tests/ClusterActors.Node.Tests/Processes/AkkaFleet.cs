@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors;
 using ClusterActors.Client;
 using ClusterActors.TestSupport;
 

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
@@ -197,7 +197,7 @@ internal sealed class ClientActor : AcceptedActor
             Connection.WhenFarEndEnds = CancelWhenGone;
 
         // Only the gatekeeper names a user, and reading is still paused when it has decided.
-        if (_context.Groups?.AddToOwnAsync(_handle) is { IsCompleted: false } announced)
+        if (_context.AddToUserGroup?.Invoke(_handle) is { IsCompleted: false } announced)
             announced.PipeTo(Self, success: static () => Reachable.Instance);
         else
             StartDispatching();

@@ -1,8 +1,7 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Actors.Gateway.Clients.Dispatch;
-using ClusterActors.Actors.Groups;
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Threads;
 using ClusterActors.Transport.Connections;
@@ -49,8 +48,8 @@ internal sealed record ClientContext(
     /// <summary>How fast each client may send; null: as fast as it likes.</summary>
     public ReadLimits? Reading { get; init; }
 
-    /// <summary>The groups that clients are in; null: there are none.</summary>
-    public GroupDoor? Groups { get; init; }
+    /// <summary>Adds a client to its user's group. The task completes when the other workers know of the user.</summary>
+    public Func<ClientHandle, Task>? AddToUserGroup { get; init; }
 
     /// <summary>Keeps direct sends in order with sends to groups.</summary>
     public required DeliveryOrder Order { get; init; }

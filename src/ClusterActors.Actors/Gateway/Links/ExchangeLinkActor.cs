@@ -1,7 +1,5 @@
 using System.Globalization;
 using Akka.Actor;
-using ClusterActors.Actors.Exchange;
-using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
@@ -69,7 +67,7 @@ internal sealed class ExchangeLinkActor : DialedActor
 
         if (!TryOpen(response))
             return;
-        Connection.Settings = ExchangeRequestHandler.Bounds(Connection.Settings, ExchangeQueue.Window, Settings.MaxMessageBytes);
+        Connection.Settings = ExchangeRequestHandler.Bounds(Connection.Settings, ExchangeLinkCommands.Window, Settings.MaxMessageBytes);
         _belongs = true;
         Context.WatchWith(_owner, new SayGoodbye(CloseCode.GoingAway, "nobody is left here whom this link is for", TimeSpan.Zero));
         TellOpened(isCshBBrain: false, hasOwner: true);

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Leadership.Registers;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Protocol;
@@ -128,7 +128,7 @@ internal sealed class LeadershipFields(AuthorityNote note)
     public VoterSet? Voters(VoterSetId id)
     {
         const string Allowed = "1 to 7 different addresses";
-        var lease = Time("lease", LeadershipSettings.MinLease, LeadershipSettings.MaxLease);
+        var lease = Time("lease", LeadershipLimits.MinLease, LeadershipLimits.MaxLease);
         if (Find("voters", Allowed) is not { } text)
             return null;
         if (LeadershipLists.ReadVoters(text) is not { } voters || VoterSet.WhyNot(voters) is not null)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Registers;
 using ClusterActors.Actors.Leadership.Rules;
@@ -113,13 +114,13 @@ internal static class LeadershipMessageReader
         fields.Name("incarnation"),
         fields.Number("promised"),
         fields.Table(),
-        fields.Time("longest", LeadershipSettings.MinLease, LeadershipSettings.MaxLease));
+        fields.Time("longest", LeadershipLimits.MinLease, LeadershipLimits.MaxLease));
 
     private static VoterReport ReadReport(LeadershipFields fields) => new(
         fields.Number("promised"),
         fields.Flag("admitted"),
-        fields.Time("silent", TimeSpan.Zero, LeadershipSettings.MaxLease),
-        fields.Time("lease", TimeSpan.Zero, LeadershipSettings.MaxLease),
+        fields.Time("silent", TimeSpan.Zero, LeadershipLimits.MaxLease),
+        fields.Time("lease", TimeSpan.Zero, LeadershipLimits.MaxLease),
         fields.NameOrNull("holder"),
         fields.Number("epoch"));
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Registers;
 using ClusterActors.Actors.Leadership.Rules;
@@ -155,7 +156,7 @@ internal static class LeadershipMessageWriter
     private static Parameter Time(string name, TimeSpan value) => Number(name, (long)Math.Ceiling(value.TotalMilliseconds));
 
     private static TimeSpan Left(TimeSpan time) =>
-        TimeSpan.FromTicks(Math.Clamp(time.Ticks, 0, LeadershipSettings.MaxLease.Ticks));
+        TimeSpan.FromTicks(Math.Clamp(time.Ticks, 0, LeadershipLimits.MaxLease.Ticks));
 }
 
 /// <summary>The keywords of actions 49 and 60-69 (PROTOCOL.md sections 4.8 and 4.5) and their meanings.</summary>

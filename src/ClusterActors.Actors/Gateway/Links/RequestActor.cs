@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway.Certificates;
-using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;

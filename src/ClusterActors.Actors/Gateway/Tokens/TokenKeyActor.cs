@@ -4,7 +4,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Telemetry;
 using Microsoft.IdentityModel.Tokens;
 
 namespace ClusterActors.Actors.Gateway.Tokens;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Store.Files;
 
@@ -116,7 +116,7 @@ internal static class LeadershipMembers
 
     /// <summary>Reads a lease in milliseconds and checks its range.</summary>
     public static TimeSpan Lease(this JsonElement element, string name) => TimeSpan.FromMilliseconds(
-        element.Whole(name, (long)LeadershipSettings.MinLease.TotalMilliseconds, (long)LeadershipSettings.MaxLease.TotalMilliseconds));
+        element.Whole(name, (long)LeadershipLimits.MinLease.TotalMilliseconds, (long)LeadershipLimits.MaxLease.TotalMilliseconds));
 
     public static ManagerRun? RunOrNull(this JsonElement element, string name) =>
         element.OrNull(name) is { } run ? new ManagerRun(run.Text(Node), run.Text(Run)) : null;

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Leadership.Registers;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Store.Files;

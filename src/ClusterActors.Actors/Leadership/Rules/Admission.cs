@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ClusterActors.Actors.Configuration;
 
 namespace ClusterActors.Actors.Leadership.Rules;
 
@@ -263,8 +264,8 @@ internal static class ForcedAuthority
     private static string? Refusal(LeadershipState state, ImmutableArray<string> voters)
     {
         var listed = string.Join(", ", voters);
-        if (voters.Length is < 1 or > VoterSet.MaxVoters || voters.Distinct(StringComparer.Ordinal).Count() != voters.Length)
-            return $"invalid voters ({listed}); specify 1 to {VoterSet.MaxVoters} different ones";
+        if (voters.Length is < 1 or > LeadershipLimits.MaxVoters || voters.Distinct(StringComparer.Ordinal).Count() != voters.Length)
+            return $"invalid voters ({listed}); specify 1 to {LeadershipLimits.MaxVoters} different ones";
         return voters.Contains(state.Self.Node) ? null : $"{state.Self.Node} is not one of the new voters ({listed}); send the request to one of them";
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using ClusterActors.Actors.Configuration;
 
 namespace ClusterActors.Actors.Leadership.Rules;
 
@@ -121,9 +122,6 @@ internal sealed record Fence(long Epoch, ManagerRun? Holder);
 /// <summary>The voters and the lease that they all use. A majority of them elects the leader.</summary>
 internal sealed record VoterSet
 {
-    /// <summary>Limited because every renewal is sent to every voter.</summary>
-    public const int MaxVoters = 7;
-
     /// <summary>The length of <see cref="VoterSetId.Hash"/> in lower-case hex digits.</summary>
     public const int HashLength = HashBytes * 2;
 
@@ -148,7 +146,7 @@ internal sealed record VoterSet
     public int Majority => Voters.Length / 2 + 1;
 
     /// <summary>Creates a voter set.</summary>
-    /// <param name="voters">1 to <see cref="MaxVoters"/> distinct names. An odd number is best, because one more voter
+    /// <param name="voters">1 to <see cref="LeadershipLimits.MaxVoters"/> distinct names. An odd number is best, because one more voter
     /// tolerates no more failures.</param>
     /// <param name="lease">The lease L (see <see cref="LeadershipSettings"/>), truncated to milliseconds.</param>
     /// <param name="version">0 for a set that comes from the configuration.</param>
@@ -168,8 +166,8 @@ internal sealed record VoterSet
     public static string? WhyNot(ImmutableArray<string> voters)
     {
         var listed = string.Join(", ", voters);
-        if (voters.Length is < 1 or > MaxVoters)
-            return $"there are {voters.Length} voters ({listed}); there must be 1 to {MaxVoters}";
+        if (voters.Length is < 1 or > LeadershipLimits.MaxVoters)
+            return $"there are {voters.Length} voters ({listed}); there must be 1 to {LeadershipLimits.MaxVoters}";
         return voters.Distinct(StringComparer.Ordinal).Count() == voters.Length
             ? null
             : $"a voter is named twice ({listed}); each must be named once";

@@ -1,16 +1,11 @@
 using System.Globalization;
+using ClusterActors.Actors.Configuration;
 
 namespace ClusterActors.Actors.Leadership.Rules;
 
 /// <summary>The election timings, derived from the lease L. Each node measures them on its own clock.</summary>
 internal sealed record LeadershipSettings
 {
-    /// <summary>The vote timeout would not fit into a shorter lease.</summary>
-    public static readonly TimeSpan MinLease = TimeSpan.FromSeconds(2);
-
-    /// <summary>Limited because a failover takes at least one lease.</summary>
-    public static readonly TimeSpan MaxLease = TimeSpan.FromMinutes(5);
-
     /// <summary>The maximum number of vote rounds that the target of a handover starts.</summary>
     public const int TransferTries = 5;
 
@@ -60,11 +55,11 @@ internal sealed record LeadershipSettings
     /// <exception cref="ArgumentOutOfRangeException">The lease is shorter than 2 s or longer than 5 min.</exception>
     public static LeadershipSettings Of(TimeSpan lease)
     {
-        if (lease < MinLease || lease > MaxLease)
+        if (lease < LeadershipLimits.MinLease || lease > LeadershipLimits.MaxLease)
         {
             throw new ArgumentOutOfRangeException(nameof(lease), string.Create(
                 CultureInfo.InvariantCulture,
-                $"authority.lease is {lease.TotalSeconds} s; it must be from {MinLease.TotalSeconds} s to {MaxLease.TotalSeconds} s"));
+                $"authority.lease is {lease.TotalSeconds} s; it must be from {LeadershipLimits.MinLease.TotalSeconds} s to {LeadershipLimits.MaxLease.TotalSeconds} s"));
         }
 
         var voteTimeout = TimeSpan.FromTicks(Math.Max(MinVoteTimeout.Ticks, (long)(lease.Ticks * VoteTimeoutShare)));

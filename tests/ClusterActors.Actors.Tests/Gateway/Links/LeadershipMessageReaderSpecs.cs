@@ -1,5 +1,4 @@
 using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Leadership;
 using ClusterActors.Protocol.Messages;
 using FsCheck.Xunit;
 

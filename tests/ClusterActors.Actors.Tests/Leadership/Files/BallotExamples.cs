@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Actors.Tests.Gateway;
 using ClusterActors.Actors.Tests.Gateway.Links;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Leadership.Files;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Store.Files;
@@ -205,7 +205,7 @@ public sealed class BallotFileSpecs : IDisposable
             VotedFor = new ManagerRun(name, name),
             Incarnation = name,
             Table = table,
-            Voters = VoterSet.Create(Enumerable.Range(0, 5).Select(i => $"{name}{i}"), LeadershipSettings.MaxLease, long.MaxValue),
+            Voters = VoterSet.Create(Enumerable.Range(0, 5).Select(i => $"{name}{i}"), LeadershipLimits.MaxLease, long.MaxValue),
         };
 
         _file.Save(largest);

@@ -1,5 +1,4 @@
 using System.Text;
-using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Files;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Store.Files;

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.TestKit;
-using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Leadership.Files;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Actors.Tests.Harness;
@@ -24,7 +24,7 @@ public sealed class LeadershipStoreActorSpecs : IAsyncLifetime, IDisposable
     private readonly ActorSystem _system = ActorSystem.Create(
         "store",
         ConfigurationFactory.ParseString("akka { stdout-loglevel = OFF, loggers = [], scheduler.implementation = \"Akka.TestKit.TestScheduler, Akka.TestKit\" }")
-            .WithFallback(NodeRegistration.ReadAkkaReference()));
+            .WithFallback(AkkaReference.Read()));
 
     private readonly ConcurrentQueue<string> _log = new();
     private readonly TemporaryFiles _files = new();
@@ -180,7 +180,7 @@ public sealed class LeadershipStoreActorSpecs : IAsyncLifetime, IDisposable
     {
         // With the clock of a node, by which the dispatcher ends its thread.
         using var system = ActorSystem.Create(
-            "threads", ConfigurationFactory.ParseString("akka { stdout-loglevel = OFF, loggers = [] }").WithFallback(NodeRegistration.ReadAkkaReference()));
+            "threads", ConfigurationFactory.ParseString("akka { stdout-loglevel = OFF, loggers = [] }").WithFallback(AkkaReference.Read()));
         system.ActorOf(Props.Create<ThreadTeller>().WithDispatcher(LeadershipStoreActor.Dispatcher)).Tell("who", _asker.Ref);
         system.ActorOf(Props.Create<ThreadTeller>().WithDispatcher(LeadershipStoreActor.Dispatcher)).Tell("who", _asker.Ref);
         var one = (await _asker.NextAsync<Thread>()).Message;

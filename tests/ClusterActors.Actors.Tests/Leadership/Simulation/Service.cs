@@ -1,5 +1,4 @@
 using System.Globalization;
-using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Rules;
 
 namespace ClusterActors.Actors.Tests.Leadership.Simulation;

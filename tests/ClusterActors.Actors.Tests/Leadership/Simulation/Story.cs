@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Rules;
 
 namespace ClusterActors.Actors.Tests.Leadership.Simulation;

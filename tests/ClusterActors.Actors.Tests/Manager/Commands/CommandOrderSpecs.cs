@@ -1,6 +1,5 @@
 using System.Text;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Manager.Commands;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Tests.Manager.ManagerDriver;

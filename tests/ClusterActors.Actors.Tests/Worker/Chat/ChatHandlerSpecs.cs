@@ -1,5 +1,4 @@
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Chat;
 
 namespace ClusterActors.Actors.Tests.Worker.Chat;
 

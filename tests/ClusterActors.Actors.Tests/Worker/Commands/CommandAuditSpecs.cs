@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;

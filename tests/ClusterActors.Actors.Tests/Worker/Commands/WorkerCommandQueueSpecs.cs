@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Messages;
 

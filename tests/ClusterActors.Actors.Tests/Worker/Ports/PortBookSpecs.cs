@@ -1,5 +1,4 @@
 using Akka.Actor;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Actors.Worker.Ports;
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Threads;
 using ClusterActors.TestSupport;
 

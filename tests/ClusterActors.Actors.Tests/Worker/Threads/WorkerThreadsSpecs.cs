@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Threads;
 
 namespace ClusterActors.Actors.Tests.Worker.Threads;

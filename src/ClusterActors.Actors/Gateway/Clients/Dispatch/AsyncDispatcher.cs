@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 
 namespace ClusterActors.Actors.Gateway.Clients.Dispatch;

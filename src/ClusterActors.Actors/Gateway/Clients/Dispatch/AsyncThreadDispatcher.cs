@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Threads;
 

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Actors;
 
 /// <summary>
 /// Where one thread sleeps until others have something for it. It sleeps at once: looking for work for a while first costs more than the work where

@@ -1,6 +1,8 @@
 using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Exchange;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
@@ -8,7 +10,7 @@ using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Actors.Hosting;
 
 /// <summary>The worker as business code sees it.</summary>
 internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order) : IBusinessHost, ILocalGroups

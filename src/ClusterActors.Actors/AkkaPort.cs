@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Actors;
 
 /// <summary>
 /// Holds the port of Akka.Remote for it until it begins, and says why that cannot be: Akka has no better word for a port that is in use than a hundred

@@ -4,11 +4,12 @@ using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Manager;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Threads;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Metrics;
+namespace ClusterActors.Actors.Hosting;
 
 /// <summary>
 /// What a node shows of itself, beside the durations of <see cref="NodeMetrics"/>: each instrument reads what its part of the node keeps anyway, when somebody looks. Names and

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Metrics;
+namespace ClusterActors.Actors.Telemetry;
 
 /// <summary>What is counted of the clients of a worker.</summary>
 internal enum ClientCount

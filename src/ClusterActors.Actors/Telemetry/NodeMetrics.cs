@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Actor;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Actors.Hosting;
 
-namespace ClusterActors.Actors.Metrics;
+namespace ClusterActors.Actors.Telemetry;
 
 /// <summary>
 /// The .NET meter <c>ClusterActors</c> of the node that runs in an actor system. Its parts count in numbers of their own, which <see cref="NodeInstruments"/> shows when
@@ -58,9 +58,6 @@ internal sealed class NodeMetrics : IExtension, IDisposable
 
     /// <summary>Attempts to load the keys that verify tokens.</summary>
     public Counter<long> TokenKeyLoads { get; }
-
-    /// <summary>What the manager of the node shows.</summary>
-    public ManagerFigures Manager { get; } = new();
 
     /// <summary>The one of an actor system.</summary>
     public static NodeMetrics Of(ActorSystem system) => Id.Instance.Apply(system);

@@ -1,0 +1,198 @@
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Backup;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Data;
+using ClusterActors.Actors.Exchange;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Certificates;
+using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Gateway.Clients.Dispatch;
+using ClusterActors.Actors.Gateway.Tokens;
+using ClusterActors.Actors.Groups;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Telemetry;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Worker.Chat;
+using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Actors.Worker.Processors;
+using ClusterActors.Actors.Worker.Threads;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Actors.Hosting;
+
+/// <summary>The actors of a worker that the rest of the node needs.</summary>
+internal sealed record StartedWorker(LeavingWorker Leaving, IActorRef Exchange, IActorRef ClientSearch, IActorRef? Backup)
+{
+    public IActorRef Actor => Leaving.Actor;
+}
+
+/// <summary>Starts the parts of a worker: its store, exchange, groups, handler, client ports and commands.</summary>
+internal sealed class WorkerStart
+{
+    // A gate may use this share of the handshake timeout, so that the client still gets a reply.
+    private const double GateShareOfHandshake = 0.8;
+
+    private readonly StartContext _node;
+    private readonly IBusinessHandler _handler;
+    private readonly ILoggingAdapter _log;
+    private readonly BusinessFailures _failures;
+    private readonly WorkerThreads _threads = new();
+    private readonly DeliveryCounters _delivery = new();
+
+    public WorkerStart(StartContext node, IBusinessHandler handler)
+    {
+        _node = node;
+        _handler = handler;
+        _log = Logging.GetLogger(node.System, handler.GetType());
+        _failures = new BusinessFailures(_log, handler.GetType().Name);
+    }
+
+    private ActorSystem System => _node.System;
+
+    private NodeSettings Settings => _node.Settings;
+
+    private NodeParts Parts => _node.Parts;
+
+    /// <summary>Starts everything that serves clients.</summary>
+    public StartedWorker Start()
+    {
+        NodeInstruments.ShowWorker(_node.Metrics.Meter, new WorkerFigures(Parts.Clients, Parts.Broadcaster.Total, _threads, _failures, Readiness.Of(System)));
+        NodeInstruments.ShowDelivery(_node.Metrics.Meter, _delivery);
+        var backup = _handler.UsesData ? StartBackup() : null;
+        var store = Parts.Host.Store = backup is null ? null : Parts.Stores.Own;
+        var exchange = StartExchange(store);
+        var groups = Parts.Host.Door = StartGroups(exchange);
+        _handler.Start(Parts.Host);
+
+        if (Settings.Worker.ProcessorsAwake)
+            System.ActorOf(ProcessorActor.Props(() => _node.Loops.Rounds, new ProcessorLatency()), "processors");
+        var search = System.ActorOf(ClientSearchActor.Props(_node.Loops, Parts.Broadcaster, _node.Gateway.MaxMessageBytes / 2), "clients");
+        var calls = new HandlerWork(_log, LogThrottle.Of(System), _node.Metrics.Meter);
+        var worker = StartWorkerActor(PortFactory(groups, calls), backup);
+
+        List<(string, Func<Task>)> outputs = [("messages to other workers", groups.FlushAsync)];
+        if (store is not null)
+            outputs.Add(("writes", () => DataExtensions.WriteAsync(store, PrimaryWrite.Barrier)));
+        return new StartedWorker(new LeavingWorker(worker, calls, groups.RefreshWorkersAsync, outputs), exchange, search, backup);
+    }
+
+    /// <summary>Starts the actor that executes the commands of managers.</summary>
+    public IActorRef StartCommands(StartedWorker worker, WorkerChangesFile? file, WorkerChanges changes)
+    {
+        var rule = ResizeRule.ReaderWriters(SettingsMapping.ToLimits(Settings.Worker));
+        var loops = System.ActorOf(ReaderWriterActor.Props(_node.Io, () => _node.Loops.Count, rule), "reader-writers");
+        var props = CommandActor.Props(
+            new CommandSettings(Settings.Node), worker.Actor, loops, worker.Backup, worker.Exchange, worker.ClientSearch, file, changes, _node.Time, _node.Gate);
+        return System.ActorOf(props, "commands");
+    }
+
+    private IActorRef StartBackup()
+    {
+        var plan = SettingsMapping.ToBackup(Settings, Parts.Stores, _node.Origins, _node.Startup, _node.Time) with { Loop = new StoreLoop(_node.Io) };
+        NodeInstruments.ShowData(_node.Metrics.Meter, _node.Origins, () => plan.FreeBytes(plan.Directory));
+        return System.ActorOf(BackupActor.Props(plan), "backup");
+    }
+
+    private IActorRef StartExchange(IDataStore? store)
+    {
+        var plan = new ExchangePlan
+        {
+            Node = Settings.Node,
+            IsAlone = !Settings.ClustersSwitch,
+            Budget = new SendBudget(),
+            Counters = _delivery,
+            ResendTimeout = Settings.Worker.Groups.ResendTimeout,
+            ResendMemory = Settings.Worker.Groups.ResendMemory,
+            Handler = _handler,
+            Failures = _failures,
+            ToClients = Parts.Host.Publish,
+            Data = store,
+            ThreadProps = WorkerThreadActor.Props,
+            Time = _node.Time,
+        };
+        var exchange = System.ActorOf(ExchangeActor.Props(plan), "exchange");
+        Parts.Host.Exchange = new ExchangeDoor(exchange, plan.Budget, _delivery);
+        return exchange;
+    }
+
+    private GroupDoor StartGroups(IActorRef exchange)
+    {
+        var (limits, maxMessageBytes) = (Settings.Worker.Groups, Settings.Connection.MaxMessageBytes);
+        var plan = new GroupsPlan
+        {
+            Node = Settings.Node,
+            Clients = new GroupLanes(_node.Loops, Parts.Broadcaster),
+            IsAlone = !Settings.ClustersSwitch,
+            Exchange = exchange,
+            TellsOldHandlers = _handler is ChatHandler,
+            MostBytes = maxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, maxMessageBytes / 2),
+            KeptPerGroup = limits.KeepMessages,
+            KeptBytes = limits.KeepMemory,
+            ResendTimeout = limits.ResendTimeout,
+            ResendMemory = limits.ResendMemory,
+            CloseOnGap = limits.CloseOnGap,
+            Counters = _delivery,
+            Time = _node.Time,
+        };
+        var groups = System.ActorOf(GroupsActor.Props(plan), "groups");
+        Parts.Order.RunWithGroups = action => groups.Tell(new GroupCommands.RunInOrder(action), ActorRefs.NoSender);
+        return new GroupDoor(groups, new MembershipLimit(limits.PerClient, limits.Memberships), plan, Parts.Order);
+    }
+
+    private Gatekeeper? StartGatekeeper()
+    {
+        var tokens = TokenGate.Start(System, Settings.Tokens, _node.Time);
+        var gate = _handler as IClientGate;
+        var cookie = Settings.Tokens.Cookie.Length == 0 ? null : new TokenCookie(Settings.Tokens.Cookie, Settings.Security.AllowedOrigins);
+        return tokens is null && gate is null
+            ? null
+            : new Gatekeeper(tokens, gate, cookie, Settings.Connection.HandshakeTimeout * GateShareOfHandshake, _node.Time, _log);
+    }
+
+    /// <summary>Returns the function with which the worker actor opens a client port.</summary>
+    private Func<IActorRef, int, Props> PortFactory(GroupDoor groups, HandlerWork calls)
+    {
+        var gatekeeper = StartGatekeeper();
+        var dispatchers = ClientDispatcher.For(_handler, Settings.Worker.Execution);
+        var reading = SettingsMapping.ToReading(Settings.Worker.Limits, _node.Time);
+        var wantsReserved = _handler is DataHandler && Settings.Worker.Execution != HandlerExecution.Threads;
+        return (worker, port) =>
+        {
+            var context = new ClientContext(
+                _node.Gateway, Parts.Clients, _handler, dispatchers, _threads, Parts.Broadcaster, worker, _failures,
+                Settings.Connection.OutputLimit, Settings.Connection.OutputHighWater, new PortOpening(), _node.Metrics)
+            {
+                Tls = _node.Gateway.BusinessTls?.Of(port),
+                Gatekeeper = gatekeeper,
+                Reading = reading,
+                AddToUserGroup = groups.AddToOwnAsync,
+                Order = Parts.Order,
+                Work = calls,
+                Scopes = HandlerServices.ScopesOf(System),
+            };
+            var endpoint = ListenAddress.Endpoint(Settings.BusinessBindAddress, port);
+            return PortActor.Props(_node.Io, endpoint, _node.Gateway.Listen, _node.Loops, new ClientFactory(context, wantsReserved), context.Opening);
+        };
+    }
+
+    private IActorRef StartWorkerActor(Func<IActorRef, int, Props> ports, IActorRef? backup)
+    {
+        var clients = Parts.Clients;
+        var plan = new WorkerPlan(
+            SettingsMapping.Threads(Settings),
+            [.. Settings.Ports],
+            ports,
+            SettingsMapping.ToLimits(Settings.Worker),
+            Settings.Worker.MaxClientCount,
+            () => clients.Taken,
+            () => _node.Loops.TellConnections(ClientActor.ThreadsWithdrawn.Instance),
+            backup)
+        {
+            ClientTotal = () => clients.Total,
+            MessageTotal = () => Parts.Broadcaster.Total(ClientCount.MessagesReceived),
+            IsFull = () => clients.RollCall?.Start(clients, RollCall.IntervalWithoutNewcomers),
+        };
+        return System.ActorOf(WorkerActor.Props(plan, _threads, _node.Startup), "worker");
+    }
+}
