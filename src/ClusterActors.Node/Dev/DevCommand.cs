@@ -1,0 +1,131 @@
+using System.CommandLine;
+using System.ComponentModel;
+using System.Globalization;
+using System.Runtime.InteropServices;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Node.Operator;
+using ClusterActors.Node.Run;
+
+namespace ClusterActors.Node.Dev;
+
+/// <summary><c>dev [--workers N] [--handler NAME] [--set key=value]...</c>: runs a fleet on this machine.</summary>
+internal static class DevCommand
+{
+    public static Command Create(OperatorConsole console)
+    {
+        var workers = new Option<int>("--workers", "-w")
+        {
+            Description = $"Number of workers, 1 to {DevLayout.MaxWorkers}.",
+            HelpName = "N",
+            DefaultValueFactory = _ => 2,
+            CustomParser = result =>
+            {
+                var text = result.Tokens[0].Value;
+                if (!int.TryParse(text, CultureInfo.InvariantCulture, out var count) || count is < 1 or > DevLayout.MaxWorkers)
+                    result.AddError($"--workers '{text}' must be a whole number from 1 to {DevLayout.MaxWorkers}.");
+                return count;
+            },
+        };
+        var handler = new Option<string>("--handler")
+        {
+            Description = "Handler of the workers: chat, data, echo, broadcast, or your own, as in \"Shop.Greeter, path/to/Shop.dll\".",
+            HelpName = "NAME",
+            DefaultValueFactory = _ => "chat",
+        };
+        var set = RunCommand.SetOption();
+        set.Description = "A setting for all nodes, as in worker.threads=4. You can repeat this option.";
+        var randomPorts = new Option<bool>("--random-ports") { Description = "Use random ports even if the usual ones are free." };
+        var verbose = new Option<bool>("--verbose") { Description = "Show the whole log of every node, not only errors." };
+        var command = new Command("dev", "Run a fleet on this machine with temporary data, until Ctrl-C.")
+        {
+            workers, handler, set, randomPorts, verbose, CreateChild(console),
+        };
+        command.SetAction((parsed, cancellation) =>
+        {
+            string[] sets = [$"worker.handler={parsed.GetValue(handler)}", .. parsed.GetValue(set) ?? []];
+            var options = new DevOptions(parsed.GetValue(workers), sets, parsed.GetValue(randomPorts), parsed.GetValue(verbose));
+            return RunAsync(options, console, cancellation);
+        });
+        return command;
+    }
+
+    private static async Task<int> RunAsync(DevOptions options, OperatorConsole console, CancellationToken cancellation)
+    {
+        // Unlike other commands, this one also survives a second signal, because it must delete the data.
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        PosixSignalRegistration StopOn(PosixSignal signal) => PosixSignalRegistration.Create(signal, context =>
+        {
+            context.Cancel = true;
+            stop.Cancel();
+        });
+        using PosixSignalRegistration interrupt = StopOn(PosixSignal.SIGINT), terminate = StopOn(PosixSignal.SIGTERM), hangUp = StopOn(PosixSignal.SIGHUP);
+        string? data = null;
+        try
+        {
+            data = Directory.CreateTempSubdirectory("clusteractors-dev-").FullName;
+            return await new DevFleet(DevLayout.Create(options, data), console, options.Verbose).RunAsync(stop.Token);
+        }
+        catch (ConfigurationException invalid)
+        {
+            foreach (var error in invalid.Errors)
+                console.WriteError(error.Sentence);
+            return ExitCodes.Configuration;
+        }
+        catch (Exception failure) when (data is null && failure is IOException or UnauthorizedAccessException)
+        {
+            console.WriteError($"Cannot create a directory in {Path.GetTempPath()}: {failure.Message}");
+            return ExitCodes.NotUsable;
+        }
+        catch (Win32Exception failure)
+        {
+            console.WriteError($"Cannot start a node: {failure.Message}");
+            return ExitCodes.Failed;
+        }
+        finally
+        {
+            if (data is not null)
+                Delete(data, console);
+        }
+    }
+
+    /// <summary>
+    /// The hidden command <c>dev node</c> runs in each child process. The parent holds the child's standard input:
+    /// a byte stops the node. The end of the input means that the parent was killed, so the child also deletes the data.
+    /// </summary>
+    private static Command CreateChild(OperatorConsole console)
+    {
+        var set = RunCommand.SetOption();
+        var command = new Command("node") { set };
+        command.Hidden = true;
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var orphaned = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            new Thread(() => orphaned.SetResult(Console.OpenStandardInput().ReadByte() < 0)) { IsBackground = true }.Start();
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            var run = NodeRunner.RunAsync(new RunOptions(null, parsed.GetValue(set) ?? []), stop.Token);
+            await Task.WhenAny(run, orphaned.Task);
+            await stop.CancelAsync();
+            var exitCode = await run;
+            if (orphaned.Task.IsCompleted && await orphaned.Task && Environment.GetEnvironmentVariable(DevNode.DataVariable) is { } data)
+                Delete(data, console);
+            return exitCode;
+        });
+        return command;
+    }
+
+    private static void Delete(string directory, OperatorConsole console)
+    {
+        try
+        {
+            if (Directory.Exists(directory))
+                Directory.Delete(directory, recursive: true);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            console.WriteError($"Cannot delete {directory}: {failure.Message}");
+        }
+    }
+}
+
+/// <summary>The options of <c>dev</c>.</summary>
+internal sealed record DevOptions(int Workers, IReadOnlyList<string> Sets, bool RandomPorts, bool Verbose);

@@ -1,0 +1,183 @@
+using ClusterActors.Client;
+using ClusterActors.Node.Operator;
+using ClusterActors.Node.Run;
+using ClusterActors.Protocol.Access;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Node.Dev;
+
+/// <summary>Starts the nodes, executes typed commands and reports what changes. One loop owns all state.</summary>
+internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool verbose)
+{
+    private const string Commands = "Commands: kill NODE, stop NODE, start NODE, restart NODE, quit (or Ctrl-C).";
+
+    // A node limits its own shutdown to 20 s. When the data is deleted anyway, a slow one is not worth the wait.
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan QuitTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan NoticeInterval = TimeSpan.FromSeconds(30);
+
+    private readonly List<DevNode> _running = [];
+    private readonly HashSet<DevNode> _starting = [];
+    private long _lastNotice = console.Time.GetTimestamp();
+    private bool _isReady;
+    private string? _leader;
+
+    /// <summary>Runs until it is cancelled, <c>quit</c> is typed, or a node exits before the fleet is ready.</summary>
+    /// <returns>One of <see cref="ExitCodes"/>.</returns>
+    public async Task<int> RunAsync(CancellationToken stop)
+    {
+        var security = layout.Nodes[0].Settings.Security;
+        var key = (security.OperatorSecret ?? security.Secret) is { } secret ? new AccessKey(secret, AccessScope.Operator, console.By) : null;
+        await using var managers = new ManagerClient(layout.Managers, new ClientSettings { Key = key, AuthorityWait = TimeSpan.Zero }, console.Time);
+        using var polling = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var view = PollAsync(managers, polling.Token);
+        try
+        {
+            console.WriteLine($"Starting {layout.Nodes.Count} nodes with temporary data in {layout.DataDirectory}");
+            foreach (var options in layout.Nodes)
+                Start(options);
+            var input = DevInput.Open();
+            var typed = input.ReadAsync(stop).AsTask();
+            while (true)
+            {
+                await Task.WhenAny([view, _isReady ? typed : view, .. _running.Select(node => node.Exited), .. _starting.Select(node => node.Ready)]);
+                if (stop.IsCancellationRequested)
+                    return ExitCodes.Left;
+                if (await ReportNodesAsync() is { } exitCode)
+                    return exitCode;
+                if (view.IsCompleted)
+                {
+                    ReportView(await view);
+                    view = PollAsync(managers, polling.Token);
+                }
+
+                if (_isReady && typed.IsCompletedSuccessfully)
+                {
+                    if (!await ExecuteAsync((await typed).Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries), stop))
+                        return ExitCodes.Left;
+                    typed = input.ReadAsync(stop).AsTask();
+                }
+            }
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            return ExitCodes.Left;
+        }
+        finally
+        {
+            await polling.CancelAsync();
+            await ((Task)view).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            console.WriteError("Stopping the nodes and deleting their data.");
+            await Task.WhenAll(_running.Select(node => node.StopAsync(QuitTimeout)));
+            _running.ForEach(node => node.Dispose());
+        }
+    }
+
+    private void Start(DevNodeOptions options)
+    {
+        var node = new DevNode(options, layout.DataDirectory, console, verbose);
+        _running.Add(node);
+        _starting.Add(node);
+    }
+
+    private void Remove(DevNode node, string what)
+    {
+        _running.Remove(node);
+        _starting.Remove(node);
+        node.Dispose();
+        console.WriteLine($"{node.Name} {what}");
+    }
+
+    /// <returns>The exit code of <c>dev</c> if the fleet cannot start.</returns>
+    private async Task<int?> ReportNodesAsync()
+    {
+        foreach (var node in _starting.Where(node => node.Ready.IsCompleted).ToList())
+        {
+            _starting.Remove(node);
+            console.WriteLine($"{node.Name} is running (process {node.ProcessId}).");
+        }
+
+        foreach (var node in _running.Where(node => node.Exited.IsCompleted).ToList())
+        {
+            // On Unix, the exit code of a process that a signal has ended is 128 plus the signal.
+            var code = await node.Exited;
+            var what = code is > 128 and < 160 ? $"was killed by signal {code - 128}." : $"exited with code {code}.";
+            Remove(node, _isReady ? $"{what} Type \"start {node.Name}\" to start it again." : $"{what} The fleet cannot start.");
+            if (!_isReady)
+                return code is ExitCodes.Configuration or ExitCodes.NotUsable ? code : ExitCodes.Failed;
+        }
+
+        return null;
+    }
+
+    private void ReportView(ViewReply? view)
+    {
+        if (!_isReady && console.Time.GetElapsedTime(_lastNotice) > NoticeInterval)
+        {
+            _lastNotice = console.Time.GetTimestamp();
+            console.WriteError($"The fleet is not ready yet{(view?.Why is { } why ? $": {why.TrimEnd('.')}" : "")}. Use --verbose to see the logs.");
+        }
+
+        if (view?.Authority is not { Length: > 0 } leader)
+            return;
+        if (leader != _leader)
+            console.WriteLine($"{leader} is the leader.");
+        _leader = leader;
+        if (_isReady || _starting.Count > 0 || view.Nodes.Count(node => node.State == ServerState.Up) < layout.Nodes.Count - 1)
+            return;
+        _isReady = true;
+        string[] lines =
+        [
+            "", .. layout.Describe(console.Program), "", "To watch a failover, type \"kill worker-1\" here.", Commands, "",
+            $"ready: {layout.Nodes.Count} nodes, handler {layout.Nodes[1].Settings.Worker.Handler}, manager {layout.Managers[0]}",
+        ];
+        Array.ForEach(lines, console.WriteLine);
+    }
+
+    /// <returns>Whether to keep running.</returns>
+    private async Task<bool> ExecuteAsync(string[] words, CancellationToken stop)
+    {
+        if (words is not ["kill" or "stop" or "start" or "restart", var name])
+        {
+            if (words is ["quit" or "exit"])
+                return false;
+            if (words.Length > 0)
+                console.WriteLine(Commands);
+            return true;
+        }
+
+        var (verb, node) = (words[0], _running.Find(node => node.Name == name));
+        if (layout.Nodes.FirstOrDefault(options => options.Settings.Node == name) is not { } options)
+            console.WriteLine($"Unknown node '{name}'. The nodes are {string.Join(", ", layout.Nodes.Select(known => known.Settings.Node))}.");
+        else if (node is null ? verb is "kill" or "stop" : verb == "start")
+            console.WriteLine($"{name} is {(node is null ? "not" : "already")} running.");
+        else
+        {
+            if (node is not null)
+            {
+                await (verb == "kill" ? node.KillAsync() : node.StopAsync(StopTimeout)).WaitAsync(stop);
+                Remove(node, verb == "kill" ? "was killed." : "has stopped.");
+            }
+
+            if (verb is "start" or "restart")
+                Start(options);
+        }
+
+        return true;
+    }
+
+    /// <returns>The view, or <see langword="null"/> while no manager is running.</returns>
+    private async Task<ViewReply?> PollAsync(ManagerClient managers, CancellationToken cancellation)
+    {
+        await Task.Delay(PollInterval, console.Time, cancellation);
+        try
+        {
+            return await managers.ViewAsync(cancellation);
+        }
+        catch (FleetException)
+        {
+            return null;
+        }
+    }
+}
