@@ -127,12 +127,13 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
         if (_isReady || _starting.Count > 0 || view.Nodes.Count(node => node.State == ServerState.Up) < layout.Nodes.Count - 1)
             return;
         _isReady = true;
-        string[] lines =
-        [
-            "", .. layout.Describe(console.Program), "", "To watch a failover, type \"kill worker-1\" here.", Commands, "",
-            $"ready: {layout.Nodes.Count} nodes, handler {layout.Nodes[1].Settings.Worker.Handler}, manager {layout.Managers[0]}",
-        ];
-        Array.ForEach(lines, console.WriteLine);
+        foreach (var line in layout.Describe(console.Program))
+            console.WriteLine(line);
+        if (layout.Managers.Count > 1)
+            console.WriteLine("To watch a failover, type \"kill worker-1\" here.");
+        console.WriteLine(Commands);
+        console.WriteLine("");
+        console.WriteLine($"ready: {layout.Nodes.Count} nodes, handler {layout.Nodes[1].Settings.Worker.Handler}, manager {layout.Managers[0]}");
     }
 
     /// <returns>Whether to keep running.</returns>

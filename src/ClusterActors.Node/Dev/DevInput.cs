@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
+using Microsoft.Win32.SafeHandles;
 
 namespace ClusterActors.Node.Dev;
 
@@ -30,8 +31,10 @@ internal static partial class DevInput
 
     private static async Task CopyAsync(ChannelWriter<string> lines)
     {
-        // Not Console.In, whose asynchronous methods block.
-        using var reader = new StreamReader(Console.OpenStandardInput());
+        // On Unix, Console changes the terminal's settings before it reads, which also suspends a background job.
+        using var reader = new StreamReader(OperatingSystem.IsWindows()
+            ? Console.OpenStandardInput()
+            : new FileStream(new SafeFileHandle(0, ownsHandle: false), FileAccess.Read));
         while (true)
         {
             try
@@ -40,7 +43,7 @@ internal static partial class DevInput
                     return;
                 await lines.WriteAsync(line);
             }
-            catch (IOException)
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
                 // The job may return to the foreground.
                 await Task.Delay(TimeSpan.FromSeconds(1));

@@ -70,6 +70,7 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
     public IEnumerable<string> Describe(string program)
     {
         var worker = Nodes[1].Settings.Worker;
+        yield return "";
         yield return $"  {"node",-10}{"dashboard",-26}{(worker.Handler == "chat" && worker.Page ? "chat page" : "clients")}";
         foreach (var (_, node) in Nodes)
         {
@@ -85,6 +86,7 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
         yield return "In another terminal:";
         yield return $"  {program} status {managers}";
         yield return $"  {program} try{message} {managers}";
+        yield return "";
     }
 
     private static void RejectOverrides(IReadOnlyList<string> sets, string[] own)
