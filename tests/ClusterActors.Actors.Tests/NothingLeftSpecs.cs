@@ -17,8 +17,7 @@ public sealed partial class NothingLeftSpecs
     [InlineData("sockets", "threads")]
     public async Task No_thread_and_no_socket_outlives_a_node(string engine, string execution)
     {
-        if (!OperatingSystem.IsLinux())
-            return;
+        Requires.Linux("/proc");
         await RunAsync(engine, execution);
         var sockets = Sockets();
         for (var round = 0; round < 3; round++)

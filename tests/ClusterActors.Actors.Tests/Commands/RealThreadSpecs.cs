@@ -10,8 +10,7 @@ public sealed class RealThreadSpecs
     [Fact]
     public async Task A_worker_thread_is_a_thread_of_the_system()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
+        Requires.Linux("/proc");
         await Eventually.EqualsAsync(0, Count, "threads of earlier tests");
         await using var worker = await CommandedWorker.StartAsync("worker.threads = 3");
         await Eventually.EqualsAsync(3, Count, "threads at the start");

@@ -23,8 +23,7 @@ public class BootClockSpecs
     [Fact]
     public void It_says_how_long_the_machine_runs()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
+        Requires.Linux("/proc");
 
         // What the kernel says is cut to hundredths of a second.
         var before = Uptime();

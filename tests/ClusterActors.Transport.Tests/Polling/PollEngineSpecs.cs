@@ -7,6 +7,13 @@ namespace ClusterActors.Transport.Tests.Polling;
 
 public sealed class PollEngineSpecs
 {
+    private static IPoller Create(PollEngine engine)
+    {
+        if (engine == PollEngine.Epoll)
+            Requires.Linux("epoll");
+        return engine.Create();
+    }
+
     public sealed class When_it_is_chosen
     {
         [Fact]
@@ -25,7 +32,7 @@ public sealed class PollEngineSpecs
         [InlineData(PollEngine.Sockets)]
         public void A_wake_ends_the_next_wait(PollEngine engine)
         {
-            using var poller = engine.Create();
+            using var poller = Create(engine);
 
             poller.Wake();
 
@@ -37,7 +44,7 @@ public sealed class PollEngineSpecs
         [InlineData(PollEngine.Sockets)]
         public void A_wake_from_another_thread_ends_a_wait(PollEngine engine)
         {
-            using var poller = engine.Create();
+            using var poller = Create(engine);
             var waker = new Thread(poller.Wake);
 
             waker.Start();
@@ -54,7 +61,7 @@ public sealed class PollEngineSpecs
         [InlineData(PollEngine.Sockets)]
         public void A_late_wake_does_nothing(PollEngine engine)
         {
-            var poller = engine.Create();
+            var poller = Create(engine);
             poller.Dispose();
 
             poller.Wake();
@@ -64,7 +71,7 @@ public sealed class PollEngineSpecs
         [Fact]
         public void A_late_wake_of_epoll_writes_into_no_file_that_was_opened_since()
         {
-            var poller = PollEngine.Epoll.Create();
+            var poller = Create(PollEngine.Epoll);
             poller.Dispose();
             var path = Path.GetTempFileName();
             try

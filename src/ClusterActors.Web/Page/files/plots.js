@@ -124,15 +124,20 @@ function paints() {
   return found;
 }
 
+/** The time axis starts at the first value, so that a new fleet fills the plot. It covers two minutes to one hour. */
+function span(first, now = Date.now() / 1000) {
+  return [Math.max(now - hour, Math.min(first ?? now, now - 120)), now];
+}
+
 function draw(place, lines, times, unit, events) {
   const paint = paints();
   const axis = { stroke: () => paint.soft, grid: { stroke: () => paint.line, width: 1 }, ticks: { show: false }, font: "11px system-ui" };
   return new uPlot({
     width: place.clientWidth, height: place.clientHeight, legend: { show: false },
     cursor: { y: false, points: { size: 6 } },
-    scales: { x: { time: true, range: () => [Date.now() / 1000 - hour, Date.now() / 1000] }, y: { range: (_, __, highest) => [0, unit === "%" ? 100 : Math.max(highest * 1.1, 5)] } },
+    scales: { x: { time: true, range: (_, first) => span(first) }, y: { range: (_, __, highest) => [0, unit === "%" ? 100 : Math.max(highest * 1.1, 5)] } },
     axes: [
-      { ...axis, size: 26, values: (_, ticks) => ticks.map(tick => new Date(tick * 1000).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" })), space: 60 },
+      { ...axis, size: 26, values: (_, ticks) => ticks.map(tick => new Date(tick * 1000).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" })), space: 60, incrs: [60, 120, 300, 600, 900, 1800] },
       { ...axis, size: 46, values: (_, ticks) => ticks.map(tick => compact.format(tick)), space: 28 },
     ],
     series: [{}, ...lines.map(line => ({ label: line.name, stroke: line.colour, width: 1.6, points: { show: times.length < 3 } }))],
