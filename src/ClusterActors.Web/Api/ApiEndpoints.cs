@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text.Json;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Web.Http;
@@ -9,63 +7,46 @@ using Microsoft.AspNetCore.Routing;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>
-/// What the console can do, as JSON with the members of <c>--json</c>. What changes something also says the line of the console that does the same. <c>openapi.json</c> describes it.
-/// </summary>
-/// <param name="managers">Who is asked.</param>
-/// <param name="access">Decides who may see events.</param>
+/// <summary>The routes that mirror the command line. They return the JSON of <c>--json</c>.</summary>
 internal sealed class ApiEndpoints(ManagerPool managers, AccessRules access)
 {
-    private const string Document = "ClusterActors.openapi.json";
+    private static readonly QueryParameter
+        Events = new("events", "Number of recent events to include. Requires a secret if the fleet has one.", (0, FleetEvent.MaxEvents)),
+        Worker = new("node", "Selects the stores that are named after this worker, or that have their primary or a replica on it."),
+        Address = new("address", "Selects the clients with this IP address."),
+        User = new("user", "Selects the clients of this user."),
+        Count = new("count", $"Page size. The default is {ClientPage.UsualClients}.", (1, ClientPage.MaxClients)),
+        Before = new("before", "For the next page: the lowest client id of the previous page.", (0, long.MaxValue));
 
-    /// <summary>Maps it below <c>/api/v1</c>.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapRead("/api/v1/fleet", context => AnswerAsync(context, ShowFleetAsync));
-        routes.MapRead("/api/v1/backups", context => AnswerAsync(context, ShowBackupsAsync));
-        routes.MapPost("/api/v1/allocations", context => AnswerAsync(context, AllocateAsync));
-        routes.MapPost("/api/v1/authority", context => AnswerAsync(context, HandOverAsync));
-        routes.MapPost("/api/v1/servers/{node}/commands", context => AnswerAsync(context, CommandAsync));
-        routes.MapPost("/api/v1/servers/{node}/disconnect", context => AnswerAsync(context, DisconnectAsync));
-        routes.MapRead("/api/v1/servers/{node}/clients", context => AnswerAsync(context, ShowClientsAsync));
-        routes.MapRead("/api/v1/openapi.json", ShowDocumentAsync);
-        routes.MapFallback("/api/{**path}", context => Problem.WriteAsync(
-            context, StatusCodes.Status404NotFound, FailureCode.UnknownAction, $"There is no {context.Request.Method} {context.Request.Path} here; /api/v1/openapi.json says what there is."));
+        routes.MapQuery("/api/v1/fleet", new("getFleet", "Lists the servers with their state and load.", Events), ShowFleetAsync);
+        routes.MapQuery("/api/v1/backups", new("getBackups", "Lists the local stores and their replicas.", Worker), ShowBackupsAsync);
+        routes.MapCommand<AllocationBody, AllocationJson>(
+            "/api/v1/allocations", new("allocate", "Allocates a worker and reserves a connection slot on it for a few seconds."), AllocateAsync);
+        routes.MapCommand<HandoverBody, AuthorityJson>("/api/v1/authority", new("handOver", "Makes a server the leader."), HandOverAsync);
+        routes.MapCommand("/api/v1/servers/{node}/commands", new("command", "Changes a running worker."),
+            (HttpContext context, CommandBody body) => CommandAsync(context, body.Seq.Optional(), body.ToCommand()));
+        routes.MapCommand("/api/v1/servers/{node}/disconnect",
+            new("disconnect", "Disconnects clients, which may reconnect. Requires at least one of client, address and user."),
+            (HttpContext context, DisconnectBody body) => CommandAsync(context, body.Seq.Optional(), body.ToCommand()));
+        routes.MapQuery("/api/v1/servers/{node}/clients",
+            new("getClients", "Lists the clients of a worker, newest first. Requires operator access.", Address, User, Count, Before),
+            ShowClientsAsync);
+        routes.MapFallback("/api/{**path}", context => Problem.WriteAsync(context, StatusCodes.Status404NotFound, FailureCode.UnknownAction,
+            $"There is no {context.Request.Method} {context.Request.Path} here. See /api/v1/openapi.json for the routes."));
     }
 
-    /// <summary>Who orders a command, for the audit trail: <c>bo@10.0.0.7</c>.</summary>
+    /// <summary>Returns the caller as the audit log names it: <c>bo@10.0.0.7</c>.</summary>
     public static string By(HttpContext context)
     {
         var address = context.Connection.RemoteIpAddress;
         return $"{Guard.UserOf(context).Name}@{(address is { IsIPv4MappedToIPv6: true } ? address.MapToIPv4() : address)}";
     }
 
-    private static async Task AnswerAsync(HttpContext context, Func<HttpContext, Task<string?>> ask)
+    private async Task<FleetJson?> ShowFleetAsync(HttpContext context)
     {
-        try
-        {
-            if (await ask(context) is not { } json)
-                return;
-            context.Response.ContentType = "application/json";
-            await context.Response.WriteAsync(json, context.RequestAborted);
-        }
-        catch (FleetException failure)
-        {
-            await Refusal.WriteAsync(context, failure);
-        }
-        catch (ArgumentException failure)
-        {
-            await JsonBody.RefuseAsync(context, failure.Message);
-        }
-        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
-        {
-            // Nobody waits for the answer.
-        }
-    }
-
-    private async Task<string?> ShowFleetAsync(HttpContext context)
-    {
-        var events = (int)(NumberOf(context, "events", 0, FleetEvent.MaxEvents) ?? 0);
+        var events = (int)(Events.NumberIn(context) ?? 0);
         if (events > 0 && !access.MaySeeEvents(Guard.UserOf(context)))
         {
             context.Response.Headers.WWWAuthenticate = "Bearer";
@@ -74,99 +55,42 @@ internal sealed class ApiEndpoints(ManagerPool managers, AccessRules access)
             return null;
         }
 
-        return ReplyJson.Of(await managers.ViewAsync(events, context.RequestAborted));
+        return FleetJson.Of(await managers.ViewAsync(events, context.RequestAborted));
     }
 
-    private async Task<string?> ShowBackupsAsync(HttpContext context)
+    private async Task<BackupsJson?> ShowBackupsAsync(HttpContext context)
     {
         var view = await managers.ViewAsync(events: 0, context.RequestAborted);
-        return ReplyJson.Of(view, FleetData.Of(view, TextOf(context, "node")));
+        return BackupsJson.Of(view, FleetData.Of(view, Worker.TextIn(context)));
     }
 
-    private async Task<string?> AllocateAsync(HttpContext context)
+    private async Task<AllocationJson?> AllocateAsync(HttpContext context, AllocationBody body)
     {
-        if (await JsonBody.ReadAsync(context) is not { } body)
-            return null;
-        var (key, origin, explain) = (body.TextIfAny("key"), body.TextIfAny("origin"), body.Flag("explain"));
-        body.ThrowIfMistaken();
+        var (key, origin, explain) = (body.Key.Optional(), body.Origin.Optional(), body.Explain.IsSet());
         var allocation = await managers.AskAsync(client => client.AllocateAsync(key, explain, origin, context.RequestAborted), context.RequestAborted);
-        return ReplyJson.With(ReplyJson.Of(allocation), "commandLine", ConsoleLine.Allocate(key, origin, explain));
+        return AllocationJson.Of(allocation) with { CommandLine = ConsoleLine.Allocate(key, origin, explain) };
     }
 
-    private async Task<string?> HandOverAsync(HttpContext context)
+    private async Task<AuthorityJson?> HandOverAsync(HttpContext context, HandoverBody body)
     {
-        if (await JsonBody.ReadAsync(context) is not { } body)
-            return null;
-        var node = body.Text("node");
-        body.ThrowIfMistaken();
+        var node = body.Node.Required();
         var outcome = await managers.AskAsync(client => client.HandOverAsync(node, By(context), context.RequestAborted), context.RequestAborted);
-        return ReplyJson.With(ReplyJson.Of(outcome), "commandLine", ConsoleLine.HandOver(node));
+        return AuthorityJson.Of(outcome) with { CommandLine = ConsoleLine.HandOver(node) };
     }
 
-    private Task<string?> CommandAsync(HttpContext context) => OrderAsync(context, CommandBody.Read);
-
-    private Task<string?> DisconnectAsync(HttpContext context) => OrderAsync(context, CommandBody.ReadDisconnect);
-
-    private async Task<string?> OrderAsync(HttpContext context, Func<JsonBody, ServerCommand> read)
-    {
-        if (await JsonBody.ReadAsync(context) is not { } body)
-            return null;
-        var (node, seq) = ((string)context.Request.RouteValues["node"]!, body.TextIfAny("seq"));
-        var command = read(body);
-        body.ThrowIfMistaken();
-        var outcome = await managers.AskAsync(client => client.CommandAsync(node, command, seq, By(context), context.RequestAborted), context.RequestAborted);
-        return ReplyJson.With(ReplyJson.Of(outcome), "commandLine", ConsoleLine.Of(node, command));
-    }
-
-    private async Task<string?> ShowClientsAsync(HttpContext context)
+    private async Task<CommandResultJson?> CommandAsync(HttpContext context, string? seq, ServerCommand command)
     {
         var node = (string)context.Request.RouteValues["node"]!;
-        var which = new ClientFilter { Address = TextOf(context, "address"), User = TextOf(context, "user") };
-        var (before, count) = (NumberOf(context, "before", 0, long.MaxValue), (int)(NumberOf(context, "count", 1, ClientPage.MaxClients) ?? ClientPage.UsualClients));
-        return ReplyJson.Of(node, await managers.AskAsync(client => client.ClientsAsync(node, which, before, count, By(context), context.RequestAborted), context.RequestAborted));
+        var outcome = await managers.AskAsync(client => client.CommandAsync(node, command, seq, By(context), context.RequestAborted), context.RequestAborted);
+        return CommandResultJson.Of(outcome) with { CommandLine = ConsoleLine.Of(node, command) };
     }
 
-    private static string? TextOf(HttpContext context, string name) => context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;
-
-    private static long? NumberOf(HttpContext context, string name, long min, long max) =>
-        TextOf(context, name) is not { } text ? null
-        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= min && number <= max ? number
-        : throw new ArgumentException($"{name} must be a whole number from {min} to {max}.");
-
-    private static async Task ShowDocumentAsync(HttpContext context)
+    private async Task<ClientsJson?> ShowClientsAsync(HttpContext context)
     {
-        await using var document = typeof(ApiEndpoints).Assembly.GetManifestResourceStream(Document)!;
-        context.Response.ContentType = "application/json";
-        context.Response.ContentLength = document.Length;
-        await document.CopyToAsync(context.Response.Body, context.RequestAborted);
+        var node = (string)context.Request.RouteValues["node"]!;
+        var filter = new ClientFilter { Address = Address.TextIn(context), User = User.TextIn(context) };
+        var (before, count) = (Before.NumberIn(context), (int)(Count.NumberIn(context) ?? ClientPage.UsualClients));
+        return ClientsJson.Of(node, await managers.AskAsync(
+            client => client.ClientsAsync(node, filter, before, count, By(context), context.RequestAborted), context.RequestAborted));
     }
-}
-
-/// <summary>Answers a request that the fleet refused, or did not answer.</summary>
-internal static class Refusal
-{
-    /// <summary>Writes the answer: the code and the sentence are those of the manager or worker that refused.</summary>
-    public static Task WriteAsync(HttpContext context, FleetException failure) => failure switch
-    {
-        RequestRefusedException refusal => Problem.WriteAsync(context, StatusOf(refusal.Code), refusal.Code, refusal.Reason, json => WriteExplanation(json, refusal)),
-        CommandUncertainException uncertain => Problem.WriteAsync(
-            context, StatusCodes.Status504GatewayTimeout, FailureCode.Timeout, uncertain.Message, json => json.WriteString("seq", uncertain.Seq)),
-        AuthorityUncertainException => Problem.WriteAsync(context, StatusCodes.Status504GatewayTimeout, FailureCode.Timeout, failure.Message),
-        _ => Problem.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, FailureCode.Unreachable, failure.Message),
-    };
-
-    /// <summary>The status of HTTP for a code of the fleet (PROTOCOL.md section 3).</summary>
-    public static int StatusOf(string code) => code switch
-    {
-        FailureCode.BadRequest or FailureCode.OutOfRange => StatusCodes.Status400BadRequest,
-        FailureCode.NotAuthorized => StatusCodes.Status403Forbidden,
-        FailureCode.UnknownNode or FailureCode.UnknownClient => StatusCodes.Status404NotFound,
-        FailureCode.Conflict or FailureCode.PortInUse or FailureCode.DuplicateNode or FailureCode.Refused => StatusCodes.Status409Conflict,
-        FailureCode.UnknownAction => StatusCodes.Status501NotImplemented,
-        FailureCode.NoCapacity or FailureCode.NotAuthority or FailureCode.StaleEpoch or FailureCode.Unreachable => StatusCodes.Status503ServiceUnavailable,
-        FailureCode.Timeout => StatusCodes.Status504GatewayTimeout,
-        _ => StatusCodes.Status502BadGateway,
-    };
-
-    private static void WriteExplanation(Utf8JsonWriter json, RequestRefusedException refusal) => ReplyJson.WriteExplanation(json, refusal.Explanation);
 }

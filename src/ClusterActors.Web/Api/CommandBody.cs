@@ -1,47 +1,82 @@
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using System.Net;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>A command for a server as JSON, in the words of the console: <c>{"command":"add-workers","count":2}</c>.</summary>
-internal static class CommandBody
+/// <summary>A command for a worker, with the names of the command line: <c>{"command":"add-workers","count":2}</c>.</summary>
+internal sealed record CommandBody(
+    [Required, OneOf(CommandBody.Commands)] Input<string> Command,
+    [Description("For add-* and remove-*: number of threads."), Range(1, int.MaxValue)] Input<long?> Count,
+    [Description("For open-port and close-port."), Range(1, IPEndPoint.MaxPort)] Input<long?> Port,
+    [Description("For log-level: the component, as the log names it after /user/.")] Input<string> Part,
+    [Description("For log-level."), OneOf(PartLogLevelWords.All)] Input<string> Level,
+    [Description("For close-port: asks the port's clients to leave, and closes them after this many seconds. By default they stay.")]
+    [Range(0, int.MaxValue)] Input<long?> Drain,
+    [Description("For adopt, and optionally for scrub: name of the local store.")] Input<string> Origin,
+    [Description("For restore and adopt: continue even if acknowledged writes may be lost.")] Input<bool?> Force,
+    [Description(CommandBody.SeqText), MaxLength(Message.MaxSeqLength)] Input<string> Seq)
 {
-    private const string Words = "add-workers, remove-workers, add-reader-writers, remove-reader-writers, open-port, close-port, log-level, drain, undrain, scrub, restore or adopt";
+    public const string SeqText = "Id of a command whose reply was lost. Returns its result without executing it twice.";
 
-    /// <summary>Reads one; what is wrong with it is in <see cref="JsonBody.Mistake"/>.</summary>
-    public static ServerCommand Read(JsonBody body) => body.Text("command") switch
+    private const string Commands =
+        "add-workers, remove-workers, add-reader-writers, remove-reader-writers, open-port, close-port, log-level, drain, undrain, scrub, restore or adopt";
+
+    public ServerCommand ToCommand() => Command.Required() switch
     {
-        "add-workers" => new ServerCommand.AddThreads(Count(body)),
-        "remove-workers" => new ServerCommand.RemoveThreads(Count(body)),
-        "add-reader-writers" => new ServerCommand.AddReaderWriters(Count(body)),
-        "remove-reader-writers" => new ServerCommand.RemoveReaderWriters(Count(body)),
-        "open-port" => new ServerCommand.OpenPort(Port(body)),
-        "close-port" => new ServerCommand.ClosePort(Port(body), (int?)body.WholeIfAny("drain", 0, int.MaxValue)),
-        "log-level" => new ServerCommand.SetLogLevel(
-            body.Text("part"), PartLogLevelWords.FromWord(body.Text("level")) ?? body.Refuse("level", PartLogLevelWords.All, PartLogLevel.Configured)),
+        "add-workers" => new ServerCommand.AddThreads(ReadCount()),
+        "remove-workers" => new ServerCommand.RemoveThreads(ReadCount()),
+        "add-reader-writers" => new ServerCommand.AddReaderWriters(ReadCount()),
+        "remove-reader-writers" => new ServerCommand.RemoveReaderWriters(ReadCount()),
+        "open-port" => new ServerCommand.OpenPort(ReadPort()),
+        "close-port" => new ServerCommand.ClosePort(ReadPort(), (int?)Drain.Optional(0, int.MaxValue)),
+        "log-level" => new LogLevelBody(Part, Level).ToCommand(),
         "drain" => new ServerCommand.Drain(true),
         "undrain" => new ServerCommand.Drain(false),
-        "scrub" => new ServerCommand.Backup(BackupOrder.Scrub, body.TextIfAny("origin"), Force: false),
-        "restore" => new ServerCommand.Backup(BackupOrder.Restore, Origin: null, body.Flag("force")),
-        "adopt" => new ServerCommand.Backup(BackupOrder.Adopt, body.Text("origin"), body.Flag("force")),
-        _ => body.Refuse<ServerCommand>("command", Words, new ServerCommand.Drain(false)),
+        "scrub" => new ServerCommand.Backup(BackupOrder.Scrub, Origin.Optional(), Force: false),
+        "restore" => new ServerCommand.Backup(BackupOrder.Restore, Origin: null, Force.IsSet()),
+        "adopt" => new ServerCommand.Backup(BackupOrder.Adopt, Origin.Required(), Force.IsSet()),
+        _ => throw Input.Invalid(nameof(Command), Commands),
     };
 
-    /// <summary>Reads which clients are to be closed: by <c>client</c>, <c>address</c> or <c>user</c>, and the <c>reason</c> that they are told.</summary>
-    public static ServerCommand ReadDisconnect(JsonBody body)
-    {
-        var which = new ClientFilter { Id = body.WholeIfAny("client", 0, long.MaxValue), Address = body.TextIfAny("address"), User = body.TextIfAny("user") };
-        var reason = body.TextIfAny("reason");
-        if (which == ClientFilter.All)
-            body.Refuse("client, address or user", "there: they say who is meant", which);
-        else if (which.WhyNot() is { } wrong)
-            body.Note($"The {wrong}.");
-        if (reason is not null && !ServerCommand.Disconnect.IsReason(reason))
-            body.Refuse("reason", $"a text of 1 to {ServerCommand.Disconnect.MaxReasonBytes} bytes without control characters", reason);
-        return new ServerCommand.Disconnect(which, reason);
-    }
+    private int ReadCount() => (int)Count.Required(1, int.MaxValue);
 
-    private static int Count(JsonBody body) => body.Whole("count", 1, int.MaxValue);
-
-    private static int Port(JsonBody body) => body.Whole("port", 1, IPEndPoint.MaxPort);
+    private int ReadPort() => (int)Port.Required(1, IPEndPoint.MaxPort);
 }
+
+internal sealed record DisconnectBody(
+    [Description("Id of the client, 0 or greater.")] Input<long?> Client,
+    [Description("Selects the clients with this IP address.")] Input<string> Address,
+    [Description("Selects the clients of this user.")] Input<string> User,
+    [Description("The reason that the clients receive, up to 123 bytes.")] Input<string> Reason,
+    [Description(CommandBody.SeqText), MaxLength(Message.MaxSeqLength)] Input<string> Seq)
+{
+    public ServerCommand ToCommand()
+    {
+        var filter = new ClientFilter { Id = Client.Optional(0, long.MaxValue), Address = Address.Optional(), User = User.Optional() };
+        var reason = Reason.Optional();
+        if (filter == ClientFilter.All)
+            throw Input.Invalid("client, address or user", "there: they say who is meant");
+        if (filter.WhyNot() is { } error)
+            throw new ArgumentException($"The {error}.");
+        return reason is null || ServerCommand.Disconnect.IsReason(reason)
+            ? new ServerCommand.Disconnect(filter, reason)
+            : throw Input.Invalid(nameof(Reason), $"a text of 1 to {ServerCommand.Disconnect.MaxReasonBytes} bytes without control characters");
+    }
+}
+
+internal sealed record LogLevelBody(
+    [Required, Description("The component, as the log names it after /user/.")] Input<string> Part,
+    [Required, OneOf(PartLogLevelWords.All)] Input<string> Level)
+{
+    public ServerCommand.SetLogLevel ToCommand() =>
+        new(Part.Required(), PartLogLevelWords.FromWord(Level.Required()) ?? throw Input.Invalid(nameof(Level), PartLogLevelWords.All));
+}
+
+internal sealed record AllocationBody(
+    [Description("Requests with the same key get the same worker while it is up.")] Input<string> Key,
+    [Description("Selects the worker that serves this local store.")] Input<string> Origin,
+    [Description("Adds the reason why each worker was or was not chosen.")] Input<bool?> Explain);
+
+internal sealed record HandoverBody([Required, Description("Node id of the new leader.")] Input<string> Node);

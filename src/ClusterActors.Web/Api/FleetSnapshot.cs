@@ -10,24 +10,20 @@ namespace ClusterActors.Web.Api;
 internal sealed record FleetSnapshot(string Full, string Redacted)
 {
     /// <summary>Creates the snapshot of a view that includes events.</summary>
-    public static FleetSnapshot Of(ViewReply view) => new(Format("fleet", ReplyJson.Of(view)), Redact(view));
+    public static FleetSnapshot Of(ViewReply view) => new(Format("fleet", FleetJson.Of(view)), Redact(view));
 
     /// <summary>Creates the snapshot of a view whose events the manager did not give to this process.</summary>
     public static FleetSnapshot WithoutEvents(ViewReply view) => Same(Redact(view));
 
     /// <summary>Creates the snapshot that reports that no manager replied.</summary>
-    public static FleetSnapshot Lost(string detail) =>
-        Same(Format("lost", ReplyJson.Write(json => json.WriteString("detail", detail))));
+    public static FleetSnapshot Lost(string detail) => Same(Format("lost", new LostJson(detail)));
 
     private static FleetSnapshot Same(string text) => new(text, text);
 
-    private static string Format(string name, string json) => $"event: {name}\ndata: {json}\n\n";
+    private static string Format<T>(string name, T data) => $"event: {name}\ndata: {JsonSerializer.Serialize(data, ApiJson.Of<T>())}\n\n";
 
-    private static string Redact(ViewReply view)
-    {
-        var left = JsonSerializer.Serialize(LeftGracefully(view));
-        return Format("fleet", $$"""{{ReplyJson.Of(view with { Events = [] })[..^1]}},"eventsHidden":true,"left":{{left}}}""");
-    }
+    private static string Redact(ViewReply view) =>
+        Format("fleet", FleetJson.Of(view with { Events = [] }) with { EventsHidden = true, Left = [.. LeftGracefully(view)] });
 
     // Without this list the dashboard would report every server that was shut down as lost.
     private static IEnumerable<string> LeftGracefully(ViewReply view) => view.Events
@@ -37,3 +33,5 @@ internal sealed record FleetSnapshot(string Full, string Redacted)
         .Where(kinds => kinds.ToArray() is [.., FleetEventKind.Gone] and not [.., FleetEventKind.Unreachable, _])
         .Select(kinds => kinds.Key);
 }
+
+internal sealed record LostJson(string Detail);

@@ -3,24 +3,23 @@ using System.Threading.Channels;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Web.Http;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>
-/// The fleet as it changes: <c>/api/v1/stream</c>, server-sent events. One question a second to the managers does for all who listen, and none is asked while nobody does.
-/// </summary>
-/// <param name="managers">Who is asked.</param>
-/// <param name="access">Decides who may see events.</param>
-/// <param name="time">The clock.</param>
+/// <summary>Streams the fleet as server-sent events. All listeners share one request per second to the managers.</summary>
 internal sealed class FleetStream(ManagerPool managers, AccessRules access, TimeProvider time)
 {
+    private const string Summary = "Sends a server-sent event every second: fleet, whose data is a Fleet with the 50 newest events, "
+        + "or lost, with the field detail, while no manager replies.";
+
     private const int MostListeners = 64;
     private const int Events = 50;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    // The browser comes back at once, and is asked again who it is.
+    // The browser reconnects immediately, and its access is then checked again.
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(15);
 
     private readonly Channel<bool> _somebodyCame = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -28,12 +27,11 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
     private FleetSnapshot? _last;
     private bool _eventsRefused;
 
-    /// <summary>Maps it.</summary>
-    /// <param name="routes">The routes of the http port.</param>
-    /// <param name="stop">Ends all streams.</param>
-    public void Map(IEndpointRouteBuilder routes, CancellationToken stop) => routes.MapRead("/api/v1/stream", context => ListenAsync(context, stop));
+    public void Map(IEndpointRouteBuilder routes, CancellationToken stop) => routes
+        .MapRead("/api/v1/stream", context => ListenAsync(context, stop))
+        .WithMetadata(new Operation("streamFleet", Summary) { Response = typeof(string), ContentType = "text/event-stream" });
 
-    /// <summary>Asks while somebody listens.</summary>
+    /// <summary>Polls the managers while there are listeners.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         while (await ComesSomebodyAsync(stop).ConfigureAwait(false))
@@ -100,12 +98,12 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
             return;
         }
 
-        // Who does not keep up misses what is no longer new.
+        // A slow listener skips stale snapshots.
         var listener = Channel.CreateBounded<FleetSnapshot>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
         if (!ImmutableInterlocked.Update(ref _listeners, static (all, one) => all.Count < MostListeners ? all.Add(one) : all, listener))
         {
             context.Response.Headers.RetryAfter = "10";
-            await Problem.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, FailureCode.NoCapacity, $"{MostListeners} pages are open already, which is the most.");
+            await Problem.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, FailureCode.NoCapacity, $"The limit of {MostListeners} open streams is reached. Close a dashboard.");
             return;
         }
 
@@ -128,7 +126,7 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
         }
         catch (OperationCanceledException)
         {
-            // The page was closed, or is to come back.
+            // The listener has disconnected, or must reconnect.
         }
         finally
         {

@@ -1,20 +1,16 @@
-using System.Text.Json;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>Has the last hour of the fleet at hand. Safe to share.</summary>
-/// <param name="time">The clock.</param>
+/// <summary>Stores and serves the last hour of the fleet. Thread-safe.</summary>
 internal sealed class HistoryKeeper(TimeProvider time)
 {
     private readonly TaskCompletionSource _wanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile FleetHistory _history = FleetHistory.Empty;
 
-    /// <summary>Keeps a sample, if one is due. Two at the same moment keep one of them.</summary>
-    /// <param name="servers">The fleet as a manager sees it.</param>
+    /// <summary>Adds a sample if one is due. Of two concurrent samples, only one is stored.</summary>
     public void Add(IReadOnlyList<ServerView> servers)
     {
         var (history, now) = (_history, time.GetUtcNow());
@@ -22,9 +18,7 @@ internal sealed class HistoryKeeper(TimeProvider time)
             _history = history.Add(servers, now);
     }
 
-    /// <summary>Asks managers for samples from the first look on, where nobody else brings any.</summary>
-    /// <param name="managers">Who is asked.</param>
-    /// <param name="stop">Ends it.</param>
+    /// <summary>After the first request for the history, polls the managers whenever no local manager supplies samples.</summary>
     public async Task RunAsync(ManagerPool managers, CancellationToken stop)
     {
         await _wanted.Task.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -36,13 +30,10 @@ internal sealed class HistoryKeeper(TimeProvider time)
         }
     }
 
-    /// <summary>Maps <c>/api/v1/history</c>.</summary>
-    public void Map(IEndpointRouteBuilder routes) => routes.MapRead("/api/v1/history", async context =>
+    public void Map(IEndpointRouteBuilder routes) => routes.MapQuery("/api/v1/history", new("getHistory", "Returns the load of the last hour."), _ =>
     {
         _wanted.TrySetResult();
-        context.Response.ContentType = "application/json";
-        await using var json = new Utf8JsonWriter(context.Response.BodyWriter);
-        _history.Write(json);
+        return Task.FromResult<HistoryJson?>(_history.ToJson());
     });
 
     private async Task LookAsync(ManagerPool managers, CancellationToken stop)
@@ -53,7 +44,7 @@ internal sealed class HistoryKeeper(TimeProvider time)
         }
         catch (Exception failure) when (failure is FleetException or OperationCanceledException)
         {
-            // A gap in the plots tells it.
+            // The failure appears as a gap in the plots.
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Akka.Event;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Logs;
@@ -10,49 +9,33 @@ using Microsoft.AspNetCore.Routing;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>How much the parts of this server log: <c>/api/v1/log</c>. For servers that only manage, which take no commands; workers have <c>command NODE log-level</c> too.</summary>
+/// <summary>The log levels of this node. A node that is only a manager needs this route, because it accepts no commands.</summary>
 internal static class LogEndpoints
 {
     private const string Path = "/api/v1/log";
 
-    /// <summary>Maps GET, the level of each part; and POST with <c>part</c> and <c>level</c>, which answers the same.</summary>
-    /// <param name="routes">The routes of the http port.</param>
-    /// <param name="node">This server; <see langword="null"/>: the process only shows a fleet.</param>
+    /// <summary>Maps the routes. <paramref name="node"/> is <see langword="null"/> in a standalone dashboard.</summary>
     public static void MapLog(this IEndpointRouteBuilder routes, RunningNode? node)
     {
-        routes.MapRead(Path, context => node is null ? RefuseAsync(context) : WriteAsync(context, LogLevels.Of(node.System)));
-        routes.MapPost(Path, context => node is null ? RefuseAsync(context) : SetAsync(context, node));
-    }
-
-    private static async Task SetAsync(HttpContext context, RunningNode node)
-    {
-        if (await JsonBody.ReadAsync(context) is not { } body)
-            return;
-        var levels = LogLevels.Of(node.System);
-        var part = body.Text("part");
-        var level = PartLogLevelWords.FromWord(body.Text("level")) ?? body.Refuse("level", PartLogLevelWords.All, PartLogLevel.Configured);
-        if (body.Mistake is null && !levels.TrySet(part, level, out _))
-            _ = body.Refuse("part", $"one of {string.Join(", ", levels.All.Keys)}", part);
-        if (body.Mistake is { } mistake)
+        if (node is null)
         {
-            await JsonBody.RefuseAsync(context, mistake);
+            routes.MapMethods(Path, [HttpMethods.Get, HttpMethods.Head, HttpMethods.Post], context => Problem.WriteAsync(
+                context, StatusCodes.Status404NotFound, FailureCode.UnknownNode, "A standalone dashboard has no log levels. Use the HTTP port of the node."));
             return;
         }
 
-        node.System.Log.Info("audit: log-level {Part} {Level} over http by {By}", part, level.ToWord(), ApiEndpoints.By(context));
-        await WriteAsync(context, levels);
+        var levels = LogLevels.Of(node.System);
+        routes.MapQuery(Path, new("showLogLevels", "Returns the log level of each component of this node."), _ => ShowAsync(levels));
+        routes.MapCommand(Path, new("setLogLevel", "Sets the log level of a component until the node exits."), (HttpContext context, LogLevelBody body) =>
+        {
+            var (part, level) = body.ToCommand();
+            if (!levels.TrySet(part, level, out _))
+                throw Input.Invalid(nameof(body.Part), $"one of {string.Join(", ", levels.All.Keys)}");
+            node.System.Log.Info("audit: log-level {Part} {Level} over http by {By}", part, level.ToWord(), ApiEndpoints.By(context));
+            return ShowAsync(levels);
+        });
     }
 
-    private static async Task WriteAsync(HttpContext context, LogLevels levels)
-    {
-        context.Response.ContentType = "application/json";
-        await using var json = new Utf8JsonWriter(context.Response.BodyWriter);
-        json.WriteStartObject();
-        foreach (var (part, level) in levels.All)
-            json.WriteString(part, level.ToWord());
-        json.WriteEndObject();
-    }
-
-    private static Task RefuseAsync(HttpContext context) =>
-        Problem.WriteAsync(context, StatusCodes.Status404NotFound, FailureCode.UnknownNode, "This process only shows a fleet; ask the http port of the server itself.");
+    private static Task<Dictionary<string, string>?> ShowAsync(LogLevels levels) =>
+        Task.FromResult<Dictionary<string, string>?>(levels.All.ToDictionary(part => part.Key, part => part.Value.ToWord()));
 }

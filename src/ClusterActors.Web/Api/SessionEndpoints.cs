@@ -1,4 +1,5 @@
-using System.Text.Json;
+using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Builder;
@@ -7,29 +8,22 @@ using Microsoft.AspNetCore.Routing;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>Signing in on the page: <c>/api/v1/session</c>.</summary>
+/// <summary>Signs users of the dashboard in and out.</summary>
 internal static class SessionEndpoints
 {
     private const string Path = "/api/v1/session";
     private const int MaxNameLength = 40;
 
-    /// <summary>Maps GET, who am I and what may I do; POST with <c>secret</c> and, if wanted, <c>name</c>; and DELETE.</summary>
     public static void MapSession(this IEndpointRouteBuilder routes, WebPlan plan, Guard guard, Sessions sessions)
     {
-        routes.MapRead(Path, context => WriteAsync(context, Guard.UserOf(context), plan.Identity));
-        routes.MapPost(Path, async context =>
+        routes.MapQuery(Path, new("getSession", "Returns what the caller may do."),
+            context => Task.FromResult<SessionJson?>(Describe(Guard.UserOf(context), plan.Identity)));
+        routes.MapCommand(Path, new("signIn", "Signs in, and sets a cookie that lasts 12 hours."), async (HttpContext context, SignInBody body) =>
         {
-            var body = await JsonBody.ReadAsync(context);
-            if (body is null)
-                return;
-            var (secret, name) = (body.Text("secret"), body.TextIfAny("name") is { Length: > 0 } given ? NameOf(given) : "somebody");
-            if (body.Mistake is { } mistake)
-                await JsonBody.RefuseAsync(context, mistake);
-            else if (await guard.ProveAsync(context, secret, name) is { } user)
-            {
-                Begin(context, sessions, user);
-                await WriteAsync(context, user, plan.Identity);
-            }
+            if (await guard.ProveAsync(context, body.Secret.Required(), NameOf(body.Name.Optional() ?? "")) is not { } user)
+                return null;
+            Begin(context, sessions, user);
+            return Describe(user, plan.Identity);
         });
         routes.MapDelete(Path, context =>
         {
@@ -38,10 +32,10 @@ internal static class SessionEndpoints
             context.Response.Cookies.Delete(sessions.CookieOf(context), Options(context, null));
             context.Response.StatusCode = StatusCodes.Status204NoContent;
             return Task.CompletedTask;
-        });
+        }).WithMetadata(new Operation("signOut", "Signs out."));
     }
 
-    /// <summary>Begins a session: the answer brings its cookie.</summary>
+    /// <summary>Starts a session and sets its cookie.</summary>
     public static void Begin(HttpContext context, Sessions sessions, WebUser user) =>
         context.Response.Cookies.Append(sessions.CookieOf(context), sessions.Begin(user), Options(context, Sessions.Length));
 
@@ -63,23 +57,20 @@ internal static class SessionEndpoints
         return CommandRequest.IsName(name) ? name : "somebody";
     }
 
-    private static async Task WriteAsync(HttpContext context, WebUser user, WebIdentity identity)
-    {
-        context.Response.ContentType = "application/json";
-        await using var json = new Utf8JsonWriter(context.Response.BodyWriter);
-        json.WriteStartObject();
-        json.WriteBoolean("signedIn", user.HasProven);
-        json.WriteBoolean("maySee", user.MaySee);
-        json.WriteBoolean("maySteer", user.MaySteer);
-
-        // Strangers are not told whom they have found.
-        if (user.MaySee)
-        {
-            json.WriteString("node", identity.Node);
-            json.WriteString("version", WebIdentity.Version);
-            json.WriteNumber("role", identity.Role);
-        }
-
-        json.WriteEndObject();
-    }
+    // A caller without view access does not learn which node this is.
+    private static SessionJson Describe(WebUser user, WebIdentity identity) => user.MaySee
+        ? new(user.HasProven, user.MaySee, user.MaySteer, identity.Node, WebIdentity.Version, identity.Role)
+        : new(user.HasProven, user.MaySee, user.MaySteer);
 }
+
+internal sealed record SignInBody(
+    [Required, Description("The content of the operator or viewer secret file.")] Input<string> Secret,
+    [Description("Your name for the audit log. It is truncated to 40 characters.")] Input<string> Name);
+
+internal sealed record SessionJson(
+    [Description("Whether the caller has presented a secret.")] bool SignedIn,
+    [Description("Whether the caller may view the fleet. If not, node, version and role are omitted.")] bool MaySee,
+    [Description("Whether the caller may send commands.")] bool MaySteer,
+    [Description("Id of this node.")] string? Node = null,
+    [Description("Its version.")] string? Version = null,
+    [Description("1 worker, 2 manager, 3 both, 0 standalone dashboard.")] int? Role = null);

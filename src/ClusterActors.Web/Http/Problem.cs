@@ -1,33 +1,56 @@
+using System.ComponentModel;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using ClusterActors.Client;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Web.Api;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 
 namespace ClusterActors.Web.Http;
 
-/// <summary>Answers that say what is wrong, for programs and for people (RFC 9457): <c>status</c>, <c>title</c>, <c>code</c> and the sentence in <c>detail</c>.</summary>
-internal static class Problem
+/// <summary>An error response (RFC 9457).</summary>
+internal sealed record Problem(
+    [Description("The HTTP status.")] int Status,
+    [Description("Its reason phrase.")] string Title,
+    [Description("An error code from PROTOCOL.md section 3.")] string Code,
+    [Description("What failed and what to do.")] string Detail,
+    [Description("Id of a command that got no reply. Send it again to get the result.")] string? Seq = null,
+    WireArray? Explain = null)
 {
-    // Nobody takes it for a page, and people read it.
-    private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    public const string ContentType = "application/problem+json";
 
-    /// <summary>Writes one.</summary>
-    /// <param name="context">What is answered.</param>
-    /// <param name="status">The status of HTTP.</param>
-    /// <param name="code">The word for programs, one of those in PROTOCOL.md section 3 where the fleet refuses.</param>
-    /// <param name="sentence">What is wrong, and what would be right.</param>
-    /// <param name="more">Writes further members.</param>
-    public static async Task WriteAsync(HttpContext context, int status, string code, string sentence, Action<Utf8JsonWriter>? more = null)
+    // Relaxed escaping keeps the detail readable. It is safe because the body is never treated as HTML.
+    private static readonly JsonSerializerOptions Options = new(ApiJson.Options) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    public static Task WriteAsync(HttpContext context, int status, string code, string detail) => Of(status, code, detail).WriteAsync(context);
+
+    /// <summary>Converts a failure of the fleet. A refusal keeps the code and message of the manager or worker.</summary>
+    public static Problem Of(FleetException failure) => failure switch
     {
-        context.Response.StatusCode = status;
-        context.Response.ContentType = "application/problem+json";
-        await using var json = new Utf8JsonWriter(context.Response.BodyWriter, Options);
-        json.WriteStartObject();
-        json.WriteNumber("status", status);
-        json.WriteString("title", ReasonPhrases.GetReasonPhrase(status));
-        json.WriteString("code", code);
-        json.WriteString("detail", sentence);
-        more?.Invoke(json);
-        json.WriteEndObject();
+        RequestRefusedException refusal => Of(StatusOf(refusal.Code), refusal.Code, refusal.Reason) with { Explain = WireArray.Of(refusal.Explanation) },
+        CommandUncertainException or AuthorityUncertainException =>
+            Of(StatusCodes.Status504GatewayTimeout, FailureCode.Timeout, failure.Message) with { Seq = (failure as CommandUncertainException)?.Seq },
+        _ => Of(StatusCodes.Status503ServiceUnavailable, FailureCode.Unreachable, failure.Message),
+    };
+
+    public Task WriteAsync(HttpContext context)
+    {
+        context.Response.StatusCode = Status;
+        return context.Response.WriteAsJsonAsync(this, Options, ContentType);
     }
+
+    private static Problem Of(int status, string code, string detail) => new(status, ReasonPhrases.GetReasonPhrase(status), code, detail);
+
+    private static int StatusOf(string code) => code switch
+    {
+        FailureCode.BadRequest or FailureCode.OutOfRange => StatusCodes.Status400BadRequest,
+        FailureCode.NotAuthorized => StatusCodes.Status403Forbidden,
+        FailureCode.UnknownNode or FailureCode.UnknownClient => StatusCodes.Status404NotFound,
+        FailureCode.Conflict or FailureCode.PortInUse or FailureCode.DuplicateNode or FailureCode.Refused => StatusCodes.Status409Conflict,
+        FailureCode.UnknownAction => StatusCodes.Status501NotImplemented,
+        FailureCode.NoCapacity or FailureCode.NotAuthority or FailureCode.StaleEpoch or FailureCode.Unreachable => StatusCodes.Status503ServiceUnavailable,
+        FailureCode.Timeout => StatusCodes.Status504GatewayTimeout,
+        _ => StatusCodes.Status502BadGateway,
+    };
 }

@@ -10,6 +10,6 @@ internal static class ReadRoutes
     private static readonly string[] Methods = [HttpMethods.Get, HttpMethods.Head];
 
     /// <summary>Maps <c>GET</c> and <c>HEAD</c>. Kestrel discards the body of a reply to <c>HEAD</c>.</summary>
-    public static void MapRead(this IEndpointRouteBuilder routes, string pattern, RequestDelegate reply) =>
+    public static IEndpointConventionBuilder MapRead(this IEndpointRouteBuilder routes, string pattern, RequestDelegate reply) =>
         routes.MapMethods(pattern, Methods, reply);
 }

@@ -17,7 +17,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.Web.Http;
 
-/// <summary>ASP.NET Core's Kestrel with everything that is served over http.</summary>
+/// <summary>Runs Kestrel with all routes of the HTTP port.</summary>
 internal static class WebServer
 {
     /// <summary>The maximum number of open connections.</summary>
@@ -26,15 +26,10 @@ internal static class WebServer
     private const int MaxBodyBytes = 64 * 1024;
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(1);
 
-    /// <summary>Serves until it is told to stop.</summary>
-    /// <param name="plan">What is served.</param>
-    /// <param name="listener">The open port.</param>
-    /// <param name="tls">How it is encrypted; <see langword="null"/>: not at all.</param>
-    /// <param name="log">Takes warnings.</param>
-    /// <param name="stop">Ends it.</param>
+    /// <summary>Serves until <paramref name="stop"/> is canceled. Without <paramref name="tls"/> it serves plain HTTP.</summary>
     public static async Task RunAsync(WebPlan plan, ClaimedListener listener, PortTls? tls, ILoggerProvider log, CancellationToken stop)
     {
-        // Empty: files and environment variables that are meant for other programs must not change a node.
+        // An empty builder ignores the files and environment variables that are meant for other ASP.NET Core programs.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "ClusterActors", ContentRootPath = AppContext.BaseDirectory });
         builder.Logging.AddProvider(log);
         var slots = new ConnectionSlots(MaxConnections, plan.Evicted);
@@ -63,7 +58,6 @@ internal static class WebServer
         await app.StopAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
-    /// <summary>Maps everything below <c>/api</c>.</summary>
     public static void MapApi(IEndpointRouteBuilder routes, WebPlan plan, Guard guard, Sessions sessions, FleetStream stream, CancellationToken stop)
     {
         routes.MapSession(plan, guard, sessions);
@@ -71,6 +65,7 @@ internal static class WebServer
         routes.MapLog(plan.Node);
         plan.History.Map(routes);
         stream.Map(routes, stop);
+        OpenApiDocument.Map(routes, sessions);
     }
 
     private static void Configure(KestrelServerOptions kestrel, ClaimedListener listener, ConnectionSlots slots, PortTls? tls)
@@ -96,7 +91,7 @@ internal static class WebServer
         state: null!);
 }
 
-/// <summary>A host that listens to no signals: the program does that, or the host that the node runs in.</summary>
+/// <summary>A lifetime that ignores signals. The program or the application's host handles them.</summary>
 internal sealed class NoLifetime : IHostLifetime
 {
     /// <inheritdoc/>

@@ -16,7 +16,7 @@ public sealed class ApiSpecs
         var added = await PostAsync("/api/v1/servers/node-1/commands", """{"command":"add-workers","count":2}""");
         Assert.Equal((2, 4), (added.GetProperty("before").GetInt32(), added.GetProperty("after").GetInt32()));
         Assert.Equal("command node-1 add-workers 2", added.GetProperty("commandLine").GetString());
-        Assert.Equal("drain node-1", (await PostAsync("/api/v1/servers/node-1/commands", """{"command":"drain"}""")).GetProperty("commandLine").GetString());
+        Assert.Equal("drain node-1", (await PostAsync("/api/v1/servers/node-1/commands", """{"command":"drain","count":"unused"}""")).GetProperty("commandLine").GetString());
         Assert.Equal("undrain node-1", (await PostAsync("/api/v1/servers/node-1/commands", """{"command":"undrain"}""")).GetProperty("commandLine").GetString());
         Assert.Equal("node-1", (await PostAsync("/api/v1/authority", """{"node":"node-1"}""")).GetProperty("node").GetString());
         Assert.Equal("""{"node":"node-1","count":0,"clients":[]}""", (await GetAsync(node, "/api/v1/servers/node-1/clients?user=bo")).GetRawText());
@@ -119,7 +119,7 @@ public sealed class ApiSpecs
         JsonDocument.Parse(await node.Client.GetStringAsync(new Uri(path, UriKind.Relative))).RootElement;
 
     /// <summary>A server takes commands once its manager has heard of it and holds authority.</summary>
-    private static async Task ReadyAsync(WebNode node)
+    internal static async Task ReadyAsync(WebNode node)
     {
         while (true)
         {

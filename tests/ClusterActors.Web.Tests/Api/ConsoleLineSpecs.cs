@@ -17,9 +17,10 @@ public class ConsoleLineSpecs
     public void Says_what_does_the_same_on_the_console(string json, string line)
     {
         ArgumentNullException.ThrowIfNull(json);
-        var body = new JsonBody(JsonDocument.Parse(json).RootElement);
+        var command = json.Contains("\"command\"", StringComparison.Ordinal)
+            ? JsonSerializer.Deserialize(json, ApiJson.Of<CommandBody>())!.ToCommand()
+            : JsonSerializer.Deserialize(json, ApiJson.Of<DisconnectBody>())!.ToCommand();
 
-        Assert.Equal(line, ConsoleLine.Of("worker-1", json.Contains("command", StringComparison.Ordinal) ? CommandBody.Read(body) : CommandBody.ReadDisconnect(body)));
-        Assert.Null(body.Mistake);
+        Assert.Equal(line, ConsoleLine.Of("worker-1", command));
     }
 }

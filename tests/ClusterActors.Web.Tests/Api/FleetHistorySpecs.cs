@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Text;
 using System.Text.Json;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Web.Api;
@@ -13,13 +11,7 @@ public class FleetHistorySpecs
     private static ServerView Server(string node, int clients, long? messages = null, ServerState state = ServerState.Up) =>
         new(node, state, "127.0.0.1", 9292, 1, 0, new ServerReport { Node = node, ClientCount = clients, MessageTotal = messages, CpuUsage = 12.34f });
 
-    private static string Json(FleetHistory history)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(buffer))
-            history.Write(json);
-        return Encoding.UTF8.GetString(buffer.WrittenSpan);
-    }
+    private static string Json(FleetHistory history) => JsonSerializer.Serialize(history.ToJson(), ApiJson.Options);
 
     [Fact]
     public void Shows_each_server_at_each_time_and_null_where_nothing_is_known()

@@ -89,8 +89,8 @@ internal sealed class WebNode : IAsyncDisposable
         var sessions = new Sessions(TimeProvider.System, "");
         WebServer.MapApi(routes, plan, new Guard(rules, plan.Names, sessions, plan.Time, plan.Refused), sessions, new FleetStream(plan.Managers, rules, plan.Time), default);
         return routes.DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>()
-            .Where(endpoint => endpoint.Metadata.GetMetadata<IHttpMethodMetadata>() is not null)
-            .Select(endpoint => $"{endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods.Single(method => method != "HEAD")} {endpoint.RoutePattern.RawText}")
+            .SelectMany(endpoint => (endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? [])
+                .Where(method => method != "HEAD").Select(method => $"{method} {endpoint.RoutePattern.RawText}"))
             .Order(StringComparer.Ordinal);
     }
 

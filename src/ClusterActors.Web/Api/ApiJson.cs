@@ -1,0 +1,28 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using ClusterActors.Client;
+using ClusterActors.Web.Http;
+
+namespace ClusterActors.Web.Api;
+
+/// <summary>The serializer metadata of the API: the records of <see cref="ReplyJson"/> and those of this assembly.</summary>
+internal static class ApiJson
+{
+    public static JsonSerializerOptions Options { get; } = new(ReplyJson.Options)
+    {
+        TypeInfoResolver = JsonTypeInfoResolver.Combine(ReplyJsonContext.Default, ApiJsonContext.Default),
+        Converters = { new InputConverter<string>(), new InputConverter<long?>(), new InputConverter<bool?>() },
+    };
+
+    public static JsonTypeInfo<T> Of<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
+}
+
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(CommandBody)), JsonSerializable(typeof(DisconnectBody)), JsonSerializable(typeof(AllocationBody))]
+[JsonSerializable(typeof(HandoverBody)), JsonSerializable(typeof(LogLevelBody)), JsonSerializable(typeof(SignInBody))]
+[JsonSerializable(typeof(SessionJson)), JsonSerializable(typeof(HistoryJson)), JsonSerializable(typeof(LostJson))]
+[JsonSerializable(typeof(Problem)), JsonSerializable(typeof(JsonNode))]
+[JsonSerializable(typeof(Dictionary<string, string>)), JsonSerializable(typeof(WireArrays))]
+internal sealed partial class ApiJsonContext : JsonSerializerContext;

@@ -1,0 +1,44 @@
+using System.ComponentModel;
+
+namespace ClusterActors.Web.Api;
+
+/// <summary>
+/// Describes each <see cref="Client.WireArray"/> for the OpenAPI document, by the name of its field. The protocol layer writes
+/// these arrays, so the records below are never serialized. A test validates its output against them.
+/// </summary>
+internal sealed record WireArrays(
+    ServerJson[] Nodes, VoterJson[] Voters, EventJson[] Events, OriginJson[] Origins, ClientJson[] Clients, CandidateJson[] Explain);
+
+[Description("A server and its latest report. See PROTOCOL.md sections 4.1 and 4.3.")]
+internal sealed record ServerJson(
+    string Node, [OneOf("up, late, unreachable, draining or gone")] string State, string Ip, int ClustersPort, int Role, long LastReport,
+    int? OutstandingLeases, string? Member, string[]? Notes, int CoreCount, int ReaderWriterCount, int WorkerCount, int ClientCount,
+    int ClustersCount, int Port, int LocalCount, string? Version, long? Epoch, double? CpuUsage, double? ProcessCpuUsage,
+    long? MemoryTotal, long? MemoryUsed, long? ProcessMemory, int? MaxClientCount, long? ClientTotal, long? MessageTotal,
+    int? AcceptorCount, int[]? Ports, string[]? Urls, int? QueueLength, int Draining, string[]? Leases, OriginJson[]? Origins,
+    ReportedEventJson[]? Events);
+
+[Description("The result of a command, as its worker reported it. See PROTOCOL.md section 4.1.")]
+internal sealed record ReportedEventJson(string Kind, string Text, string? By);
+
+[Description("A voter in leader elections. See PROTOCOL.md section 4.3.")]
+internal sealed record VoterJson(
+    string Address, string? Node, int? Role, bool Linked, long? Seen, long? Promised, bool? Admitted, long? Silent, long? Lease,
+    string? Holder, long? Epoch);
+
+[Description("An event of the fleet. The time is Unix time in milliseconds. See PROTOCOL.md section 4.3.")]
+internal sealed record EventJson(long Time, string Kind, string Node, string Text, string? By);
+
+[Description("A local store. Its owner is the primary, and its copies are the replicas. See PROTOCOL.md section 4.1.")]
+internal sealed record OriginJson(
+    string Origin, string State, string? Why, string? Owner, string? Acks, int Wanted, long? Sequence, long? Committed, long? Scrubbed,
+    int? Repaired, long? Done, long? Of, ReplicaJson[]? Copies);
+
+[Description("A replica of a local store. See PROTOCOL.md section 4.1.")]
+internal sealed record ReplicaJson(string Node, bool Counts, bool There, long Behind, long BehindMs);
+
+[Description("A connected client. See PROTOCOL.md section 4.12.")]
+internal sealed record ClientJson(long Id, string Address, string? User, int Port, long Since, bool WebSocket, bool Tls);
+
+[Description("A worker, and why it was or was not chosen. See PROTOCOL.md section 4.2.")]
+internal sealed record CandidateJson(string Node, string State, double? Load, double? CpuUsage, int Leases, bool Chosen, string Reason);

@@ -1,0 +1,108 @@
+using System.Net.WebSockets;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.TestSupport;
+using ClusterActors.Web.Api;
+using ClusterActors.Web.Tests.Harness;
+using Json.Schema;
+
+namespace ClusterActors.Web.Tests.Api;
+
+/// <summary>Validates requests and responses against the generated document. A field that it does not describe is an error.</summary>
+public sealed class OpenApiSpecs
+{
+    private const string Commands = "/api/v1/servers/{node}/commands";
+
+    [Fact]
+    public async Task Real_requests_and_responses_match_their_schemas()
+    {
+        const string Secret = "secret-of-the-servers";
+        await using var node = await WebNode.StartAsync(files => [$"security.secretFile=\"{files.Write("secret", Secret)}\""], ["worker.handler=data"]);
+        node.Client.DefaultRequestHeaders.Authorization = new("Bearer", Secret);
+        await ApiSpecs.ReadyAsync(node);
+        using var client = new ClientWebSocket();
+        await client.ConnectAsync(new Uri($"ws://127.0.0.1:{await node.BusinessPortAsync()}/"), default).WaitAsync(Eventually.Limit);
+        var document = await DocumentAsync(node);
+        (string Method, string Route, string? Body, int Status, string Field)[] calls =
+        [
+            ("get", "/api/v1/session", null, 200, "version"),
+            ("post", "/api/v1/session", $$"""{"secret":"{{Secret}}","name":"bo"}""", 200, "signedIn"),
+            ("get", "/api/v1/fleet?events=100", null, 200, "voters"),
+            ("get", "/api/v1/backups", null, 200, "origins"),
+            ("get", "/api/v1/history", null, 200, "times"),
+            ("get", "/api/v1/log", null, 200, "manager"),
+            ("post", "/api/v1/log", """{"part":"manager","level":"warning"}""", 200, "manager"),
+            ("post", "/api/v1/allocations", """{"key":"bo","explain":true}""", 200, "chosen"),
+            ("post", "/api/v1/authority", """{"node":"node-1"}""", 200, "commandLine"),
+            ("get", "/api/v1/servers/{node}/clients", null, 200, "webSocket"),
+            ("post", "/api/v1/servers/{node}/disconnect", """{"address":"127.0.0.1","reason":"bye"}""", 200, "closed"),
+            ("post", Commands, """{"command":"add-workers","count":1,"seq":"first"}""", 200, "before"),
+            ("post", Commands, $$"""{"command":"open-port","port":{{FreePort.Next()}}}""", 200, "after"),
+            ("post", Commands, """{"command":"add-workers","count":5000}""", 400, "detail"),
+            ("post", Commands, """{"command":"drain"}""", 200, "clients"),
+            ("get", "/api/v1/openapi.json", null, 200, "paths"),
+        ];
+
+        foreach (var (method, route, body, status, field) in calls)
+        {
+            var operation = document["paths"]![route.Split('?')[0]]![method]!;
+            using var response = await node.SendAsync(method.ToUpperInvariant(), route.Replace("{node}", "node-1", StringComparison.Ordinal), body);
+            var text = await response.Content.ReadAsStringAsync();
+            Assert.True((int)response.StatusCode == status && text.Contains($"\"{field}\":", StringComparison.Ordinal), $"{route}: {text}");
+            var content = operation["responses"]![status == 200 ? "200" : "default"]!["content"]!;
+            Assert.Empty(Errors(document, content[response.Content.Headers.ContentType!.ToString()]!["schema"]!, text));
+            if (body is not null)
+                Assert.Empty(Errors(document, operation["requestBody"]!["content"]!["application/json"]!["schema"]!, body));
+        }
+    }
+
+    [Fact]
+    public async Task The_schema_of_the_fleet_has_every_field_that_the_protocol_writes()
+    {
+        await using var node = await WebNode.StartAsync("clustersSwitch=0");
+        var document = await DocumentAsync(node);
+        var schema = JsonNode.Parse("""{"$ref":"#/components/schemas/Fleet"}""")!;
+        var happened = new FleetEvent(1, FleetEventKind.Command, "a", "drain") { By = "bo" };
+        var origin = Filled(new OriginView("a", OriginState.Degraded) { Acks = AckLevel.One, Copies = [new("b", true, 1, 1, true)] });
+        var report = Filled(new ServerReport { Ports = [1], Urls = ["ws://a/"], Leases = ["x"], Origins = [origin], Events = [happened] });
+        var server = Filled(new ServerView("a", ServerState.Up, "127.0.0.1", 1, 1, 0, report) { Member = MemberState.Up, Notes = ["a: b"] });
+        var snapshot = FleetSnapshot.Of(Filled(new ViewReply(1, "a", 1, "a", [server]) { Voters = [Filled(new VoterView("a:1"))], Events = [happened] }));
+        var (full, redacted) = (snapshot.Full.Split("data: ")[1], snapshot.Redacted.Split("data: ")[1]);
+
+        Assert.Empty(Errors(document, schema, full));
+        Assert.Empty(Errors(document, schema, redacted));
+        Assert.NotEmpty(Errors(document, schema, full.Replace("\"behindMs\":1", "\"behindMs\":\"1\"", StringComparison.Ordinal)));
+        Assert.NotEmpty(Errors(document, schema, full.Replace("\"cpuUsage\"", "\"undocumented\"", StringComparison.Ordinal)));
+    }
+
+    // Sets every optional string, number and flag, so that a field that is added to the protocol later is written too.
+    private static T Filled<T>(T record)
+    {
+        foreach (var property in typeof(T).GetProperties().Where(property => property.CanWrite && property.GetValue(record) is null))
+        {
+            var type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
+            property.SetValue(record, Convert.ChangeType(1, type, provider: null));
+        }
+
+        return record;
+    }
+
+    private static async Task<JsonNode> DocumentAsync(WebNode node)
+    {
+        var document = JsonNode.Parse(await node.Client.GetStringAsync(new Uri("/api/v1/openapi.json", UriKind.Relative)))!;
+        foreach (var (_, schema) in document["components"]!["schemas"]!.AsObject())
+            schema!["additionalProperties"] = false;
+        return document;
+    }
+
+    private static List<string> Errors(JsonNode document, JsonNode schema, string json)
+    {
+        var root = schema.DeepClone();
+        root["$defs"] = document["components"]!["schemas"]!.DeepClone();
+        var result = JsonSchema.FromText(root.ToJsonString().Replace("#/components/schemas/", "#/$defs/", StringComparison.Ordinal))
+            .Evaluate(JsonElement.Parse(json), new EvaluationOptions { OutputFormat = OutputFormat.List });
+        return result.IsValid ? [] : [.. result.Details.Where(detail => detail.HasErrors).Select(detail => $"{detail.InstanceLocation}: {detail.Errors!.First().Value}"), json];
+    }
+}
