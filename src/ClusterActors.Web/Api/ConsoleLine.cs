@@ -2,12 +2,9 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>What to write on the console, behind the name of the program, to have the same done.</summary>
+/// <summary>Formats the arguments of <c>clusteractors</c> that have the same effect as a request.</summary>
 internal static class ConsoleLine
 {
-    /// <summary>A command for a server.</summary>
-    /// <param name="node">Its node id.</param>
-    /// <param name="command">What it is to do.</param>
     public static string Of(string node, ServerCommand command) => command switch
     {
         ServerCommand.Drain => $"{command.ToWords()} {Quoted(node)}",
@@ -18,10 +15,8 @@ internal static class ConsoleLine
         _ => $"command {Quoted(node)} {command.ToWords()}",
     };
 
-    /// <summary>Handing management authority over.</summary>
     public static string HandOver(string node) => $"handover {Quoted(node)}";
 
-    /// <summary>Asking for a worker.</summary>
     public static string Allocate(string? key, string? origin, bool explain) =>
         $"allocate{Option("--key", key)}{Option("--origin", origin)}{(explain ? " --explain" : "")}";
 

@@ -3,7 +3,9 @@ using ClusterActors.Actors.Manager;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>Has the manager of this node tell of the fleet every 10 s, from the start on, and keeps what plots need of it. A node without a manager answers nothing.</summary>
+/// <summary>
+/// Samples the fleet from the local manager every 10 s, starting with the node. Without a manager there is no reply.
+/// </summary>
 internal sealed class HistoryActor : UntypedActor, IWithTimers
 {
     private sealed record Look : INoSerializationVerificationNeeded
@@ -26,7 +28,7 @@ internal sealed class HistoryActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Look:
-                // One becomes a manager when authority is handed over to it.
+                // Look it up each time, because a handover can make this node a manager.
                 Context.ActorSelection("/user/manager").Tell(new ManagerQueries.ViewFleet());
                 break;
             case ManagerQueries.FleetView view:

@@ -7,11 +7,9 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>Tells of a server that is alone (<c>clustersSwitch</c> 0) what a manager tells of a fleet: a view with this one server. It keeps nothing but who waits for an answer.</summary>
+/// <summary>Builds the fleet view of a standalone server (<c>clustersSwitch</c> 0), which has no manager.</summary>
 internal sealed class LoneServerActor : UntypedActor
 {
-    /// <summary>Asks for a view.</summary>
-    /// <param name="Answer">Gets it.</param>
     private sealed record Look(TaskCompletionSource<ViewReply> Answer) : INoSerializationVerificationNeeded;
 
     private readonly NodeSettings _settings;
@@ -23,9 +21,7 @@ internal sealed class LoneServerActor : UntypedActor
 
     public static Props Props(NodeSettings settings, IMachineSampler sampler) => Akka.Actor.Props.Create(() => new LoneServerActor(settings, sampler));
 
-    /// <summary>Looks at the server.</summary>
-    /// <param name="server">An actor of this kind.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <summary>Requests a view from an actor of this type.</summary>
     public static Task<ViewReply> ViewAsync(IActorRef server, CancellationToken cancellation)
     {
         var answer = new TaskCompletionSource<ViewReply>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -9,10 +9,10 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>Links to the managers of the fleet: each asks one thing at a time, and who finds all of them busy waits for the next.</summary>
-/// <param name="managers">Their cluster ports, in the order in which they are tried.</param>
-/// <param name="settings">Limits, and by what this server proves who it is.</param>
-/// <param name="time">The clock of all timeouts.</param>
+/// <summary>A pool of manager clients. Each handles one request at a time, so a caller waits if all are busy.</summary>
+/// <param name="managers">Cluster ports, in the order in which they are tried.</param>
+/// <param name="settings">Limits and credentials.</param>
+/// <param name="time">The clock for timeouts.</param>
 internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientSettings settings, TimeProvider time) : IAsyncDisposable
 {
     private const int MaxClients = 4;
@@ -23,7 +23,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     private readonly ConcurrentBag<ManagerClient> _idle = [];
     private ImmutableArray<ServerAddress> _managers = [.. managers];
 
-    /// <summary>Those that a node knows, itself first where it is one.</summary>
+    /// <summary>Creates a pool for the managers that a node knows. The node itself comes first if it is a manager.</summary>
     public static ManagerPool Of(RunningNode node)
     {
         var (settings, clusterPort, time) = (node.Settings, node.Startup.ClusterPort, node.Time);
@@ -45,18 +45,15 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
             time);
     }
 
-    /// <summary>How a server without a fleet tells of itself.</summary>
+    /// <summary>Returns the view of a standalone server. <see langword="null"/> in a fleet.</summary>
     public Func<CancellationToken, Task<ViewReply>>? Alone { get; init; }
 
-    /// <summary>Asks for the fleet, or for this one server where that is all there is.</summary>
-    /// <param name="events">So many of the newest events.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <summary>
+    /// Returns the view of the fleet or of the standalone server, with up to <paramref name="events"/> recent events.
+    /// </summary>
     public Task<ViewReply> ViewAsync(int events, CancellationToken cancellation) =>
         Alone is { } alone ? alone(cancellation) : AskAsync(client => client.ViewAsync(events, cancellation), cancellation);
 
-    /// <summary>Asks a manager.</summary>
-    /// <param name="ask">What to ask.</param>
-    /// <param name="cancellation">Gives up.</param>
     public async Task<T> AskAsync<T>(Func<ManagerClient, Task<T>> ask, CancellationToken cancellation)
     {
         if (managers.Count == 0)
@@ -70,7 +67,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
         }
         catch (ManagerUnreachableException)
         {
-            // The next one may know managers that this one does not.
+            // A new client includes the managers that were discovered meanwhile.
             await client.DisposeAsync().ConfigureAwait(false);
             client = new ManagerClient(_managers, settings, time);
             throw;
@@ -82,8 +79,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
         }
     }
 
-    /// <summary>Learns from a view which managers there are beside those that were named, for the time when these are gone.</summary>
-    /// <param name="view">What a manager answered.</param>
+    /// <summary>Adds the managers in a view as fallbacks for the configured ones.</summary>
     public void Learn(ViewReply view)
     {
         var told = view.Nodes.Where(server => (server.Role & ManagerRole) != 0 && server.ClustersPort > 0 && server.State == ServerState.Up)
@@ -103,5 +99,4 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     }
 }
 
-/// <summary>The server belongs to no fleet.</summary>
-internal sealed class NoFleetException() : FleetException("This server is alone (clustersSwitch 0) and has no manager that could command it.");
+internal sealed class NoFleetException() : FleetException("This server is standalone (clustersSwitch 0), so it has no manager to handle the request.");

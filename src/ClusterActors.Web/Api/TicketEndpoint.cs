@@ -10,15 +10,13 @@ using Microsoft.AspNetCore.Routing;
 namespace ClusterActors.Web.Api;
 
 /// <summary>
-/// Signs in who starts a dashboard on the console, and has shown the secret there, by the address that is printed. It works once: an address is kept in the history of the browser.
+/// Signs in the user who started a standalone dashboard with a secret, through the URL that the command prints. The URL
+/// works only once, because it stays in the browser's history.
 /// </summary>
-/// <param name="ticket">What only the printed address has.</param>
-/// <param name="user">Who has it.</param>
 internal sealed class TicketEndpoint(string ticket, WebUser user)
 {
     private int _used;
 
-    /// <summary>A ticket that nobody guesses.</summary>
     public static string New() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
 
     /// <summary>Maps <c>/enter/TICKET</c>.</summary>
@@ -28,7 +26,7 @@ internal sealed class TicketEndpoint(string ticket, WebUser user)
         if (!CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(shown), Encoding.UTF8.GetBytes(ticket)) || Interlocked.Exchange(ref _used, 1) == 1)
         {
             return Problem.WriteAsync(
-                context, StatusCodes.Status403Forbidden, FailureCode.NotAuthorized, "This address has signed somebody in already, which it does once; sign in with the secret on the page, or start the dashboard anew.");
+                context, StatusCodes.Status403Forbidden, FailureCode.NotAuthorized, "This sign-in link is invalid or has already been used. Sign in with the secret, or restart the dashboard.");
         }
 
         SessionEndpoints.Begin(context, sessions, user);

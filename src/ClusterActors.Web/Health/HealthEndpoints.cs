@@ -7,12 +7,12 @@ using Microsoft.AspNetCore.Routing;
 
 namespace ClusterActors.Web.Health;
 
-/// <summary>How the node is, for whatever looks after its process and sends clients to it.</summary>
+/// <summary>Health probes for supervisors and load balancers.</summary>
 internal static class HealthEndpoints
 {
-    /// <summary>Maps <c>/livez</c>, this process answers, and <c>/readyz</c>, clients are welcome.</summary>
-    /// <param name="routes">The routes of the http port.</param>
-    /// <param name="node">The node; <see langword="null"/> in a process that only shows the fleet.</param>
+    /// <summary>
+    /// Maps <c>/livez</c> and <c>/readyz</c>. <paramref name="node"/> is <see langword="null"/> in a standalone dashboard.
+    /// </summary>
     public static void MapHealth(this IEndpointRouteBuilder routes, RunningNode? node)
     {
         routes.MapRead("/livez", static context => context.Response.WriteAsync("ok\n"));
@@ -24,13 +24,11 @@ internal static class HealthEndpoints
         });
     }
 
-    /// <summary>Why no clients should be sent to a node, a line for each reason; none when it is ready.</summary>
-    /// <param name="startup">What it has opened.</param>
-    /// <param name="unwelcome">Why it wants no new clients.</param>
+    /// <summary>Returns the reasons why a node should not get new clients, or none if it is ready.</summary>
     public static IEnumerable<string> WhyNotReady(Startup startup, string? unwelcome)
     {
         if (!startup.Ready.IsCompletedSuccessfully)
-            yield return startup.WaitsFor is { } reason ? $"the business ports are not open yet: {reason}" : "not all ports are open yet";
+            yield return startup.WaitsFor is { } reason ? $"the client ports are not open yet: {reason}" : "not all ports are open yet";
         if (unwelcome is not null)
             yield return unwelcome;
     }

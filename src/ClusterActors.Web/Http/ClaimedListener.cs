@@ -6,12 +6,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ClusterActors.Web.Http;
 
-/// <summary>Gives Kestrel the connections of a port that was open before it, the first of which may have come already.</summary>
-/// <param name="listener">The port.</param>
-/// <param name="first">The connection that has come, if one has.</param>
+/// <summary>Gives Kestrel a socket that is already listening, and the first connection if one has been accepted.</summary>
 internal sealed class ClaimedListener(Socket listener, Socket? first) : IConnectionListenerFactory, IConnectionListener
 {
-    // Out of file descriptors, say: whoever tries again at once does nothing else any more.
+    // Prevents a busy loop when accept keeps failing, for example without free file descriptors.
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly SocketConnectionContextFactory _connections = new(new SocketConnectionFactoryOptions(), NullLogger.Instance);

@@ -5,25 +5,17 @@ using Microsoft.AspNetCore.Http;
 
 namespace ClusterActors.Web.Http;
 
-/// <summary>What a request needs.</summary>
+/// <summary>The access that a request requires.</summary>
 internal enum Need
 {
-    /// <summary>Nothing: health, and the page itself, which has nothing of the fleet in it.</summary>
+    /// <summary>Health probes and the static files of the dashboard, which contain no fleet data.</summary>
     Nothing,
-
-    /// <summary>To see the fleet.</summary>
     See,
-
-    /// <summary>To command it.</summary>
     Steer,
 }
 
-/// <summary>Stands in front of everything: finds out who asks, and turns away who may not, and pages of other servers.</summary>
-/// <param name="rules">Who may do what.</param>
-/// <param name="names">How this port is called.</param>
-/// <param name="sessions">Who has signed in.</param>
-/// <param name="time">The clock.</param>
-/// <param name="warn">Logs a refusal: its kind, and the address it went to.</param>
+/// <summary>Middleware that authenticates and authorizes each request, and rejects cross-site requests.</summary>
+/// <remarks><c>warn</c> logs a refusal with its kind and the peer's address.</remarks>
 internal sealed class Guard(AccessRules rules, HostNames names, Sessions sessions, TimeProvider time, Action<string, IPAddress?> warn)
 {
     private const int MostWaiting = 32;
@@ -32,7 +24,6 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
     private WrongSecrets _wrong = WrongSecrets.None;
     private int _waiting;
 
-    /// <summary>What a request needs, by its method and path.</summary>
     public static Need NeedOf(string method, PathString path)
     {
         var isRead = HttpMethods.IsGet(method) || HttpMethods.IsHead(method);
@@ -46,13 +37,12 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
             : Need.Steer;
     }
 
-    // As for consoles, PROTOCOL.md section 6.
+    // Client lists contain personal data and require operator access (PROTOCOL.md section 6).
     private static bool IsAboutPeople(PathString path) => path.Value!.TrimEnd('/').EndsWith("/clients", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Who sent a request that was let in.</summary>
+    /// <summary>Returns the caller of a request that has passed this middleware.</summary>
     public static WebUser UserOf(HttpContext context) => (WebUser)context.Items[typeof(WebUser)]!;
 
-    /// <summary>Lets a request in, or answers it.</summary>
     public async Task InvokeAsync(HttpContext context, Func<Task> next)
     {
         AddHeaders(context.Response.Headers);
@@ -83,10 +73,7 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
             await next();
     }
 
-    /// <summary>Finds out who shows a secret; answers the request when it is none.</summary>
-    /// <param name="context">The request.</param>
-    /// <param name="secret">What was shown.</param>
-    /// <param name="name">What the user wants to be called.</param>
+    /// <summary>Authenticates a caller. If the secret is wrong, replies with 401 and returns <see langword="null"/>.</summary>
     public async Task<WebUser?> ProveAsync(HttpContext context, string secret, string name)
     {
         var scope = rules.ScopeOf(secret);
@@ -99,8 +86,8 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         Interlocked.Decrement(ref _waiting);
         context.Response.Headers.WWWAuthenticate = "Bearer";
         await Problem.WriteAsync(context, StatusCodes.Status401Unauthorized, FailureCode.NotAuthorized, !rules.HasSecrets
-            ? "This server has no secret (security.secretFile), so none is right."
-            : "This secret is not that of the operators or viewers: it is the content of the file that security.operatorSecretFile, viewerSecretFile or secretFile names.");
+            ? "This node has no secret, so you cannot sign in. Set security.secretFile."
+            : "The secret is wrong. Use the content of the file in security.operatorSecretFile, viewerSecretFile or secretFile.");
         return null;
     }
 
@@ -118,10 +105,10 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
             return false;
         }
 
-        // Browsers let any page send forms; for JSON they ask first, and are not answered.
+        // Any page may post a form. JSON requires a CORS preflight, which this port does not allow.
         if (HttpMethods.IsPost(request.Method) && !request.HasJsonContentType())
         {
-            await Problem.WriteAsync(context, StatusCodes.Status415UnsupportedMediaType, FailureCode.BadRequest, "What is sent here is JSON, with the header Content-Type: application/json.");
+            await Problem.WriteAsync(context, StatusCodes.Status415UnsupportedMediaType, FailureCode.BadRequest, "Send the body as JSON, with Content-Type: application/json.");
             return false;
         }
 
@@ -130,8 +117,8 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
             return true;
         context.Response.Headers.WWWAuthenticate = "Bearer";
         await Problem.WriteAsync(context, user.HasProven ? StatusCodes.Status403Forbidden : StatusCodes.Status401Unauthorized, FailureCode.NotAuthorized,
-            $"{(user.HasProven ? "A viewer" : "Who has not signed in")} may not {(need == Need.See ? "see the fleet" : "command the fleet")} here; "
-            + "sign in on the page, or send the content of the file with the secret as Authorization: Bearer.");
+            $"{(user.HasProven ? "A viewer" : "An anonymous user")} may not {(need == Need.See ? "view the fleet" : "command the fleet")}. "
+            + "Sign in to the dashboard, or send the content of the secret file as Authorization: Bearer.");
         return false;
     }
 

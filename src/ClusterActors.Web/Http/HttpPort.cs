@@ -12,8 +12,8 @@ using ClusterActors.Web.Api;
 namespace ClusterActors.Web.Http;
 
 /// <summary>
-/// The port for people and for monitoring, from the moment at which the node is ready. Kestrel, which takes memory and time, is started by the first connection. Nothing
-/// that goes wrong here concerns the node. An extension of its actor system.
+/// An Akka extension that opens the HTTP port when the node is ready. To save memory and startup time, Kestrel starts with
+/// the first connection. A failure here does not affect the node.
 /// </summary>
 internal sealed class HttpPort : IExtension
 {
@@ -24,7 +24,7 @@ internal sealed class HttpPort : IExtension
 
     private const int Backlog = 512;
 
-    // Ports that are open after this time have been so for long in any other node.
+    // A normal start opens all other ports well within this time.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource<Uri?> _address = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -37,12 +37,11 @@ internal sealed class HttpPort : IExtension
         _log = Logging.GetLogger(node.System, "http");
     }
 
-    /// <summary>Where the port of a node is found, as soon as it is open; <see langword="null"/> when there is none.</summary>
-    /// <param name="system">The actor system of the node.</param>
+    /// <summary>Returns the URL of a node's HTTP port when it has opened, or <see langword="null"/> if there is none.</summary>
     public static Task<Uri?> AddressIn(ActorSystem system) =>
         system.TryGetExtension<HttpPort>(out var port) ? port._address.Task : Task.FromResult<Uri?>(null);
 
-    /// <summary>Opens the port when the node is ready; returns at once.</summary>
+    /// <summary>Opens the port when the node is ready. Returns immediately.</summary>
     public static void Begin(RunningNode node)
     {
         var port = (HttpPort)node.System.RegisterExtension(new Id(node));
@@ -61,7 +60,7 @@ internal sealed class HttpPort : IExtension
     {
         try
         {
-            // A node may wait long for others, and whoever looks after its process wants to know.
+            // A node may wait a long time for its peers, and liveness probes must work meanwhile.
             var ready = _node.Startup.Ready;
             if (await Task.WhenAny(ready, Task.Delay(Patience, _node.Time, end)).ConfigureAwait(false) == ready)
                 await ready.ConfigureAwait(false);
@@ -79,15 +78,15 @@ internal sealed class HttpPort : IExtension
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // The node leaves.
+            // The node is shutting down.
         }
         catch (Exception failure) when (failure is StartupException or StoreBrokenException)
         {
-            // The node does not start, and says why itself.
+            // The node failed to start and reports that itself.
         }
         catch (Exception failure)
         {
-            _log.Warning("There is no page, no health and no metrics over http; the node serves on without: {Problem}", failure.Message);
+            _log.Warning("The HTTP port is unavailable. The node runs without dashboard, health probes and /metrics. Cause: {Problem}", failure.Message);
         }
         finally
         {
@@ -102,7 +101,7 @@ internal sealed class HttpPort : IExtension
         {
             if (settings.Port == 0 || !IsWantedElsewhere(settings.Port))
                 return Listen(settings.Host, settings.Port);
-            problem = "it is another port of this node";
+            problem = "this node uses it for another purpose";
         }
         catch (SocketException failure) when (settings.Port > 0 && failure.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
         {
@@ -110,17 +109,15 @@ internal sealed class HttpPort : IExtension
         }
 
         var other = Listen(settings.Host, 0);
-        _log.Info("Port {Port} for http cannot be had ({Problem}); it is {Other} instead", settings.Port, problem, ((IPEndPoint)other.LocalEndPoint!).Port);
+        _log.Info("HTTP port {Port} is unavailable ({Problem}). Using port {Other} instead", settings.Port, problem, ((IPEndPoint)other.LocalEndPoint!).Port);
         return other;
     }
 
     private bool IsWantedElsewhere(int port) =>
         _node.Settings.Ports.Contains(port) || (_node.Settings.ClustersSwitch && (port == _node.Settings.ClustersPort || port == _node.Settings.AkkaPort));
 
-    /// <summary>Opens a port.</summary>
-    /// <param name="host">The address of this machine.</param>
-    /// <param name="port">Its number, 0 for any free one.</param>
-    /// <exception cref="SocketException">It cannot be had.</exception>
+    /// <summary>Opens a listening socket. Port 0 selects a free port.</summary>
+    /// <exception cref="SocketException">The port is unavailable.</exception>
     public static Socket Listen(IPAddress host, int port)
     {
         var socket = new Socket(host.AddressFamily, SocketType.Stream, ProtocolType.Tcp);

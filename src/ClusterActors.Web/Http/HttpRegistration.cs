@@ -3,21 +3,21 @@ using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Web.Http;
 
-/// <summary>Adds the port for people and for monitoring to a node.</summary>
+/// <summary>Adds the HTTP port to a node: dashboard, API, health probes and metrics.</summary>
 public static class HttpRegistration
 {
     /// <summary>
-    /// Adds the port of section <c>http</c>: <c>services.AddAkka("shop", akka => akka.AddClusterActors(configuration, new Orders()).AddClusterActorsHttp())</c>. It opens
-    /// when the node is ready; where it cannot, the node serves on without it and logs a warning.
+    /// Adds the port that the <c>http</c> settings describe. Call it after <c>AddClusterActors</c>. The port opens when the node
+    /// is ready. If it cannot open, the node logs a warning and keeps running.
     /// </summary>
-    /// <param name="builder">The actor system with the node.</param>
+    /// <param name="builder">The builder of the actor system that contains the node.</param>
     public static AkkaConfigurationBuilder AddClusterActorsHttp(this AkkaConfigurationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
         return builder.AddStartup((system, _) =>
         {
             var node = RunningNode.In(system)
-                ?? throw new InvalidOperationException($"{nameof(AddClusterActorsHttp)} is for an actor system with a node: call AddClusterActors before it.");
+                ?? throw new InvalidOperationException($"{nameof(AddClusterActorsHttp)} requires a node. Call AddClusterActors first.");
             if (node.Settings.Http.Enabled)
                 HttpPort.Begin(node);
         });

@@ -6,18 +6,17 @@ using ClusterActors.Web.Api;
 
 namespace ClusterActors.Web.Http;
 
-/// <summary>The page and the API in a process that is no server of the fleet, for who has started it.</summary>
-/// <param name="managers">Managers to ask, in the order in which they are tried.</param>
-/// <param name="settings">Limits, and by what the user proves who he is.</param>
-/// <param name="by">Who has started it.</param>
+/// <summary>The standalone dashboard: the page and the API in a process that is not a node.</summary>
+/// <param name="managers">Cluster ports, in the order in which they are tried.</param>
+/// <param name="settings">Limits and credentials.</param>
+/// <param name="by">The user who started it.</param>
 /// <param name="time">The clock.</param>
 internal sealed class LonePage(IReadOnlyList<ServerAddress> managers, ClientSettings settings, string by, TimeProvider time)
 {
-    /// <summary>Serves on loopback until it is told to stop.</summary>
-    /// <param name="port">The port; where it is taken any free one is.</param>
-    /// <param name="opened">Takes the address to open.</param>
-    /// <param name="warn">Takes what goes wrong.</param>
-    /// <param name="stop">Ends it.</param>
+    /// <summary>
+    /// Serves on loopback until canceled, on a free port if <paramref name="port"/> is in use. Passes the URL to
+    /// <paramref name="opened"/>.
+    /// </summary>
     public async Task RunAsync(int port, Action<Uri> opened, Action<string> warn, CancellationToken stop)
     {
         using var socket = Listen(port);
@@ -40,7 +39,9 @@ internal sealed class LonePage(IReadOnlyList<ServerAddress> managers, ClientSett
         await WebServer.RunAsync(plan, new ClaimedListener(socket, first: null), tls: null, new WarningLoggerProvider((_, text) => warn(text)), stop).ConfigureAwait(false);
     }
 
-    /// <summary>Other users of this machine reach the port too: what the secret of this one opens is closed to them.</summary>
+    /// <summary>
+    /// Other users of this machine can reach the port too, so access that needs a secret in the fleet needs it here.
+    /// </summary>
     private static AccessRules RulesOf(AccessKey? key) => key switch
     {
         null => new AccessRules { Everyone = AccessScope.Operator },

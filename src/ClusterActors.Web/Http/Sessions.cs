@@ -6,14 +6,13 @@ using Microsoft.AspNetCore.Http;
 
 namespace ClusterActors.Web.Http;
 
-/// <summary>Who has signed in on the page. The cookie of a session is a random number, which is worth nothing once the session has ended. Safe to share.</summary>
+/// <summary>The sessions of the dashboard. A cookie is a random id that is useless after its session ends. Thread-safe.</summary>
 /// <param name="time">The clock.</param>
 /// <param name="node">The node id, which distinguishes the cookies of several nodes behind one name.</param>
 internal sealed class Sessions(TimeProvider time, string node)
 {
     private sealed record Session(WebUser User, DateTimeOffset End);
 
-    /// <summary>How long one lasts.</summary>
     public static readonly TimeSpan Length = TimeSpan.FromHours(12);
 
     private const int Most = 1000;
@@ -26,8 +25,7 @@ internal sealed class Sessions(TimeProvider time, string node)
     public string CookieOf(HttpContext context) =>
         $"{(context.Request.IsHttps ? "__Host-" : "")}clusteractors-{context.Connection.LocalPort}-{_nodeHash:x8}";
 
-    /// <summary>Begins one; with very many the oldest ends.</summary>
-    /// <returns>The value of its cookie.</returns>
+    /// <summary>Starts a session and returns its cookie value. At the limit, the oldest session ends.</summary>
     public string Begin(WebUser user)
     {
         var now = time.GetUtcNow();
@@ -40,9 +38,8 @@ internal sealed class Sessions(TimeProvider time, string node)
         return id;
     }
 
-    /// <summary>Who has a cookie; <see langword="null"/> when the session has ended.</summary>
+    /// <summary>Returns the user of a session, or <see langword="null"/> if it has ended.</summary>
     public WebUser? Find(string id) => _sessions.TryGetValue(id, out var session) && session.End > time.GetUtcNow() ? session.User : null;
 
-    /// <summary>Ends one.</summary>
     public void End(string id) => _sessions.TryRemove(id, out _);
 }

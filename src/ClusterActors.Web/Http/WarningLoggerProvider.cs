@@ -2,8 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.Web.Http;
 
-/// <summary>Has what ASP.NET Core warns of where the rest of the program says what is wrong.</summary>
-/// <param name="warn">Takes it.</param>
+/// <summary>Forwards the warnings and errors of ASP.NET Core to the program's log.</summary>
 internal sealed class WarningLoggerProvider(Action<Exception?, string> warn) : ILoggerProvider, ILogger
 {
     /// <inheritdoc/>

@@ -10,14 +10,14 @@ using OpenTelemetry.Metrics;
 
 namespace ClusterActors.Web.Metrics;
 
-/// <summary>What monitoring measures, as text that Prometheus reads.</summary>
+/// <summary>Serves metrics in the Prometheus text format.</summary>
 internal static class MetricsEndpoints
 {
     private const string Path = "/metrics";
 
-    /// <summary>Maps <c>/metrics</c>. OpenTelemetry, which takes memory, begins with the first scrape: what was counted before is there all the same.</summary>
-    /// <param name="routes">The routes of the http port.</param>
-    /// <param name="node">The node.</param>
+    /// <summary>
+    /// Maps <c>/metrics</c>. To save memory, OpenTelemetry starts with the first scrape, which includes earlier counts.
+    /// </summary>
     public static void MapMetrics(this IEndpointRouteBuilder routes, RunningNode node)
     {
         if (OtelEnvironment.OfProcess.IsDisabled)
@@ -40,7 +40,7 @@ internal static class MetricsEndpoints
 
     private static void Configure(PrometheusAspNetCoreOptions exporter)
     {
-        // Each scrape shows what is true now, and each series names its node.
+        // Each scrape returns current values, and each series names its node.
         exporter.ScrapeResponseCacheDurationMilliseconds = 0;
         exporter.ResourceConstantLabels = static attribute => attribute == "service.instance.id";
         exporter.ScopeInfoEnabled = false;

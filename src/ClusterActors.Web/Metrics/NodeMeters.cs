@@ -5,15 +5,13 @@ using OpenTelemetry.Resources;
 
 namespace ClusterActors.Web.Metrics;
 
-/// <summary>What is exported of a node: its own meter and that of the .NET runtime.</summary>
+/// <summary>The meters that a node exports: its own and that of the .NET runtime.</summary>
 internal static class NodeMeters
 {
     private const string Runtime = "System.Runtime";
     private const string Service = "cluster-actors";
 
-    /// <summary>Adds the meters and the resource of a node to an export.</summary>
-    /// <param name="builder">The export.</param>
-    /// <param name="node">The node; others of this process are left out.</param>
+    /// <summary>Adds the meters and the resource of a node. Other nodes in this process are excluded.</summary>
     public static MeterProviderBuilder AddNode(this MeterProviderBuilder builder, RunningNode node) => builder
         .ConfigureResource(resource => Describe(resource, node.Settings.Node))
         .AddMeter(NodeMetrics.MeterName, Runtime)

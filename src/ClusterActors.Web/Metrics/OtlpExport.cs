@@ -7,7 +7,7 @@ using OpenTelemetry;
 namespace ClusterActors.Web.Metrics;
 
 /// <summary>
-/// Sends metrics to the collector that the standard OpenTelemetry variables name. The console uses it. A custom host
+/// Sends metrics to the collector that the standard OpenTelemetry variables name. The program uses it. A custom host
 /// configures its own export.
 /// </summary>
 internal static class OtlpExport
@@ -36,7 +36,7 @@ internal static class OtlpExport
         }
         catch (Exception failure)
         {
-            log.Warning("Metrics are not sent to {Endpoint}; the node serves on without: {Problem}", endpoint, failure.Message);
+            log.Warning("Metrics are not sent to {Endpoint}. The node keeps running. Cause: {Problem}", endpoint, failure.Message);
         }
     }
 }

@@ -7,14 +7,12 @@ using Microsoft.Net.Http.Headers;
 
 namespace ClusterActors.Web.Page;
 
-/// <summary>The page that shows the fleet: a few files that ask the API for everything else. They are part of the program.</summary>
+/// <summary>Serves the embedded files of the dashboard. They get all data from the API.</summary>
 internal static class PageEndpoints
 {
     private const string Prefix = "page/";
     private const string First = "index.html";
 
-    /// <summary>Maps <c>/</c> and the files of the page.</summary>
-    /// <param name="routes">The routes of the http port.</param>
     public static void MapPage(this IEndpointRouteBuilder routes)
     {
         var assembly = typeof(PageEndpoints).Assembly;
@@ -31,7 +29,7 @@ internal static class PageEndpoints
         var content = new byte[file.Length];
         await file.ReadExactlyAsync(content, context.RequestAborted);
 
-        // A browser asks each time whether its copy is still right: another version of the program may answer here tomorrow.
+        // The browser must revalidate each time, because the node may have been upgraded.
         var mark = $"\"{XxHash3.HashToUInt64(content):x}\"";
         var response = context.Response;
         response.Headers[HeaderNames.CacheControl] = "no-cache";

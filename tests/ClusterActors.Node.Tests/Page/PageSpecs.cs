@@ -46,13 +46,13 @@ public class PageSpecs
 
         second.Send(Signal.Kill);
         await ShowsAsync(page, "second cannot be reached");
-        Assert.Equal("2", await page.RunAsync("document.querySelector('.judgement').className.match(/level-(.)/)[1]"));
+        Assert.Equal("2", await page.RunAsync("document.querySelector('.summary').className.match(/level-(.)/)[1]"));
 
         manager.Send(Signal.Kill);
-        await ShowsAsync(page, "what you see is old");
+        await ShowsAsync(page, "The data shown is stale");
     }
 
-    private static Task ShowsAsync(BrowserTab page, string text) => page.HoldsAsync($"document.querySelector('.judgement')?.textContent.includes('{text}')");
+    private static Task ShowsAsync(BrowserTab page, string text) => page.HoldsAsync($"document.querySelector('.summary')?.textContent.includes('{text}')");
 
     internal static async Task PressAsync(BrowserTab page, string selector, string text)
     {

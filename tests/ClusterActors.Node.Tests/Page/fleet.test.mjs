@@ -14,20 +14,20 @@ const worst = (view, known) => {
 test("a fleet that is well has nothing to say", () => assert.deepEqual(judge(fleet([worker("a"), worker("b")])), []));
 
 test("the worst comes first, and what concerns everybody before a single server", () => {
-  assert.deepEqual(worst(fleet([worker("a", { state: "draining" }), worker("b", { state: "unreachable" })])), [Level.trouble, "No worker takes clients"]);
+  assert.deepEqual(worst(fleet([worker("a", { state: "draining" }), worker("b", { state: "unreachable" })])), [Level.trouble, "No worker accepts clients"]);
   assert.deepEqual(worst(fleet([worker("a"), worker("b", { state: "unreachable" })])), [Level.trouble, "b cannot be reached"]);
-  assert.deepEqual(worst(fleet([worker("a")], { authority: undefined, why: "too few voters." })), [Level.trouble, "No manager may command: too few voters"]);
+  assert.deepEqual(worst(fleet([worker("a")], { authority: undefined, why: "too few voters." })), [Level.trouble, "No leader: too few voters"]);
 });
 
 for (const [what, nodes, level, text] of [
   ["late", [worker("a"), worker("b", { state: "late", lastReport: 4200 })], Level.warning, "b has not reported for 4.2 s"],
-  ["draining", [worker("a"), worker("b", { state: "draining", clientCount: 1 })], Level.warning, "b is being drained, 1 client left"],
+  ["draining", [worker("a"), worker("b", { state: "draining", clientCount: 1 })], Level.warning, "b is draining, 1 client left"],
   ["nearly full", [worker("a"), worker("b", { clientCount: 90 })], Level.warning, "b is nearly full: 90 of 100 clients"],
   ["full", [worker("a", { clientCount: 100 })], Level.trouble, "Every worker is full"],
   ["a note", [worker("a", { notes: ["duplicate: another server is called so"] })], Level.warning, "a another server is called so"],
-  ["damaged data", [worker("a", { origins: [{ origin: "a", state: "broken" }] })], Level.trouble, "a does not serve its data, which is damaged"],
-  ["data alone on one server", [worker("a", { origins: [{ origin: "a", state: "degraded" }] })], Level.fact, "a has its data on its own disk alone until there is another worker"],
-  ["data short of copies", [worker("a", { origins: [{ origin: "b", state: "degraded", why: "c is away" }] }), worker("b")], Level.warning, "a has the data of b with fewer copies than wanted: c is away"],
+  ["damaged data", [worker("a", { origins: [{ origin: "a", state: "broken" }] })], Level.trouble, "a does not serve its store, which is damaged"],
+  ["data alone on one server", [worker("a", { origins: [{ origin: "a", state: "degraded" }] })], Level.fact, "a has no replica of its store until another worker joins"],
+  ["data short of copies", [worker("a", { origins: [{ origin: "b", state: "degraded", why: "c is away" }] }), worker("b")], Level.warning, "a has too few replicas of store b: c is away"],
 ]) test(`it says so: ${what}`, () => assert.deepEqual(worst(fleet(nodes)), [level, text]));
 
 test("a server that left is no trouble, one that was lost is", () => {
@@ -49,8 +49,8 @@ test("servers in trouble stand on top, the others by name, and those that only m
 });
 
 test("a lost server has no clients", () => {
-  const { servers: count, clients, room } = totals(servers(fleet([worker("a"), worker("b", { state: "unreachable" })])));
-  assert.deepEqual([count, clients, room], [3, 10, 100]);
+  const { servers: count, clients, capacity } = totals(servers(fleet([worker("a"), worker("b", { state: "unreachable" })])));
+  assert.deepEqual([count, clients, capacity], [3, 10, 100]);
 });
 
 test("messages a second come from two views, by the age of the reports in them", () => {
@@ -68,7 +68,7 @@ test("a moment without a spare processor is no trouble, half a minute is", () =>
   let known = rates(null, busy, 0);
   assert.deepEqual(judge(busy, known), []);
   for (let second = 0; second < 30; second++) known = rates(busy, busy, 1, known);
-  assert.deepEqual(worst(busy, known), [Level.warning, "a has no processor to spare: 100 % are in use"]);
+  assert.deepEqual(worst(busy, known), [Level.warning, "a is at 100 % CPU"]);
 });
 
 test("numbers are written for people", () => {

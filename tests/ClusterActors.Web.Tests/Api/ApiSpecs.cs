@@ -86,7 +86,7 @@ public sealed class ApiSpecs
 
         using var response = await node.SendAsync("POST", "/api/v1/servers/node-1/commands", """{"command":"drain"}""");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
-        Assert.Contains("This server is alone", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("This server is standalone", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.Equal("ok\n", await node.Client.GetStringAsync(new Uri("/readyz", UriKind.Relative)));
     }
 

@@ -31,7 +31,7 @@ public sealed class HealthSpecs
         var startup = new Startup(clusterPort: true, businessPorts: 1);
         Assert.Equal(["not all ports are open yet"], HealthEndpoints.WhyNotReady(startup, null));
         startup.WaitsFor = "the copies do not answer";
-        Assert.Equal(["the business ports are not open yet: the copies do not answer", "no"], HealthEndpoints.WhyNotReady(startup, "no"));
+        Assert.Equal(["the client ports are not open yet: the copies do not answer", "no"], HealthEndpoints.WhyNotReady(startup, "no"));
         startup.ClusterPortOpened(1);
         startup.BusinessPortOpened(0, 2);
         Assert.Empty(HealthEndpoints.WhyNotReady(startup, null));

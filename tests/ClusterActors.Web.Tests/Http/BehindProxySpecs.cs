@@ -89,7 +89,7 @@ public sealed class BehindProxySpecs
 
     private static async Task<string> LoggedAddressAsync(WebNode node)
     {
-        const string Line = "Refused a wrong secret over http from ";
+        const string Line = "Refused a wrong secret over HTTP from ";
         using var refused = await node.SendAsync("POST", "/api/v1/session", """{"secret":"wrong-wrong-wrong-wrong"}""", Forwarded);
         await Eventually.HoldsAsync(() => node.Warnings.Any(line => line.Contains(Line, StringComparison.Ordinal)), "the refusal is logged");
         return node.Warnings.First(line => line.Contains(Line, StringComparison.Ordinal)).Split(Line)[1].Trim();

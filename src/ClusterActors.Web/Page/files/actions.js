@@ -1,100 +1,100 @@
-// What can be done with a server: each is a command of the console, which stands below what is asked.
+// The actions on a server. Each dialog also shows the equivalent command line.
 import { html, useEffect, useRef, useState } from "./lib/preact.js";
 import { get, post } from "./api.js";
 import { count, Level } from "./fleet.js";
 
 const path = (node, rest) => `servers/${encodeURIComponent(node)}/${rest}`;
-const order = (node, command) => post(path(node, "commands"), command);
+const sendCommand = (node, command) => post(path(node, "commands"), command);
 const quoted = text => /^[\w.:@%+/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
-const whole = (name, title, value) => ({ name, title, type: "number", min: 1, step: 1, value, required: true });
+const integerField = (name, title, value) => ({ name, title, type: "number", min: 1, step: 1, value, required: true });
 
-// hurts: what happens to clients, in words; who does it is asked once more.
+// warning: describes the effect on clients, and makes the dialog ask for confirmation.
 const actions = [
   {
     name: "drain", title: "Drain", applies: server => server.state !== "draining",
-    explain: "No more clients are sent to this server. Those it has are served on.",
-    line: node => `drain ${node}`, send: node => order(node, { command: "drain" }),
+    explain: "Stops sending new clients to this server. Existing clients stay connected.",
+    line: node => `drain ${node}`, send: node => sendCommand(node, { command: "drain" }),
   },
   {
     name: "undrain", title: "Undrain", applies: server => server.state === "draining",
-    explain: "This server takes new clients again.",
-    line: node => `undrain ${node}`, send: node => order(node, { command: "undrain" }),
+    explain: "Sends new clients to this server again.",
+    line: node => `undrain ${node}`, send: node => sendCommand(node, { command: "undrain" }),
   },
   {
-    name: "workers", title: "Worker threads", explain: "Threads on which business code runs. One that is taken away finishes what it has.",
-    fields: [{ name: "what", title: "What", options: [["add-workers", "add"], ["remove-workers", "remove"]] }, whole("value", "How many", 1)],
-    line: (node, { what, value }) => `command ${node} ${what} ${value}`, send: (node, { what, value }) => order(node, { command: what, count: Number(value) }),
+    name: "workers", title: "Worker threads", explain: "The threads that run your handler. A removed thread finishes its work first.",
+    fields: [{ name: "what", title: "Action", options: [["add-workers", "add"], ["remove-workers", "remove"]] }, integerField("value", "Count", 1)],
+    line: (node, { what, value }) => `command ${node} ${what} ${value}`, send: (node, { what, value }) => sendCommand(node, { command: what, count: Number(value) }),
   },
   {
-    name: "reader-writers", title: "Reader-writers", explain: "Threads that read from clients and write to them. Clients of one that is taken away go on with another.",
-    fields: [{ name: "what", title: "What", options: [["add-reader-writers", "add"], ["remove-reader-writers", "remove"]] }, whole("value", "How many", 1)],
-    line: (node, { what, value }) => `command ${node} ${what} ${value}`, send: (node, { what, value }) => order(node, { command: what, count: Number(value) }),
+    name: "reader-writers", title: "Event loops", explain: "The threads that read from and write to clients. The clients of a removed loop move to another one.",
+    fields: [{ name: "what", title: "Action", options: [["add-reader-writers", "add"], ["remove-reader-writers", "remove"]] }, integerField("value", "Count", 1)],
+    line: (node, { what, value }) => `command ${node} ${what} ${value}`, send: (node, { what, value }) => sendCommand(node, { command: what, count: Number(value) }),
   },
   {
-    name: "ports", title: "Ports", explain: "Ports to which clients connect. Clients of a port that is closed stay.",
-    fields: [{ name: "what", title: "What", options: [["open-port", "open"], ["close-port", "close"]] }, { ...whole("value", "Port"), max: 65535 }],
-    hurts: (_, { what }) => what === "close-port" && "New clients that know this port alone cannot connect any more.",
-    line: (node, { what, value }) => `command ${node} ${what} ${value}`, send: (node, { what, value }) => order(node, { command: what, port: Number(value) }),
+    name: "ports", title: "Ports", explain: "The ports that clients connect to. Closing a port keeps its existing connections.",
+    fields: [{ name: "what", title: "Action", options: [["open-port", "open"], ["close-port", "close"]] }, { ...integerField("value", "Port"), max: 65535 }],
+    warning: (_, { what }) => what === "close-port" && "Clients that know only this port will not be able to connect.",
+    line: (node, { what, value }) => `command ${node} ${what} ${value}`, send: (node, { what, value }) => sendCommand(node, { command: what, port: Number(value) }),
   },
   {
     name: "scrub", title: "Check data", applies: server => server.origins?.length > 0,
-    explain: "The copies of its data are compared with what it has, and mended. Clients are served on.",
-    line: node => `backup scrub ${node}`, send: node => order(node, { command: "scrub" }),
+    explain: "Compares the replicas with the primary and repairs them. Clients are not interrupted.",
+    line: node => `backup scrub ${node}`, send: node => sendCommand(node, { command: "scrub" }),
   },
   {
-    name: "handover", title: "Give authority", isFor: server => server.role !== 1,
-    explain: "This server commands the fleet from now on. Clients notice nothing.",
+    name: "handover", title: "Make leader", isFor: server => server.role !== 1,
+    explain: "Makes this server the leader of the fleet. Clients are not affected.",
     line: node => `handover ${node}`, send: node => post("authority", { node }),
   },
 ];
 
-const clientsOf = { name: "clients", title: "Clients", isFinder: true };
+const clientList = { name: "clients", title: "Clients", isClientList: true };
 
-/** The actions that fit a server as it is. */
+/** Returns the actions that apply to a server in its current state. */
 export const actionsFor = server => server.state === "gone" || server.state === "unreachable" ? []
   : [
-    ...actions.filter(action => (action.isFor ? action.isFor(server) : server.works) && (action.applies?.(server) ?? true)),
-    ...(server.works ? [clientsOf] : []),
+    ...actions.filter(action => (action.isFor ? action.isFor(server) : server.isWorker) && (action.applies?.(server) ?? true)),
+    ...(server.isWorker ? [clientList] : []),
   ];
 
 /** The dialog of an action. */
-export function Act({ action, node, rows, onEnd }) {
+export function ActionDialog({ action, node, rows, onEnd }) {
   const dialog = useRef();
   useEffect(() => dialog.current.showModal(), []);
   return html`<dialog ref=${dialog} onClose=${onEnd} aria-labelledby="act">
-    ${action.isFinder ? html`<${Clients} node=${node} onEnd=${onEnd}/>` : html`<${Order} action=${action} node=${node} rows=${rows} onEnd=${onEnd}/>`}
+    ${action.isClientList ? html`<${Clients} node=${node} onEnd=${onEnd}/>` : html`<${CommandForm} action=${action} node=${node} rows=${rows} onEnd=${onEnd}/>`}
   </dialog>`;
 }
 
-function Order({ action, node, rows, onEnd }) {
+function CommandForm({ action, node, rows, onEnd }) {
   const [values, setValues] = useState(Object.fromEntries((action.fields ?? []).map(field => [field.name, field.options?.[0][0] ?? field.value ?? ""])));
-  const [told, setTold] = useState();
+  const [notice, setNotice] = useState();
   const [isBusy, setIsBusy] = useState(false);
-  const [isSure, setIsSure] = useState(false);
+  const [isConfirming, setIsConfirming] = useState(false);
   const server = rows.find(row => row.node === node);
-  const hurts = action.hurts?.(server, values);
+  const warning = action.warning?.(server, values);
   const chosen = action.fields?.[0].options?.find(([value]) => value === values.what)?.[1];
   const verb = chosen ? chosen[0].toUpperCase() + chosen.slice(1) : action.title;
   const change = (name, value) => {
     setValues(values => ({ ...values, [name]: value }));
-    setIsSure(false);
+    setIsConfirming(false);
   };
   const send = async event => {
     event.preventDefault();
-    if (hurts && !isSure) {
-      setIsSure(true);
+    if (warning && !isConfirming) {
+      setIsConfirming(true);
       return;
     }
 
     setIsBusy(true);
     try {
-      setTold({ level: Level.fact, text: outcome(await action.send(node, values), action) });
-    } catch (refusal) {
-      setTold({ level: Level.trouble, text: refusal.message });
+      setNotice({ level: Level.fact, text: describeResult(await action.send(node, values), action) });
+    } catch (error) {
+      setNotice({ level: Level.trouble, text: error.message });
     }
 
     setIsBusy(false);
-    setIsSure(false);
+    setIsConfirming(false);
   };
   return html`<form onSubmit=${send}>
     <h2 id="act">${action.title}: ${node}</h2>
@@ -102,41 +102,41 @@ function Order({ action, node, rows, onEnd }) {
     ${action.fields && html`<div class="fields">${action.fields.map(field => html`<label>${field.title}${field.options
       ? html`<select value=${values[field.name]} onChange=${event => change(field.name, event.target.value)}>${field.options.map(([value, title]) => html`<option value=${value}>${title}</option>`)}</select>`
       : html`<input ...${field} title="" value=${values[field.name]} onInput=${event => change(field.name, event.target.value)}/>`}</label>`)}</div>`}
-    <p class="quiet">In a terminal: <code>${action.line(quoted(node), values)}</code></p>
-    ${isSure && html`<p class="told level-1" role="alert">${hurts} Press again to do it.</p>`}
-    ${told && html`<p class="told level-${told.level}" role="status">${told.text}</p>`}
-    <div class="row"><button type="button" onClick=${onEnd}>Close</button><button class=${isSure ? "danger" : "first"} disabled=${isBusy}>${isSure ? `Yes, ${verb.toLowerCase()}` : verb}</button></div>
+    <p class="quiet">Command line: <code>clusteractors ${action.line(quoted(node), values)}</code></p>
+    ${isConfirming && html`<p class="notice level-1" role="alert">${warning} Press again to confirm.</p>`}
+    ${notice && html`<p class="notice level-${notice.level}" role="status">${notice.text}</p>`}
+    <div class="row"><button type="button" onClick=${onEnd}>Close</button><button class=${isConfirming ? "danger" : "first"} disabled=${isBusy}>${isConfirming ? `Yes, ${verb.toLowerCase()}` : verb}</button></div>
   </form>`;
 }
 
-const outcome = (answer, action) => {
-  const change = action.fields && answer?.before !== undefined && answer?.after !== undefined ? `: it was ${[answer.before].flat().join(", ") || "none"}, and is ${[answer.after].flat().join(", ") || "none"}` : "";
-  return `Done${change}.${answer?.kept === 0 ? " It does not hold over a restart." : ""}`;
+const describeResult = (reply, action) => {
+  const change = action.fields && reply?.before !== undefined && reply?.after !== undefined ? `: changed from ${[reply.before].flat().join(", ") || "none"} to ${[reply.after].flat().join(", ") || "none"}` : "";
+  return `Done${change}.${reply?.kept === 0 ? " The change could not be saved, so a restart reverts it." : ""}`;
 };
 
 function Clients({ node, onEnd }) {
   const [found, setFound] = useState();
-  const [told, setTold] = useState();
-  const [asked, setAsked] = useState();
+  const [notice, setNotice] = useState();
+  const [selected, setSelected] = useState();
   const form = useRef();
   const find = async event => {
     event?.preventDefault();
     const filter = new URLSearchParams([...new FormData(form.current)].filter(([, value]) => value.trim()));
     try {
       setFound(await get(`${path(node, "clients")}?${filter}`));
-      setTold();
-    } catch (refusal) {
-      setTold({ level: Level.trouble, text: refusal.message });
+      setNotice();
+    } catch (error) {
+      setNotice({ level: Level.trouble, text: error.message });
     }
   };
   const close = async client => {
     try {
       await post(path(node, "disconnect"), { client: client.id });
-      setTold({ level: Level.fact, text: `Closed the connection of ${client.user ?? client.address}.` });
-      setAsked();
+      setNotice({ level: Level.fact, text: `Disconnected ${client.user ?? client.address}.` });
+      setSelected();
       await find();
-    } catch (refusal) {
-      setTold({ level: Level.trouble, text: refusal.message });
+    } catch (error) {
+      setNotice({ level: Level.trouble, text: error.message });
     }
   };
   useEffect(() => void find(), []);
@@ -147,16 +147,16 @@ function Clients({ node, onEnd }) {
       <label>User<input name="user" placeholder="any"/></label>
       <button class="first">Find</button>
     </div>
-    ${found && html`<p class="quiet">${count(found.count, "client")}${found.more ? `, the newest ${found.clients.length}` : ""}</p>`}
+    ${found && html`<p class="quiet">${count(found.count, "client")}${found.more ? `, showing the newest ${found.clients.length}` : ""}</p>`}
     ${found?.clients.length > 0 && html`<div class="clients"><table>
       <thead><tr><th>Address</th><th>User</th><th></th></tr></thead>
       <tbody>${found.clients.map(client => html`<tr key=${client.id}><td>${client.address}</td><td>${client.user ?? "–"}</td>
-        <td class="right">${asked === client.id
-          ? html`<button type="button" class="danger" onClick=${() => close(client)}>Yes, close</button>`
-          : html`<button type="button" onClick=${() => setAsked(client.id)}>Close …</button>`}</td></tr>`)}</tbody>
+        <td class="right">${selected === client.id
+          ? html`<button type="button" class="danger" onClick=${() => close(client)}>Yes, disconnect</button>`
+          : html`<button type="button" onClick=${() => setSelected(client.id)}>Disconnect …</button>`}</td></tr>`)}</tbody>
     </table></div>`}
-    <p class="quiet">In a terminal: <code>clients ${quoted(node)}</code> and <code>disconnect ${quoted(node)} ${asked ?? "CLIENT"}</code></p>
-    ${told && html`<p class="told level-${told.level}" role="status">${told.text}</p>`}
+    <p class="quiet">Command line: <code>clusteractors clients ${quoted(node)}</code> and <code>clusteractors disconnect ${quoted(node)} ${selected ?? "CLIENT"}</code></p>
+    ${notice && html`<p class="notice level-${notice.level}" role="status">${notice.text}</p>`}
     <div class="row"><button type="button" onClick=${onEnd}>Done</button></div>
   </form>`;
 }

@@ -1,73 +1,73 @@
-// What the page asks its server: api/v1, which answers with JSON, or with problem details (RFC 9457) where it refuses.
+// The client for api/v1, which replies with JSON, or with problem details (RFC 9457) for errors.
 
 const root = new URL("api/v1/", document.baseURI);
 
-/** A refusal in words, or a server that does not answer. */
-export class Refusal extends Error {
+/** An error response, or status 0 if the server is unreachable. */
+export class ApiError extends Error {
   constructor(status, message) {
     super(message);
     this.status = status;
   }
 }
 
-async function ask(method, path, body) {
-  let answer;
+async function request(method, path, body) {
+  let response;
   try {
-    answer = await fetch(new URL(path, root), {
+    response = await fetch(new URL(path, root), {
       method, headers: body === undefined ? {} : { "Content-Type": "application/json" },
       body: body === undefined ? undefined : JSON.stringify(body),
     });
   } catch {
-    throw new Refusal(0, "The server of this page does not answer.");
+    throw new ApiError(0, "The dashboard server is not responding.");
   }
 
-  const text = await answer.text();
+  const text = await response.text();
   let content;
   try {
     content = text ? JSON.parse(text) : undefined;
   } catch {
-    // A proxy answers with pages of its own.
+    // A proxy may reply with its own HTML page.
   }
 
-  if (!answer.ok) throw new Refusal(answer.status, content?.detail ?? content?.title ?? `The server answered ${answer.status}.`);
+  if (!response.ok) throw new ApiError(response.status, content?.detail ?? content?.title ?? `The server returned status ${response.status}.`);
   return content;
 }
 
-export const get = path => ask("GET", path);
-export const post = (path, body) => ask("POST", path, body);
-export const remove = path => ask("DELETE", path);
+export const get = path => request("GET", path);
+export const post = (path, body) => request("POST", path, body);
+export const remove = path => request("DELETE", path);
 
 /**
- * Listens to the fleet, and comes back by itself when the connection is lost.
- * @param onFleet Is told every view.
- * @param onState Is told "open"; "lost" when nothing has come for some seconds; "unknown" and why, when no manager answers.
- * @returns Ends it.
+ * Subscribes to the fleet, and reconnects when the connection is lost.
+ * @param onFleet Called with each view.
+ * @param onState Called with "open", with "lost" after 4 s of silence, or with "unknown" and a reason if no manager replies.
+ * @returns A function that unsubscribes.
  */
 export function watch(onFleet, onState) {
   let source, silence;
   let ended = false;
 
-  // A frozen server keeps its connection, and says nothing.
-  const listen = () => {
+  // A hung server keeps its connection open but sends nothing.
+  const resetSilence = () => {
     clearTimeout(silence);
     silence = setTimeout(() => onState("lost"), 4000);
   };
   const open = () => {
     source = new EventSource(new URL("stream", root));
     source.addEventListener("fleet", event => {
-      listen();
+      resetSilence();
       onState("open");
       onFleet(JSON.parse(event.data));
     });
     source.addEventListener("lost", event => {
-      listen();
+      resetSilence();
       onState("unknown", JSON.parse(event.data).detail);
     });
 
-    // A browser tries again by itself, but not where the answer was a refusal.
+    // The browser reconnects by itself, except after an error response.
     source.onerror = () => source.readyState === EventSource.CLOSED && !ended && setTimeout(open, 2000);
   };
-  listen();
+  resetSilence();
   open();
   return () => {
     ended = true;

@@ -1,18 +1,18 @@
-// What a view of the fleet means: pure functions from the JSON of GET api/v1/fleet to words, levels and numbers.
+// Pure functions that turn the JSON of GET api/v1/fleet into messages, severity levels and numbers.
 
-/** How bad something is. A fact alone keeps the fleet green. */
+/** Severity. The level fact is informational and keeps the fleet green. */
 export const Level = { fact: 0, warning: 1, trouble: 2 };
 
-/** The sign of each state of a server, for those who do not see its colour. */
+/** A symbol for each server state, so that it does not depend on colour alone. */
 const signs = { unreachable: "✕", late: "▲", gone: "○", draining: "▽", up: "●" };
 
-const fullFrom = 0.9;
-const busyFrom = 90;
+const nearlyFullRatio = 0.9;
+const busyPercent = 90;
 
-// Every server is busy for a moment now and then.
+// Short CPU peaks are normal.
 const busyForSeconds = 30;
 
-/** What a lost server last said of itself is no longer true. */
+/** The last report of a lost server is stale. */
 export const isLost = server => server.state === "gone" || server.state === "unreachable";
 
 const byName = new Intl.Collator("en", { numeric: true });
@@ -46,23 +46,23 @@ export function duration(ms) {
 }
 
 /**
- * The servers of a view as rows, those in trouble first. Servers that only manage report nothing and are known as voters.
+ * Returns the servers as rows, the most severe first. Pure managers send no reports and appear only as voters.
  * @param fleet The view.
- * @param rates What is known from the views before, by node: messages a second, and CPU over the last seconds.
+ * @param rates The result of rates(): messages per second and smoothed CPU usage, by node.
  */
 export function servers(fleet, rates = new Map()) {
   const listed = new Set(fleet.nodes.map(server => server.node));
   const others = (fleet.voters ?? []).filter(voter => voter.node && !listed.has(voter.node));
   const workers = fleet.nodes.filter(server => server.state !== "gone").length;
-  const left = fleet.eventsHidden ? new Set(fleet.left) : leavers(fleet.events ?? []);
+  const left = fleet.eventsHidden ? new Set(fleet.left) : leftGracefully(fleet.events ?? []);
   return [
     ...fleet.nodes.map(server => row({ ...server, left: left.has(server.node) }, rates.get(server.node) ?? {}, workers)),
     ...others.map(voter => manager(voter)),
   ].sort((one, other) => other.level - one.level || compareNames(one.node, other.node));
 }
 
-/** Servers that said goodbye. One that could not be reached before it was given up is lost. */
-function leavers(events) {
+/** Returns the servers that shut down gracefully. A server that was unreachable before it was gone is lost instead. */
+function leftGracefully(events) {
   const left = new Set();
   const last = new Map();
   for (const { kind, node } of events.toSorted((one, other) => one.time - other.time)) {
@@ -77,7 +77,7 @@ function leavers(events) {
 function row(server, rate, workers) {
   const troubles = troublesOf(server, rate, workers);
   return {
-    ...server, sign: signs[server.state] ?? "▲", troubles, works: true,
+    ...server, sign: signs[server.state] ?? "▲", troubles, isWorker: true,
     level: Math.max(...troubles.map(trouble => trouble.level), Level.fact),
     cpu: rate.cpu ?? server.cpuUsage,
     rate: isLost(server) ? null : rate.messages,
@@ -87,32 +87,32 @@ function row(server, rate, workers) {
 function manager(voter) {
   const state = voter.linked ? "up" : "unreachable";
   const troubles = voter.linked ? [] : [{ level: Level.trouble, node: voter.node, text: "cannot be reached" }];
-  return { node: voter.node, state, sign: signs[state], troubles, works: false, level: troubles.length ? Level.trouble : Level.fact, role: voter.role, address: voter.address };
+  return { node: voter.node, state, sign: signs[state], troubles, isWorker: false, level: troubles.length ? Level.trouble : Level.fact, role: voter.role, address: voter.address };
 }
 
 function troublesOf(server, rate, workers) {
   const found = [];
   const add = (level, text) => found.push({ level, node: server.node, text });
-  const { state, clientCount: clients, maxClientCount: most } = server;
+  const { state, clientCount: clients, maxClientCount: maxClients } = server;
   if (state === "unreachable") add(Level.trouble, "cannot be reached");
   if (state === "late") add(Level.warning, `has not reported for ${duration(server.lastReport)}`);
-  if (state === "gone") add(server.left ? Level.fact : Level.warning, server.left ? "has left" : "is lost: it could not be reached for long");
-  if (state === "draining") add(Level.warning, clients > 0 ? `is being drained, ${count(clients, "client")} left` : "is drained: nobody is sent to it");
+  if (state === "gone") add(server.left ? Level.fact : Level.warning, server.left ? "has left" : "is lost: it was unreachable for too long");
+  if (state === "draining") add(Level.warning, clients > 0 ? `is draining, ${count(clients, "client")} left` : "is drained and gets no new clients");
   if (isLost(server)) return found;
 
-  if (most && clients >= most) add(Level.warning, `is full: ${number.format(clients)} of ${count(most, "client")}`);
-  else if (most && clients >= most * fullFrom) add(Level.warning, `is nearly full: ${number.format(clients)} of ${count(most, "client")}`);
-  if (rate.busy >= busyForSeconds) add(Level.warning, `has no processor to spare: ${Math.round(rate.cpu)} % are in use`);
+  if (maxClients && clients >= maxClients) add(Level.warning, `is full: ${number.format(clients)} of ${count(maxClients, "client")}`);
+  else if (maxClients && clients >= maxClients * nearlyFullRatio) add(Level.warning, `is nearly full: ${number.format(clients)} of ${count(maxClients, "client")}`);
+  if (rate.busy >= busyForSeconds) add(Level.warning, `is at ${Math.round(rate.cpu)} % CPU`);
   for (const origin of server.origins ?? []) {
-    const whose = origin.origin === server.node ? "its data" : `the data of ${origin.origin}`;
+    const store = origin.origin === server.node ? "its store" : `store ${origin.origin}`;
     const why = origin.why ? `: ${origin.why}` : "";
-    if (origin.state === "broken") add(Level.trouble, `does not serve ${whose}, which is damaged${why}`);
-    if (origin.state === "waiting") add(Level.trouble, `takes no writes to ${whose}${why}`);
-    if (origin.state === "restoring") add(Level.warning, `is fetching ${whose}${progress(origin)}`);
+    if (origin.state === "broken") add(Level.trouble, `does not serve ${store}, which is damaged${why}`);
+    if (origin.state === "waiting") add(Level.trouble, `rejects writes to ${store}${why}`);
+    if (origin.state === "restoring") add(Level.warning, `is restoring ${store}${progress(origin)}`);
     if (origin.state === "degraded") {
-      // A worker without another one has nowhere to copy to.
-      if (workers < 2) add(Level.fact, `has ${whose} on its own disk alone until there is another worker`);
-      else add(Level.warning, `has ${whose} with fewer copies than wanted${why}`);
+      // A single worker cannot have replicas.
+      if (workers < 2) add(Level.fact, `has no replica of ${store} until another worker joins`);
+      else add(Level.warning, `has too few replicas of ${store}${why}`);
     }
   }
   for (const note of server.notes ?? []) add(Level.warning, note.slice(note.indexOf(":") + 1).trim());
@@ -121,47 +121,47 @@ function troublesOf(server, rate, workers) {
 
 const progress = origin => origin.done != null && origin.of ? `, ${Math.floor(100 * origin.done / origin.of)} % done` : "";
 
-/** A server without a fleet: it has no port for managers, so nobody commands it. */
-export const isAlone = fleet => fleet.nodes.length === 1 && fleet.nodes[0].clustersPort === 0 && !fleet.voters?.length;
+/** A standalone server has no cluster port and accepts no commands. */
+export const isStandalone = fleet => fleet.nodes.length === 1 && fleet.nodes[0].clustersPort === 0 && !fleet.voters?.length;
 
 /**
- * What is wrong in the fleet, the worst first. Nothing or facts alone: all is well.
+ * Returns the problems of the fleet, the most severe first. The fleet is healthy if there are only facts.
  * @param fleet The view.
  * @param rows Its servers.
  */
 export function troubles(fleet, rows) {
   const found = rows.flatMap(server => server.troubles);
-  const open = rows.filter(server => server.works && server.state === "up");
-  if (!fleet.authority && !fleet.holder && !isAlone(fleet)) {
-    found.push({ level: Level.trouble, text: `No manager may command${fleet.why ? `: ${fleet.why.replace(/\.$/, "")}` : ""}` });
+  const open = rows.filter(server => server.isWorker && server.state === "up");
+  if (!fleet.authority && !fleet.holder && !isStandalone(fleet)) {
+    found.push({ level: Level.trouble, text: `No leader${fleet.why ? `: ${fleet.why.replace(/\.$/, "")}` : ""}` });
   }
-  if (open.length === 0) found.push({ level: Level.trouble, text: "No worker takes clients" });
+  if (open.length === 0) found.push({ level: Level.trouble, text: "No worker accepts clients" });
   else if (open.every(server => server.maxClientCount && server.clientCount >= server.maxClientCount)) {
     found.push({ level: Level.trouble, text: "Every worker is full" });
   }
   for (const voter of fleet.voters ?? []) {
-    if (voter.admitted === false) found.push({ level: Level.warning, node: voter.node ?? voter.address, text: "has no vote until it is readmitted" });
+    if (voter.admitted === false) found.push({ level: Level.warning, node: voter.node ?? voter.address, text: "cannot vote until it is readmitted" });
   }
 
-  // What concerns the whole fleet comes first among equals.
+  // At the same level, fleet-wide problems come first.
   return found.sort((one, other) => other.level - one.level || (one.node ? 1 : 0) - (other.node ? 1 : 0));
 }
 
 export const sentence = trouble => trouble.node ? `${trouble.node} ${trouble.text}` : trouble.text;
 
-/** Numbers of the whole fleet. */
+/** Returns the totals of the fleet. */
 export function totals(rows) {
-  const serving = rows.filter(server => server.works && !isLost(server));
+  const serving = rows.filter(server => server.isWorker && !isLost(server));
   const sum = of => serving.reduce((total, server) => total + (of(server) ?? 0), 0);
   return {
     servers: rows.filter(server => server.state !== "gone").length,
     clients: sum(server => server.clientCount),
-    room: serving.every(server => server.maxClientCount) ? sum(server => server.maxClientCount) : null,
+    capacity: serving.every(server => server.maxClientCount) ? sum(server => server.maxClientCount) : null,
     messages: serving.some(server => server.rate != null) ? sum(server => server.rate) : null,
   };
 }
 
-/** What two views that follow each other say together, by node: messages a second, CPU over the last seconds, and for how many seconds that was high. */
+/** Derives from two consecutive views, by node: messages per second, smoothed CPU usage, and the seconds of high CPU usage. */
 export function rates(before, fleet, seconds, known = new Map()) {
   const earlier = new Map((before?.nodes ?? []).map(server => [server.node, server]));
   return new Map(fleet.nodes.map(server => {
@@ -170,12 +170,12 @@ export function rates(before, fleet, seconds, known = new Map()) {
     return [server.node, {
       messages: perSecond(earlier.get(server.node), server, seconds) ?? last?.messages,
       cpu,
-      busy: cpu >= busyFrom ? (last?.busy ?? 0) + seconds : 0,
+      busy: cpu >= busyPercent ? (last?.busy ?? 0) + seconds : 0,
     }];
   }));
 }
 
-// Reports come once a second and views too, so some views repeat a report: its age says how much time lies between two.
+// Reports and views both arrive every second, so some views repeat a report. The age of each report gives the real interval.
 function perSecond(last, server, seconds) {
   if (last?.messageTotal == null || server.messageTotal == null || server.messageTotal < last.messageTotal) return null;
   const between = seconds + (last.lastReport - server.lastReport) / 1000;

@@ -1,18 +1,18 @@
-// The last hour as lines: what the server remembers, and then what the page sees itself.
+// Plots of the last hour. They start with the history from the server and continue with the live views.
 import { html, useEffect, useRef } from "./lib/preact.js";
 import { compareNames, isLost, number } from "./fleet.js";
 
 const hour = 3600;
-const most = 7;
+const maxLines = 7;
 
-// Of more servers than this only the sum is remembered, under this name.
-const mostKept = 200;
-const everybody = "*";
+// A larger fleet is stored only as a sum, under the name allServers.
+const maxServers = 200;
+const allServers = "*";
 
 const sumOf = servers => {
-  const serving = servers.filter(server => server.works && !isLost(server));
+  const serving = servers.filter(server => server.isWorker && !isLost(server));
   const sum = of => serving.reduce((total, server) => total + (of(server) ?? 0), 0);
-  return { node: everybody, works: true, state: "up", clientCount: sum(server => server.clientCount), rate: sum(server => server.rate), cpu: mean(serving.map(server => server.cpu)) };
+  return { node: allServers, isWorker: true, state: "up", clientCount: sum(server => server.clientCount), rate: sum(server => server.rate), cpu: mean(serving.map(server => server.cpu)) };
 };
 
 function mean(values) {
@@ -26,11 +26,11 @@ function mean(values) {
   return count > 0 ? sum / count : null;
 }
 
-// Told apart by people who see few colours, on light and on dark.
+// Distinguishable with colour blindness, on light and dark backgrounds.
 const colours = ["#2f7ed8", "#e08a00", "#17a17c", "#c44e9b", "#8b7bd8", "#b8860b", "#4fb3d9"];
 const rest = "#8a94a3";
 
-/** What was seen of each server in the last hour, a value for every step. Grows by what the views say. */
+/** The last hour of each server, with one value per step. */
 export class History {
   constructor({ step = 10, times = [], servers = {} } = {}) {
     this.step = step;
@@ -39,15 +39,15 @@ export class History {
     this.version = 0;
   }
 
-  /** Takes what a view says, once a step. */
+  /** Adds a sample if one is due. */
   add(seconds, servers) {
     if (this.times.length > 0 && seconds < this.times.at(-1) + this.step) return;
-    const isSum = servers.filter(server => server.works).length > mostKept;
+    const isSum = servers.filter(server => server.isWorker).length > maxServers;
     const rows = isSum ? [sumOf(servers)] : servers;
-    for (const node of this.servers.keys()) if (isSum !== (node === everybody)) this.servers.delete(node);
+    for (const node of this.servers.keys()) if (isSum !== (node === allServers)) this.servers.delete(node);
     this.times.push(seconds);
     for (const row of rows) {
-      if (row.works && !this.servers.has(row.node)) this.servers.set(row.node, { clients: [], messages: [], cpu: [] });
+      if (row.isWorker && !this.servers.has(row.node)) this.servers.set(row.node, { clients: [], messages: [], cpu: [] });
     }
 
     const now = new Map(rows.map(row => [row.node, row]));
@@ -65,22 +65,22 @@ export class History {
     this.version++;
   }
 
-  /** The lines of a plot: the servers with the most over the hour, and what the others have on average. */
+  /** Returns the lines of a plot: the servers with the highest mean, and the average of the others. */
   lines(what) {
     const order = [...this.servers].map(([node, series]) => ({ node, values: series[what], mean: mean(series[what]) ?? -1 }))
       .sort((one, other) => other.mean - one.mean || compareNames(one.node, other.node));
-    const shown = order.slice(0, order.length > most + 1 ? most : most + 1).sort((one, other) => compareNames(one.node, other.node));
+    const shown = order.slice(0, order.length > maxLines + 1 ? maxLines : maxLines + 1).sort((one, other) => compareNames(one.node, other.node));
     const others = order.slice(shown.length);
-    const lines = shown.map(({ node, values }, index) => ({ name: node === everybody ? "all servers" : node, colour: colours[index] ?? rest, values }));
+    const lines = shown.map(({ node, values }, index) => ({ name: node === allServers ? "all servers" : node, colour: colours[index] ?? rest, values }));
     if (others.length > 0) {
       const values = this.times.map((_, at) => mean(others.map(series => series.values[at])));
-      lines.push({ name: `${others.length} others, on average`, colour: rest, values });
+      lines.push({ name: `${others.length} others (average)`, colour: rest, values });
     }
 
     return lines;
   }
 
-  // A server that came later has nothing to say about the time before.
+  // Pads the series of a server that joined later with null.
   #grow(values, value, old) {
     while (values.length < this.times.length + old - 1) values.unshift(null);
     values.push(value ?? null);
@@ -88,8 +88,8 @@ export class History {
   }
 }
 
-/** Commands and changes of authority, as lines across a plot. */
-const marks = (events, paint) => ({
+/** Draws commands and leader changes as vertical lines. */
+const marks = (events, theme) => ({
   hooks: {
     draw: plot => {
       const { ctx, bbox } = plot;
@@ -99,7 +99,7 @@ const marks = (events, paint) => ({
       for (const { time, kind } of events()) {
         const x = plot.valToPos(time / 1000, "x", true);
         if (x < bbox.left || x > bbox.left + bbox.width) continue;
-        ctx.strokeStyle = kind === "command" ? paint.accent : paint.trouble;
+        ctx.strokeStyle = kind === "command" ? theme.accent : theme.trouble;
         ctx.beginPath();
         ctx.moveTo(x, bbox.top);
         ctx.lineTo(x, bbox.top + bbox.height);
@@ -111,8 +111,8 @@ const marks = (events, paint) => ({
   },
 });
 
-/** The colours of the page as they are now: a custom property says light-dark(...) as it stands, the colour of an element has been decided. */
-function paints() {
+/** Resolves the current theme colours through an element, because a custom property returns light-dark(...) unresolved. */
+function themeColours() {
   const probe = document.createElement("i");
   document.querySelector("main").append(probe);
   const of = name => {
@@ -124,11 +124,11 @@ function paints() {
   return found;
 }
 
-function draw(place, lines, times, unit, events) {
-  const paint = paints();
-  const axis = { stroke: () => paint.soft, grid: { stroke: () => paint.line, width: 1 }, ticks: { show: false }, font: "11px system-ui" };
+function draw(container, lines, times, unit, events) {
+  const theme = themeColours();
+  const axis = { stroke: () => theme.soft, grid: { stroke: () => theme.line, width: 1 }, ticks: { show: false }, font: "11px system-ui" };
   return new uPlot({
-    width: place.clientWidth, height: place.clientHeight, legend: { show: false },
+    width: container.clientWidth, height: container.clientHeight, legend: { show: false },
     cursor: { y: false, points: { size: 6 } },
     scales: { x: { time: true, range: () => [Date.now() / 1000 - hour, Date.now() / 1000] }, y: { range: (_, __, highest) => [0, unit === "%" ? 100 : Math.max(highest * 1.1, 5)] } },
     axes: [
@@ -136,15 +136,15 @@ function draw(place, lines, times, unit, events) {
       { ...axis, size: 46, values: (_, ticks) => ticks.map(tick => compact.format(tick)), space: 28 },
     ],
     series: [{}, ...lines.map(line => ({ label: line.name, stroke: line.colour, width: 1.6, points: { show: times.length < 3 } }))],
-    plugins: [marks(events, paint)],
-  }, [times, ...lines.map(line => line.values)], place);
+    plugins: [marks(events, theme)],
+  }, [times, ...lines.map(line => line.values)], container);
 }
 
 const compact = new Intl.NumberFormat("en", { notation: "compact" });
 
-/** One plot with the names of its lines and what they say now. */
+/** A plot with a legend of current values. */
 export function Plot({ title, what, unit = "", history, events, isDark }) {
-  const place = useRef();
+  const container = useRef();
   const drawn = useRef();
   const lines = history.lines(what);
   const names = lines.map(line => line.name).join("\n");
@@ -152,9 +152,9 @@ export function Plot({ title, what, unit = "", history, events, isDark }) {
   newest.current = events;
 
   useEffect(() => {
-    const plot = draw(place.current, lines, history.times, unit, () => newest.current);
+    const plot = draw(container.current, lines, history.times, unit, () => newest.current);
     const observer = new ResizeObserver(([{ contentRect }]) => plot.setSize({ width: contentRect.width, height: contentRect.height }));
-    observer.observe(place.current);
+    observer.observe(container.current);
     drawn.current = plot;
     return () => {
       observer.disconnect();
@@ -163,10 +163,10 @@ export function Plot({ title, what, unit = "", history, events, isDark }) {
   }, [names, isDark]);
   useEffect(() => drawn.current.setData([history.times, ...lines.map(line => line.values)]), [history.version, names, isDark]);
 
-  const words = lines.map(line => `${line.name}: ${value(line, unit)}`).join(", ");
+  const legend = lines.map(line => `${line.name}: ${value(line, unit)}`).join(", ");
   return html`<section class="card">
     <h2>${title}</h2>
-    <div class="plot" ref=${place} role="img" aria-label="${title} in the last hour. Now ${words || "nothing"}"></div>
+    <div class="plot" ref=${container} role="img" aria-label="${title} in the last hour. Current values: ${legend || "none"}"></div>
     <ul class="keys">${lines.map(line => html`<li key=${line.name}><i style=${{ background: line.colour }}></i>${line.name} <b class="number">${value(line, unit)}</b></li>`)}</ul>
   </section>`;
 }

@@ -1,9 +1,9 @@
-// Who may see or steer proves it by the content of a secret file.
+// The sign-in form. Viewers and operators enter the content of a secret file.
 import { html, useEffect, useRef, useState } from "./lib/preact.js";
 import { post } from "./api.js";
 
 export function SignIn({ isDialog, onDone, onEnd }) {
-  const [told, setTold] = useState();
+  const [notice, setNotice] = useState();
   const dialog = useRef();
   useEffect(() => isDialog && dialog.current.showModal(), []);
   const send = async event => {
@@ -12,16 +12,16 @@ export function SignIn({ isDialog, onDone, onEnd }) {
       const { name, secret } = Object.fromEntries(new FormData(event.target));
       await post("session", { name: name.trim(), secret: secret.trim() });
       onDone();
-    } catch (refusal) {
-      setTold(refusal.message);
+    } catch (error) {
+      setNotice(error.message);
     }
   };
   const form = html`<form onSubmit=${send}>
     <h2>Sign in</h2>
-    <label>Your name, for the log of who did what<input name="name" autocomplete="username" maxlength="40"/></label>
-    <label>Content of the secret file of the fleet, or of its operators
+    <label>Your name (for the audit log)<input name="name" autocomplete="username" maxlength="40"/></label>
+    <label>Secret (content of the fleet, operator or viewer secret file)
       <input name="secret" type="password" autocomplete="current-password" required/></label>
-    ${told && html`<p class="told level-2" role="alert">${told}</p>`}
+    ${notice && html`<p class="notice level-2" role="alert">${notice}</p>`}
     <div class="row">${isDialog && html`<button type="button" onClick=${onEnd}>Cancel</button>`}<button class="first">Sign in</button></div>
   </form>`;
   return isDialog ? html`<dialog ref=${dialog} onClose=${onEnd}>${form}</dialog>` : html`<section class="card">${form}</section>`;
