@@ -5,21 +5,21 @@ using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Client;
 
-/// <summary>
-/// The data of one worker (PROTOCOL.md section 8), over a connection from <see cref="FleetClient"/>: the data of the worker that was asked for there as
-/// <c>origin</c>, whoever serves it now, or else that of the worker which was allocated. Any thread may call, and calls need
-/// not wait for each other; where one is to take effect behind another, await that first.
-/// </summary>
+/// <summary>Reads, writes and watches one local store (PROTOCOL.md section 8).</summary>
+/// <remarks>
+/// The store is the <c>origin</c> that was passed to <see cref="FleetClient"/>, or else that of the allocated worker. Calls are
+/// thread-safe and may overlap. To order two calls, await the first.
+/// </remarks>
 public sealed class DataClient : IAsyncDisposable
 {
-    /// <summary>Pushes that may wait to be read: more of them and the connection is given up.</summary>
+    /// <summary>The maximum number of unread pushes. One more closes the connection.</summary>
     public const int MostPushes = 10_000;
 
     private readonly DataTalk _talk;
     private readonly ServerAddress _worker;
     private readonly string? _origin;
 
-    /// <summary>Talks over a connection, which is closed with this client and used by nobody else.</summary>
+    /// <summary>Creates a client that uses a connection exclusively, and closes it when disposed.</summary>
     /// <param name="connection">The connection.</param>
     public DataClient(WorkerConnection connection)
     {
@@ -30,20 +30,20 @@ public sealed class DataClient : IAsyncDisposable
     }
 
     /// <summary>
-    /// What watched keys went through, in the order of the versions. Is to be read while anything is watched; ends with
+    /// The changes of watched keys, in version order. Keep reading while you watch a key. The channel completes with a
     /// <see cref="ConnectionLostException"/>.
     /// </summary>
     public ChannelReader<DataPush> Pushes => _talk.Pushes;
 
-    /// <summary>Makes an entry, or replaces it.</summary>
+    /// <summary>Creates or replaces an entry.</summary>
     /// <param name="key">1-1,024 bytes of UTF-8.</param>
-    /// <param name="value">Up to 1 MiB; the worker's limit of a message may leave a little less.</param>
-    /// <param name="condition">What must be there.</param>
-    /// <param name="lifetime">Whole seconds, 1 s to 10 years; <see langword="null"/>: until it is removed.</param>
-    /// <param name="cancellation">Ends the wait; the write may be done nevertheless.</param>
-    /// <exception cref="ArgumentOutOfRangeException">The life time is no whole number of seconds in that range.</exception>
-    /// <exception cref="DataRefusedException">It was not done, or it is not known: see its code.</exception>
-    /// <exception cref="ConnectionLostException">It is not known whether it was done.</exception>
+    /// <param name="value">Up to 1 MiB. The worker's message size limit may allow slightly less.</param>
+    /// <param name="condition">The condition that the current entry must meet.</param>
+    /// <param name="lifetime">Whole seconds, from 1 s to 10 years. By default the entry does not expire.</param>
+    /// <param name="cancellation">Cancels the wait. The write may still be applied.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The lifetime is not a whole number of seconds in that range.</exception>
+    /// <exception cref="DataRefusedException">The write failed or its result is unknown. See the code.</exception>
+    /// <exception cref="ConnectionLostException">The connection was lost. The write may have been applied.</exception>
     public async Task<DataWritten> PutAsync(
         string key,
         ReadOnlyMemory<byte> value,
@@ -55,7 +55,7 @@ public sealed class DataClient : IAsyncDisposable
         return Written(await AskAsync((writer, seq) => DataRequestWriter.WritePut(writer, seq, key, value.Span, condition, expires, _origin), cancellation));
     }
 
-    /// <summary>Makes an entry of text, or replaces it.</summary>
+    /// <summary>Creates or replaces an entry with a text value.</summary>
     /// <inheritdoc cref="PutAsync(string, ReadOnlyMemory{byte}, EntryCondition, TimeSpan?, CancellationToken)"/>
     public Task<DataWritten> PutAsync(
         string key,
@@ -66,8 +66,8 @@ public sealed class DataClient : IAsyncDisposable
         PutAsync(key, Encoding.UTF8.GetBytes(value), condition, lifetime, cancellation);
 
     /// <summary>Reads an entry.</summary>
-    /// <returns><see langword="null"/> when there is none.</returns>
-    /// <exception cref="DataRefusedException">The worker may not serve it now.</exception>
+    /// <returns>The entry, or <see langword="null"/> if it does not exist.</returns>
+    /// <exception cref="DataRefusedException">The worker cannot serve the store now.</exception>
     /// <exception cref="ConnectionLostException">The connection has ended.</exception>
     public async Task<StoredEntry?> GetAsync(string key, CancellationToken cancellation = default)
     {
@@ -76,12 +76,12 @@ public sealed class DataClient : IAsyncDisposable
     }
 
     /// <summary>Removes an entry.</summary>
-    /// <param name="key">Its key.</param>
-    /// <param name="version">Only if it is there in this version; <see langword="null"/>: in any.</param>
-    /// <param name="cancellation">Ends the wait; the entry may be removed nevertheless.</param>
-    /// <returns><see langword="null"/> when there is none.</returns>
-    /// <exception cref="DataRefusedException">It was not done, or it is not known: see its code.</exception>
-    /// <exception cref="ConnectionLostException">It is not known whether it was done.</exception>
+    /// <param name="key">The key.</param>
+    /// <param name="version">The version that the entry must have. By default any version is removed.</param>
+    /// <param name="cancellation">Cancels the wait. The entry may still be removed.</param>
+    /// <returns>The write, or <see langword="null"/> if the entry does not exist.</returns>
+    /// <exception cref="DataRefusedException">The removal failed or its result is unknown. See the code.</exception>
+    /// <exception cref="ConnectionLostException">The connection was lost. The entry may have been removed.</exception>
     public async Task<DataWritten?> RemoveAsync(string key, EntryVersion? version = null, CancellationToken cancellation = default)
     {
         var condition = version is { } wanted ? EntryCondition.Of(wanted) : EntryCondition.Any;
@@ -90,12 +90,12 @@ public sealed class DataClient : IAsyncDisposable
         return reply.IsOk ? Written(reply) : null;
     }
 
-    /// <summary>Lists keys in the order of their bytes.</summary>
-    /// <param name="prefix">What they begin with; empty for all.</param>
-    /// <param name="after">Only keys behind this one; empty for the first.</param>
-    /// <param name="limit">Most keys, 1-1,000.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    /// <exception cref="DataRefusedException">The worker may not serve them now.</exception>
+    /// <summary>Lists keys in byte order.</summary>
+    /// <param name="prefix">The prefix of the keys, or empty for all keys.</param>
+    /// <param name="after">The last key of the previous page, or empty for the first page.</param>
+    /// <param name="limit">The page size, 1-1,000.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <exception cref="DataRefusedException">The worker cannot serve the store now.</exception>
     /// <exception cref="ConnectionLostException">The connection has ended.</exception>
     public async Task<KeyPage> ListAsync(
         string prefix = "", string after = "", int limit = DataLimits.DefaultListed, CancellationToken cancellation = default)
@@ -104,18 +104,18 @@ public sealed class DataClient : IAsyncDisposable
         return new KeyPage(reply.Keys, reply.More);
     }
 
-    /// <summary>Has changes of a key come as <see cref="Pushes"/>.</summary>
-    /// <exception cref="DataRefusedException">There are too many watches, or the worker may not serve the data now.</exception>
+    /// <summary>Watches a key. Its changes arrive in <see cref="Pushes"/>.</summary>
+    /// <exception cref="DataRefusedException">There are too many watches, or the worker cannot serve the store now.</exception>
     /// <exception cref="ConnectionLostException">The connection has ended.</exception>
     public Task WatchAsync(string key, CancellationToken cancellation = default) =>
         AskAsync((writer, seq) => DataRequestWriter.WriteWatch(writer, seq, key, isPrefix: false, _origin), cancellation);
 
-    /// <summary>Has changes of all keys that begin with a prefix come as <see cref="Pushes"/>.</summary>
+    /// <summary>Watches all keys with a prefix. Their changes arrive in <see cref="Pushes"/>.</summary>
     /// <inheritdoc cref="WatchAsync"/>
     public Task WatchPrefixAsync(string prefix, CancellationToken cancellation = default) =>
         AskAsync((writer, seq) => DataRequestWriter.WriteWatch(writer, seq, prefix, isPrefix: true, _origin), cancellation);
 
-    /// <summary>Ends all watches.</summary>
+    /// <summary>Removes all watches.</summary>
     /// <exception cref="ConnectionLostException">The connection has ended.</exception>
     public Task UnwatchAsync(CancellationToken cancellation = default) =>
         AskAsync((writer, seq) => DataRequestWriter.WriteUnwatch(writer, seq, null, isPrefix: false, _origin), cancellation);
@@ -128,7 +128,7 @@ public sealed class DataClient : IAsyncDisposable
         if (lifetime is not { } life)
             return 0;
         if (life.Ticks % TimeSpan.TicksPerSecond != 0 || life.TotalSeconds is < 1 or > DataLimits.MaxExpirySeconds)
-            throw new ArgumentOutOfRangeException(nameof(lifetime), life, $"A life time is a whole number of seconds from 1 to {DataLimits.MaxExpirySeconds}.");
+            throw new ArgumentOutOfRangeException(nameof(lifetime), life, $"The lifetime must be a whole number of seconds from 1 to {DataLimits.MaxExpirySeconds}.");
         return (int)life.TotalSeconds;
     }
 
@@ -138,28 +138,29 @@ public sealed class DataClient : IAsyncDisposable
         var reply = await _talk.AskAsync(write, cancellation);
         return reply.IsOk || (orNot is not null && reply.Code == orNot)
             ? reply
-            : throw new DataRefusedException(_worker, reply.Code ?? "internal", reply.Msg ?? "it does not say why", reply.Version);
+            : throw new DataRefusedException(_worker, reply.Code ?? "internal", reply.Msg ?? "no reason was given", reply.Version);
     }
 
     private DataWritten Written(DataReply reply) => new(VersionOf(reply), reply.Acks);
 
     private EntryVersion VersionOf(DataReply reply) =>
-        reply.Version ?? throw new DataRefusedException(_worker, "internal", "its reply names no version", null);
+        reply.Version ?? throw new DataRefusedException(_worker, "internal", "the reply has no version", null);
 }
 
-/// <summary>A write that was done.</summary>
-/// <param name="Version">Its version.</param>
-/// <param name="Acks">Where it is durable; <see langword="null"/> when the worker says so in a word that is not known here.</param>
+/// <summary>The result of a successful write.</summary>
+/// <param name="Version">The version of the write.</param>
+/// <param name="Acks">Where the write is durable, or <see langword="null"/> if this client does not know the reported
+/// level.</param>
 public readonly record struct DataWritten(EntryVersion Version, AckLevel? Acks);
 
-/// <summary>Keys that were listed.</summary>
-/// <param name="Keys">In the order of their bytes.</param>
-/// <param name="More">Whether there are further ones, to be asked for behind the last of these.</param>
+/// <summary>A page of keys.</summary>
+/// <param name="Keys">The keys in byte order.</param>
+/// <param name="More">Whether more keys follow the last one.</param>
 public sealed record KeyPage(IReadOnlyList<string> Keys, bool More);
 
 /// <summary>An entry that was read.</summary>
-/// <param name="Value">Its value.</param>
-/// <param name="Version">Which write made it.</param>
+/// <param name="Value">The value.</param>
+/// <param name="Version">The version of the write that set the value.</param>
 public sealed record StoredEntry(ReadOnlyMemory<byte> Value, EntryVersion Version)
 {
     /// <summary>The value as text.</summary>

@@ -8,12 +8,12 @@ using ClusterActors.Protocol.Data;
 namespace ClusterActors.Client;
 
 /// <summary>
-/// Requests and replies of handler <c>data</c> on one connection: replies come in the order of the requests, pushes between them
+/// Pipelines requests to the <c>data</c> handler on one connection. Replies arrive in request order, mixed with pushes
 /// (PROTOCOL.md section 8).
 /// </summary>
 internal sealed class DataTalk : IAsyncDisposable
 {
-    /// <summary>Requests that may wait for their replies; further ones wait to be sent.</summary>
+    /// <summary>The maximum number of requests in flight. Further requests wait.</summary>
     private const int MostOutstanding = 1000;
 
     private sealed record Asked(string Seq, TaskCompletionSource<DataReply> Reply);
@@ -35,12 +35,12 @@ internal sealed class DataTalk : IAsyncDisposable
         _receiving = ReceiveAsync();
     }
 
-    /// <summary>Pushes that were not read yet; ends with <see cref="ConnectionLostException"/>.</summary>
+    /// <summary>The unread pushes. Completes with a <see cref="ConnectionLostException"/>.</summary>
     public ChannelReader<DataPush> Pushes => _pushes.Reader;
 
     /// <summary>Sends a request and waits for its reply.</summary>
-    /// <param name="write">Writes the request with the mark it is given.</param>
-    /// <param name="cancellation">Ends the wait. A request that was sent may be executed nevertheless.</param>
+    /// <param name="write">Writes the request with the given seq.</param>
+    /// <param name="cancellation">Cancels the wait. A request that was sent may still be executed.</param>
     /// <exception cref="ConnectionLostException">The connection has ended: the request may have been executed.</exception>
     public async Task<DataReply> AskAsync(Action<IBufferWriter<byte>, string> write, CancellationToken cancellation)
     {
@@ -59,10 +59,10 @@ internal sealed class DataTalk : IAsyncDisposable
         return await asked.Reply.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>Closes the connection; what is still waited for fails.</summary>
+    /// <summary>Closes the connection and fails the requests in flight.</summary>
     public async ValueTask DisposeAsync()
     {
-        // The one who receives closes, since closing receives too.
+        // The receive loop closes the connection, because closing also receives.
         await _end.CancelAsync();
         await _receiving;
     }
@@ -78,11 +78,11 @@ internal sealed class DataTalk : IAsyncDisposable
             var asked = new Asked(seq, new TaskCompletionSource<DataReply>(TaskCreationOptions.RunContinuationsAsynchronously));
             _outstanding.Enqueue(asked);
 
-            // Looked at behind the queue: whoever ends the connection sets it first and empties the queue then.
+            // Check after enqueuing. Lose sets the field first and then empties the queue.
             if (_lost is { } lost)
                 throw lost;
 
-            // Not given up in the middle: half a request would spoil the connection.
+            // Not cancelable, because a partial request would corrupt the connection.
             await _connection.SendAsync(payload.WrittenMemory, CancellationToken.None);
             return asked;
         }
@@ -105,7 +105,7 @@ internal sealed class DataTalk : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            Lose(Broken("was left by this side"));
+            Lose(Broken("was disconnected by this client"));
         }
 
         await _connection.DisposeAsync();
@@ -114,17 +114,17 @@ internal sealed class DataTalk : IAsyncDisposable
     private void Take(WorkerMessage message)
     {
         if (!DataReplyReader.TryRead(!message.IsText, message.Payload.Span, out var reply, out var push, out var reason))
-            throw Broken($"sent what cannot be read: {reason}");
+            throw Broken($"sent an invalid message: {reason}");
         if (push is not null)
         {
             if (!_pushes.Writer.TryWrite(push))
-                throw Broken("sent more pushes than were read: the connection is given up");
+                throw Broken("sent more pushes than were read, so the connection was closed");
             return;
         }
 
-        // It stays in the queue until it has its reply: whoever loses the connection fails those that are there.
+        // Dequeue only after the check, so that Lose still fails this request.
         if (!_outstanding.TryPeek(out var asked) || reply!.Seq != asked.Seq)
-            throw Broken($"sent a reply with seq {Wording.Quote(reply!.Seq ?? "")}, which is not the next one due");
+            throw Broken($"sent a reply with seq {Wording.Quote(reply!.Seq ?? "")}, which is out of order");
         _ = _outstanding.TryDequeue(out _);
         _room.Release();
         asked.Reply.TrySetResult(reply);

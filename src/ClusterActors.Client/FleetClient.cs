@@ -2,10 +2,12 @@ using System.Net;
 
 namespace ClusterActors.Client;
 
-/// <summary>Connects client applications to the workers of a fleet: asks a manager for one, then dials it and claims the lease.</summary>
+/// <summary>
+/// Connects an application to a fleet. It requests a worker from a manager, connects to it and claims the lease.
+/// </summary>
 public sealed class FleetClient
 {
-    // How long a worker that has fallen silent may take to answer another connection. Twice as long as any other: a busy one is not to lose its clients.
+    // The timeout for probing a silent worker. It is twice the usual one, so that a busy worker keeps its clients.
     private static readonly TimeSpan TrialTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ManagerClient _managers;
@@ -15,10 +17,10 @@ public sealed class FleetClient
     private readonly LinkDialer _trialDialer;
     private UnreachableWorkers _unreachable = UnreachableWorkers.None;
 
-    /// <summary>A client that asks through <paramref name="managers"/>, which stays the caller's to dispose of.</summary>
-    /// <param name="managers">Whom to ask.</param>
-    /// <param name="settings">Limits of the connections to workers.</param>
-    /// <param name="time">The clock of all timeouts.</param>
+    /// <summary>Creates a client.</summary>
+    /// <param name="managers">The client for the managers. The caller must dispose of it.</param>
+    /// <param name="settings">The settings for connections to workers.</param>
+    /// <param name="time">The clock for timeouts.</param>
     public FleetClient(ManagerClient managers, ClientSettings? settings = null, TimeProvider? time = null)
     {
         ArgumentNullException.ThrowIfNull(managers);
@@ -31,23 +33,22 @@ public sealed class FleetClient
         _trialDialer = _settings.Token is null ? _dialer : new LinkDialer(_settings with { Token = null }, _settings.MaxMessageBytes, _time);
     }
 
-    /// <summary>Makes a session, which connects again whenever its worker goes away.</summary>
-    /// <param name="key">Sticks to the same worker while it is up, 1-256 characters.</param>
+    /// <summary>Creates a session, which reconnects whenever its connection is lost.</summary>
+    /// <param name="key">Clients with the same key get the same worker while it is up. 1-256 characters.</param>
     /// <param name="origin">As in <see cref="ConnectAsync"/>.</param>
-    /// <remarks>It needs the managers for itself, since a <see cref="ManagerClient"/> asks one thing at a time.</remarks>
+    /// <remarks>Do not share the session's <see cref="ManagerClient"/>, which handles one request at a time.</remarks>
     public FleetSession Open(string? key = null, string? origin = null) => new(cancellation => ConnectAsync(key, origin, cancellation), _time);
 
-    /// <summary>Asks for a worker and connects to it with the lease in the handshake (PROTOCOL.md sections 1 and 4).</summary>
-    /// <param name="key">Sticks to the same worker while it is up, 1-256 characters.</param>
-    /// <param name="origin">
-    /// Node id of the worker at which data began: connects to the worker that serves it now. A <see cref="DataClient"/> over this connection is about that data.
-    /// </param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <summary>Requests a worker and connects to it with the lease in the handshake (PROTOCOL.md sections 1 and 4).</summary>
+    /// <param name="key">Clients with the same key get the same worker while it is up. 1-256 characters.</param>
+    /// <param name="origin">The name of a local store. Connects to its current primary. A <see cref="DataClient"/> on the
+    /// connection uses that store.</param>
+    /// <param name="cancellation">Cancels the attempt.</param>
     /// <remarks>
-    /// While nobody holds management authority it waits, as <see cref="ManagerClient.AllocateAsync"/> does. A worker that takes no connection is named to the
-    /// managers when they are asked again, so that another one is given. Workers that speak WebSocket only are spoken to like that.
+    /// Like <see cref="ManagerClient.AllocateAsync"/>, it waits while there is no leader. If the worker is unreachable, the next
+    /// call asks the managers to avoid it. The client uses WebSocket for workers that accept nothing else.
     /// </remarks>
-    /// <exception cref="ManagerUnreachableException">No manager answered.</exception>
+    /// <exception cref="ManagerUnreachableException">No manager replied.</exception>
     /// <exception cref="RequestRefusedException">A manager refused.</exception>
     /// <exception cref="WorkerUnreachableException">The allocated worker is unreachable or refused the client.</exception>
     public async Task<WorkerConnection> ConnectAsync(string? key = null, string? origin = null, CancellationToken cancellation = default)

@@ -3,14 +3,14 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Client;
 
 /// <summary>
-/// The business data of a fleet: every origin once, as the worker tells it that owns it. What a worker said before it fell silent is not
-/// taken for how things are.
+/// Lists each local store of a fleet once, as its primary reports it. The last report of a silent worker is marked as stale.
 /// </summary>
 internal static class FleetData
 {
-    /// <summary>The origins by name, each with its owner.</summary>
-    /// <param name="view">What a manager answered.</param>
-    /// <param name="node">Only those that began at this worker, that it owns or has a copy of; <see langword="null"/>: all.</param>
+    /// <summary>
+    /// Returns the stores by name. <paramref name="node"/> selects those that are named after, served by or replicated on a
+    /// worker.
+    /// </summary>
     public static IReadOnlyList<OriginView> Of(ViewReply view, string? node = null) =>
     [
         .. view.Nodes
@@ -29,8 +29,8 @@ internal static class FleetData
         return server.State switch
         {
             ServerState.Unreachable or ServerState.Gone => Silent(known, OriginState.Waiting,
-                $"{server.Node} {(server.State == ServerState.Gone ? "has left" : "cannot be reached")}, and nobody else serves this data; "
-                + $"'backup adopt {origin.Origin} --by NODE' has another worker take it over"),
+                $"{server.Node} {(server.State == ServerState.Gone ? "has left" : "cannot be reached")}, and no other worker serves this store. "
+                + $"Run 'backup adopt {origin.Origin} --by NODE' to make another worker its primary"),
             ServerState.Late => Silent(known, OriginState.Unknown,
                 $"{server.Node} has not reported for {Seconds(server.LastReport)}"),
             _ => known,
@@ -43,9 +43,9 @@ internal static class FleetData
     private static OriginView Silent(OriginView origin, OriginState state, string why) =>
         origin with { State = state, Why = why, Acks = null, ProgressDone = null, ProgressAll = null };
 
-    /// <summary>Where nobody but the worker that lost the data tells of it, its owner is not heard of.</summary>
+    /// <summary>Explains a store that only its former primary reports.</summary>
     private static OriginView Owned(OriginView origin) => origin.State == OriginState.Elsewhere
-        ? origin with { Why = $"{origin.Owner ?? "another worker"} owns it, and this manager does not hear of it from there" }
+        ? origin with { Why = $"{origin.Owner ?? "another worker"} is the primary, but does not report this store to this manager" }
         : origin;
 
     private static bool IsAbout(OriginView origin, string node) =>

@@ -3,89 +3,91 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Client;
 
-/// <summary>The fleet did not do what was asked. The message is a sentence for the person who asked.</summary>
-/// <param name="message">What happened, where, and what would help.</param>
+/// <summary>The base class for failed requests to a fleet. The message is suitable for display.</summary>
+/// <param name="message">What failed, where, and what to do.</param>
 public abstract class FleetException(string message) : Exception(message);
 
 /// <summary>One connection failed.</summary>
-/// <param name="reason">What the far end did, in words that follow its address: "refuses connections".</param>
+/// <param name="reason">A phrase that follows the peer's address, such as "refuses connections".</param>
 internal sealed class LinkException(string reason) : Exception(reason)
 {
-    /// <summary>Whether the far end has answered, so that it lives, and only does not want what was asked.</summary>
+    /// <summary>Whether the peer replied with a refusal, which proves that it is alive.</summary>
     public bool IsAnswer { get; init; }
 
     /// <summary>The HTTP status of a refused handshake, if the peer sent one.</summary>
     public int? Status { get; init; }
 }
 
-/// <summary>The connection to a worker has ended, by a close of the worker or by a failure.</summary>
-/// <param name="worker">Its business port.</param>
-/// <param name="reason">What happened, in words that follow its address.</param>
+/// <summary>The worker closed the connection, or the connection failed.</summary>
+/// <param name="worker">The worker's client port.</param>
+/// <param name="reason">What happened, as a phrase that follows the address.</param>
 public sealed class ConnectionLostException(ServerAddress worker, string reason)
     : FleetException($"The worker at {worker} {reason}.")
 {
-    /// <summary>The worker's business port.</summary>
+    /// <summary>The worker's client port.</summary>
     public ServerAddress Worker { get; } = worker;
 }
 
-/// <summary>A command was sent and no manager answered: it may have been executed or not.</summary>
-/// <param name="node">The worker that was meant.</param>
-/// <param name="seq">The name of the command.</param>
-/// <param name="cause">What happened at the managers.</param>
+/// <summary>A command was sent, but no manager replied. It may have been executed.</summary>
+/// <param name="node">The target worker.</param>
+/// <param name="seq">The id of the command.</param>
+/// <param name="cause">The failure at the managers.</param>
 public sealed class CommandUncertainException(string node, string seq, FleetException cause)
-    : FleetException($"{cause.Message} The command may have been executed by {node} all the same: the same again with seq {seq} asks for its outcome.")
+    : FleetException($"{cause.Message} The command may have been executed by {node}. Repeat it with seq {seq} to get its result.")
 {
-    /// <summary>The worker that was meant.</summary>
+    /// <summary>The target worker.</summary>
     public string Node { get; } = node;
 
-    /// <summary>The name of the command, to ask for its outcome with.</summary>
+    /// <summary>The id of the command. Send it again to get the result.</summary>
     public string Seq { get; } = seq;
 }
 
-/// <summary>An order about management authority was sent and no answer came: it may have been carried out or not.</summary>
-/// <param name="what">What may have happened, in words: "worker-2 may hold management authority".</param>
-/// <param name="cause">What happened at the managers.</param>
+/// <summary>A request to change the leader or the voters was sent, but no reply arrived. It may have been executed.</summary>
+/// <param name="what">What may have happened, such as "worker-2 may be the leader".</param>
+/// <param name="cause">The failure at the managers.</param>
 public sealed class AuthorityUncertainException(string what, FleetException cause)
-    : FleetException($"{cause.Message} All the same {what}: the view of the fleet (status) tells.");
+    : FleetException($"{cause.Message} However, {what}. Check with 'clusteractors status'.");
 
-/// <summary>A worker did not do what it was asked to do with its data (PROTOCOL.md section 8).</summary>
-/// <param name="worker">The worker's business port.</param>
-/// <param name="code">One of <see cref="DataCode"/>, or a newer word.</param>
-/// <param name="reason">The worker's sentence.</param>
-/// <param name="present">In a conflict the version that is there.</param>
+/// <summary>A worker refused a data request (PROTOCOL.md section 8).</summary>
+/// <param name="worker">The worker's client port.</param>
+/// <param name="code">One of <see cref="DataCode"/>, or a code of a newer version.</param>
+/// <param name="reason">The worker's message.</param>
+/// <param name="present">The current version, after a conflict.</param>
 public sealed class DataRefusedException(ServerAddress worker, string code, string reason, EntryVersion? present)
     : FleetException($"The worker at {worker} refused ({code}): {reason.TrimEnd('.')}.")
 {
-    /// <summary>The worker's business port.</summary>
+    /// <summary>The worker's client port.</summary>
     public ServerAddress Worker { get; } = worker;
 
     /// <summary>
-    /// One of <see cref="DataCode"/>, or a newer word. After <see cref="DataCode.Timeout"/> it is not known whether the write was
-    /// done; with every other code nothing was done.
+    /// One of <see cref="DataCode"/>, or a code of a newer version. After <see cref="DataCode.Timeout"/> the write may have been
+    /// applied. After any other code it was not.
     /// </summary>
     public string Code { get; } = code;
 
-    /// <summary>The worker's sentence.</summary>
+    /// <summary>The worker's message.</summary>
     public string Reason { get; } = reason;
 
-    /// <summary>In a <see cref="DataCode.Conflict"/> the version that is there; <see langword="null"/> when there is no entry.</summary>
+    /// <summary>
+    /// The current version after a <see cref="DataCode.Conflict"/>, or <see langword="null"/> if there is no entry.
+    /// </summary>
     public EntryVersion? Present { get; } = present;
 }
 
-/// <summary>None of the managers answered.</summary>
-/// <param name="attempts">What happened at each, in the order they were tried.</param>
+/// <summary>No manager replied.</summary>
+/// <param name="attempts">The failure at each manager, in the order of the attempts.</param>
 public sealed class ManagerUnreachableException(IReadOnlyList<ManagerAttempt> attempts)
     : FleetException($"No manager answered: {string.Join("; ", attempts.Select(attempt => $"{attempt.Manager} {attempt.Reason}"))}.")
 {
-    /// <summary>What happened at each manager, in the order they were tried.</summary>
+    /// <summary>The failure at each manager, in the order of the attempts.</summary>
     public IReadOnlyList<ManagerAttempt> Attempts { get; } = attempts;
 }
 
-/// <summary>A manager answered a request with action 2000 (PROTOCOL.md section 3).</summary>
+/// <summary>A manager refused a request (action 2000, PROTOCOL.md section 3).</summary>
 /// <param name="manager">The manager.</param>
-/// <param name="code">One of <see cref="FailureCode"/>, or a newer word.</param>
-/// <param name="reason">Its sentence.</param>
-/// <param name="explanation">For an allocation that was to be explained: every worker and why it was not chosen.</param>
+/// <param name="code">One of <see cref="FailureCode"/>, or a code of a newer version.</param>
+/// <param name="reason">The manager's message.</param>
+/// <param name="explanation">Why each worker was not chosen, if an allocation requested that.</param>
 public sealed class RequestRefusedException(
     ServerAddress manager, string code, string reason, IReadOnlyList<AllocationCandidate> explanation)
     : FleetException($"The manager at {manager} refused ({code}): {reason.TrimEnd('.')}.")
@@ -93,23 +95,23 @@ public sealed class RequestRefusedException(
     /// <summary>The manager that refused.</summary>
     public ServerAddress Manager { get; } = manager;
 
-    /// <summary>One of <see cref="FailureCode"/>, or a newer word.</summary>
+    /// <summary>One of <see cref="FailureCode"/>, or a code of a newer version.</summary>
     public string Code { get; } = code;
 
-    /// <summary>The manager's sentence.</summary>
+    /// <summary>The manager's message.</summary>
     public string Reason { get; } = reason;
 
-    /// <summary>Every worker and why it was not chosen; empty unless an explanation was asked for and given.</summary>
+    /// <summary>Why each worker was not chosen. Empty unless an explanation was requested and returned.</summary>
     public IReadOnlyList<AllocationCandidate> Explanation { get; } = explanation;
 }
 
-/// <summary>A worker that was allocated cannot be connected to.</summary>
-/// <param name="worker">Its business port.</param>
-/// <param name="reason">What it did, in words that follow its address.</param>
+/// <summary>The client could not connect to the allocated worker.</summary>
+/// <param name="worker">The worker's client port.</param>
+/// <param name="reason">What happened, as a phrase that follows the address.</param>
 public sealed class WorkerUnreachableException(ServerAddress worker, string reason)
     : FleetException($"The worker at {worker} {reason}.")
 {
-    /// <summary>Its business port.</summary>
+    /// <summary>The worker's client port.</summary>
     public ServerAddress Worker { get; } = worker;
 
     /// <summary>

@@ -4,17 +4,17 @@ using ClusterActors.Protocol.Frames;
 namespace ClusterActors.Client;
 
 /// <summary>
-/// Stays connected to the fleet: when its worker leaves, dies or freezes it asks the managers for another one and connects there. It tells what happens and sends
-/// nothing again by itself, since only the application knows what may be done twice.
+/// Stays connected to a fleet. When its worker leaves, crashes or hangs, it connects to another one. It reports events and
+/// never resends, because only the application knows which messages are safe to repeat.
 /// </summary>
 /// <remarks>
 /// <code>
-/// await foreach (var news in new FleetClient(managers).Open().ListenAsync())
+/// await foreach (var change in new FleetClient(managers).Open().ListenAsync())
 /// </code>
 /// </remarks>
 public sealed class FleetSession
 {
-    // A connection that lasted for so long was no failure, whatever ended it.
+    // A connection that lasted this long resets the count of failures.
     private static readonly TimeSpan Good = TimeSpan.FromSeconds(5);
 
     private readonly Func<CancellationToken, Task<WorkerConnection>> _connect;
@@ -28,19 +28,19 @@ public sealed class FleetSession
         _time = time;
     }
 
-    /// <summary>Whether there is a connection, as far as is known.</summary>
+    /// <summary>Whether the session was connected when last observed.</summary>
     public bool IsConnected => Volatile.Read(ref _connection) is not null;
 
     /// <summary>
-    /// Connects, and tells what happens from then on, for as long as it is listened to; the connection is closed when that ends. Nothing is received, and no
-    /// connection renewed, while the application does something else between two events.
+    /// Connects and yields events until you stop enumerating, which closes the connection. The session does not receive or
+    /// reconnect while you handle an event.
     /// </summary>
-    /// <param name="cancellation">Ends it, with an <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="InvalidOperationException">Somebody listens already.</exception>
+    /// <param name="cancellation">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="InvalidOperationException">The session already has a listener.</exception>
     public async IAsyncEnumerable<SessionEvent> ListenAsync([EnumeratorCancellation] CancellationToken cancellation = default)
     {
         if (_connection is not null)
-            throw new InvalidOperationException("This session is listened to already.");
+            throw new InvalidOperationException("This session already has a listener.");
         var (failures, since) = (0, _time.GetTimestamp());
         try
         {
@@ -68,13 +68,13 @@ public sealed class FleetSession
         }
     }
 
-    /// <summary>Sends a text to the worker. One message at a time.</summary>
-    /// <returns>False when there is no connection: it was not sent. True does not say that it arrived.</returns>
+    /// <summary>Sends a text message to the worker. Calls must not overlap.</summary>
+    /// <returns>False if there is no connection. True does not guarantee delivery.</returns>
     public Task<bool> SendAsync(string text, CancellationToken cancellation = default) =>
         SendAsync(connection => connection.SendAsync(text, cancellation));
 
-    /// <summary>Sends a binary message to the worker. One message at a time.</summary>
-    /// <returns>As above.</returns>
+    /// <summary>Sends a binary message to the worker. Calls must not overlap.</summary>
+    /// <returns>False if there is no connection. True does not guarantee delivery.</returns>
     public Task<bool> SendAsync(ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
         SendAsync(connection => connection.SendAsync(payload, cancellation));
 
@@ -89,7 +89,7 @@ public sealed class FleetSession
         }
         catch (ConnectionLostException)
         {
-            // Whoever listens is told why.
+            // The listener receives the reason.
             return false;
         }
     }
@@ -129,34 +129,34 @@ public sealed class FleetSession
     }
 }
 
-/// <summary>What happens in a <see cref="FleetSession"/>.</summary>
+/// <summary>An event of a <see cref="FleetSession"/>.</summary>
 public abstract record SessionEvent
 {
     private SessionEvent()
     {
     }
 
-    /// <summary>There is a connection to a worker: the time to say who one is, and to send again what must be.</summary>
-    /// <param name="Allocation">Which worker.</param>
+    /// <summary>The session has connected to a worker. Identify the client and resend messages now, if needed.</summary>
+    /// <param name="Allocation">The worker.</param>
     public sealed record Connected(WorkerAllocation Allocation) : SessionEvent;
 
     /// <summary>The worker has sent a message.</summary>
-    /// <param name="Message">It.</param>
+    /// <param name="Message">The message.</param>
     public sealed record Received(WorkerMessage Message) : SessionEvent;
 
-    /// <summary>The connection has ended, or there was none to be had. What was sent before and not answered may have arrived or not.</summary>
-    /// <param name="Reason">What happened, its message a sentence.</param>
-    /// <param name="Pause">How long the session waits before it asks for a worker again.</param>
+    /// <summary>The connection was lost or could not be opened. Messages in flight may or may not have arrived.</summary>
+    /// <param name="Reason">The failure. Its message is suitable for display.</param>
+    /// <param name="Pause">The delay before the session reconnects.</param>
     public sealed record Lost(FleetException Reason, TimeSpan Pause) : SessionEvent;
 }
 
 /// <summary>
-/// Notices that a worker is dead although its machine, or one on the way, keeps the connection: when nothing comes for a while it is pinged, and when that
-/// helps nothing another connection is tried (PROTOCOL.md section 7.1). A worker that is busy with a message of this client may answer no ping, but takes connections.
+/// Detects a dead worker whose connection stays open (PROTOCOL.md section 7.1). It pings a silent worker and then probes it with
+/// a second connection. A worker that is busy with this client's message may miss the ping, but still accepts connections.
 /// </summary>
 internal sealed class SilenceWatch : IAsyncDisposable
 {
-    // Looks are counted and not the time: a machine that slept has looked once meanwhile.
+    // Count checks instead of time, so that a machine's sleep counts as only one.
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(5);
     private const int LooksToPing = 4;
     private const int LooksToTry = 5;
@@ -167,17 +167,15 @@ internal sealed class SilenceWatch : IAsyncDisposable
     private readonly ITimer _timer;
     private bool _isOver;
 
-    /// <summary>Begins to watch.</summary>
-    /// <param name="connection">The connection, which is given up when its far end is dead.</param>
-    /// <param name="lives">Tries another connection, and says whether the far end has answered in any way.</param>
-    /// <param name="time">The clock.</param>
+    /// <summary>
+    /// Starts watching. <paramref name="lives"/> opens a second connection and returns whether the peer replied at all.
+    /// </summary>
     public SilenceWatch(FramedConnection connection, Func<CancellationToken, Task<bool>> lives, TimeProvider time)
     {
         (_connection, _lives) = (connection, lives);
         _timer = time.CreateTimer(_ => _ = LookAsync(), null, Look, Look);
     }
 
-    /// <summary>Ends the watch.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_isOver)
@@ -193,7 +191,7 @@ internal sealed class SilenceWatch : IAsyncDisposable
         var silent = _connection.LookForSilence();
         try
         {
-            // Existing CshBBrain servers choke on a ping (section 5).
+            // CshBBrain servers cannot handle a ping (section 5).
             if (silent == LooksToPing && !_connection.IsCshBBrain)
                 await _connection.SendAsync(Opcode.Ping, [], _end.Token);
             if (silent != LooksToTry)
@@ -202,28 +200,27 @@ internal sealed class SilenceWatch : IAsyncDisposable
             if (lives)
                 _connection.SilentLooks = 0;
             else if (_connection.SilentLooks >= LooksToTry)
-                _connection.GiveUp("has said nothing for a while and takes no other connection");
+                _connection.GiveUp("has stopped responding and accepts no new connection");
         }
         catch (Exception failure) when (failure is LinkException or OperationCanceledException or ObjectDisposedException)
         {
-            // The connection has ended, and whoever uses it is told so there.
+            // The connection has ended, and reports that to its user.
         }
     }
 }
 
 /// <summary>
-/// How long to wait before a worker is asked for again: a random part of a time that doubles from failure to failure and is never shorter than the lost
-/// worker wanted it for all of its clients, so that they do not come back at once (PROTOCOL.md section 7.1).
+/// Computes the reconnect delay: a random part of a window that doubles after each failure. The window is at least the spread
+/// that the lost worker requested, so that its clients do not all return together (PROTOCOL.md section 7.1).
 /// </summary>
 internal static class ReconnectPause
 {
     private static readonly TimeSpan First = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);
 
-    /// <summary>The pause.</summary>
-    /// <param name="failures">How often it failed since there was a good connection.</param>
-    /// <param name="spread">What the worker said.</param>
-    /// <param name="random">From 0 (included) to 1.</param>
+    /// <summary>
+    /// Returns the delay for the failures since the last stable connection. <paramref name="random"/> is in [0, 1).
+    /// </summary>
     public static TimeSpan Of(int failures, TimeSpan spread, double random)
     {
         var doubled = First * Math.Pow(2, Math.Min(failures, 10));

@@ -4,7 +4,7 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Client;
 
-/// <summary>Decides which manager to ask next: each of the list once, and between them those that a reply names as authority.</summary>
+/// <summary>Chooses the next manager to try: each one in the list once, and in between the leader that a reply names.</summary>
 internal sealed record ManagerSearch
 {
     private readonly IReadOnlyList<ServerAddress> _managers;
@@ -21,29 +21,29 @@ internal sealed record ManagerSearch
         _maxRedirects = maxRedirects;
     }
 
-    /// <summary>The manager to ask now; <see langword="null"/> when all were asked in vain.</summary>
+    /// <summary>The manager to try now, or <see langword="null"/> if all have failed.</summary>
     public ServerAddress? Next { get; private init; }
 
-    /// <summary>Whether one said that it is not the holder, so that there may be one when all are asked again.</summary>
+    /// <summary>Whether a manager replied that it is not the leader, so that another round may find one.</summary>
     public bool MayFindHolder => _refusal is not null;
 
     /// <summary>
-    /// Whether a reply says that only another server may do what was asked, and that nothing was done: <c>not-authority</c>, or
-    /// <c>stale-epoch</c> of a worker that knows a newer holder than the manager that asked it.
+    /// Returns whether a request was not executed because it needs the leader: <c>not-authority</c>, or <c>stale-epoch</c> from a
+    /// worker that knows a newer leader than the forwarding manager.
     /// </summary>
     public static bool IsForHolder(Reply reply) => reply.Code is FailureCode.NotAuthority or FailureCode.StaleEpoch;
 
-    /// <summary>Begins with the one that a link is kept to, else with the first of the list.</summary>
+    /// <summary>Starts with the connected manager, or else with the first in the list.</summary>
     public static ManagerSearch Start(IReadOnlyList<ServerAddress> managers, int maxRedirects, ServerAddress? kept = null) =>
         new(managers, maxRedirects) { Next = kept ?? managers[0] };
 
-    /// <summary>Another manager than the next one is asked now, having been sooner there.</summary>
+    /// <summary>Switches to a manager that connected sooner.</summary>
     public ManagerSearch At(ServerAddress manager) => this with { Next = manager };
 
-    /// <summary>Nobody is asked now; all may be later.</summary>
+    /// <summary>Ends this round.</summary>
     public ManagerSearch Later() => this with { Next = null };
 
-    /// <summary>The first of the list that was not tried and is not among these either.</summary>
+    /// <summary>Returns the first manager that was not tried and is not being dialed.</summary>
     public ServerAddress? Behind(IReadOnlyCollection<ServerAddress> dialed)
     {
         foreach (var manager in _managers)
@@ -55,11 +55,13 @@ internal sealed record ManagerSearch
         return null;
     }
 
-    /// <summary>The manager did not answer.</summary>
+    /// <summary>Records that the manager did not reply.</summary>
     public ManagerSearch Failed(string reason) =>
         this with { _failures = _failures.Add(new ManagerAttempt(Next!.Value, reason)), _tried = _tried.Add(Next.Value), Next = Behind([Next.Value]) };
 
-    /// <summary>The manager answered <see cref="IsForHolder"/>, with or without the holder's address (PROTOCOL.md section 3).</summary>
+    /// <summary>
+    /// Records an <see cref="IsForHolder"/> reply, which may have the leader's address (PROTOCOL.md section 3).
+    /// </summary>
     public ManagerSearch Redirected(ManagerAnswer answer)
     {
         var holder = Replies.Address(answer.Reply);
@@ -74,45 +76,36 @@ internal sealed record ManagerSearch
         };
     }
 
-    /// <summary>Why the search ended without an answer: the holder that was named is of no use, or what was said of there being none.</summary>
+    /// <summary>Returns why the search failed: the named leader is unreachable, or there is no leader.</summary>
     public FleetException Outcome() =>
         _refusal is not null && (_failures.IsEmpty || !_isHolderNamed) ? _refusal : new ManagerUnreachableException(_failures);
 }
 
 /// <summary>
-/// Connects to managers for one question, side by side: one that is slow to answer keeps its time, and the next is dialed beside it after a head start, so
-/// that neither a dead manager nor a slow line costs more than that.
+/// Dials managers concurrently for one request. Each attempt has the full <c>limit</c>, and the next one starts after
+/// <c>headStart</c>. A dead manager or a slow network therefore costs no more than the head start.
 /// </summary>
-/// <param name="dialer">How to connect.</param>
-/// <param name="headStart">How long a manager is waited for alone.</param>
-/// <param name="limit">How long each may take.</param>
-/// <param name="time">The clock.</param>
-/// <param name="cancellation">Ends all.</param>
 internal sealed class ManagerDials(LinkDialer dialer, TimeSpan headStart, TimeSpan limit, TimeProvider time, CancellationToken cancellation) : IAsyncDisposable
 {
-    /// <summary>What became of dialing one manager.</summary>
-    /// <param name="Manager">Which.</param>
-    /// <param name="Connection">The connection, when there is one.</param>
-    /// <param name="Reason">Otherwise why not.</param>
-    /// <param name="Took">How long it took.</param>
+    /// <summary>The result of dialing one manager: a connection, or the reason for the failure.</summary>
     internal sealed record Dialed(ServerAddress Manager, FramedConnection? Connection, string? Reason, TimeSpan Took);
 
     private readonly CancellationTokenSource _end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
     private readonly Dictionary<ServerAddress, Task<Dialed>> _dials = [];
 
-    /// <summary>Connects to the manager that is to be asked next, or to one behind it in the list that is sooner there.</summary>
-    /// <param name="search">Which managers there are, and what is known of them.</param>
+    /// <summary>Connects to the next manager, or to a later one that connects sooner.</summary>
+    /// <param name="search">The state of the search.</param>
     /// <param name="mayAskAgain">
-    /// Whether all may be asked once more later. Then a holder of management authority that others name and that does not answer is not waited for to the end, for there may be
-    /// another one soon; its dial goes on meanwhile.
+    /// Whether another round may follow. If so, an unresponsive leader is not awaited for the full timeout, because a new one
+    /// may be elected soon. Its dial continues meanwhile.
     /// </param>
-    /// <returns>What is known now, and the connection to its <see cref="ManagerSearch.Next"/>, when there is one.</returns>
+    /// <returns>The new state, and the connection to its <see cref="ManagerSearch.Next"/> if there is one.</returns>
     public async Task<(ManagerSearch Search, Dialed? Link)> ConnectAsync(ManagerSearch search, bool mayAskAgain)
     {
         var waiting = new Dictionary<Task, ServerAddress>();
         for (var next = search.Next; next is not null || waiting.Count > 0; next = search.Behind(waiting.Values))
         {
-            // Begun before the dial: its time must not begin behind the answer.
+            // Start the timer before the dial, so that it never starts after the reply.
             var pause = Task.Delay(headStart, time, _end.Token);
             if (next is { } manager)
                 waiting.Add(To(manager), manager);
@@ -137,7 +130,7 @@ internal sealed class ManagerDials(LinkDialer dialer, TimeSpan headStart, TimeSp
         return (search, null);
     }
 
-    /// <summary>Drops the connections that nobody needs any more.</summary>
+    /// <summary>Drops the unused connections.</summary>
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
@@ -149,7 +142,7 @@ internal sealed class ManagerDials(LinkDialer dialer, TimeSpan headStart, TimeSp
             }
             catch (OperationCanceledException)
             {
-                // As it was told.
+                // Canceled above.
             }
         }
 
@@ -177,26 +170,23 @@ internal sealed class ManagerDials(LinkDialer dialer, TimeSpan headStart, TimeSp
     }
 }
 
-/// <summary>Why one manager was of no use to a request.</summary>
+/// <summary>A failed attempt to use a manager.</summary>
 /// <param name="Manager">The manager.</param>
-/// <param name="Reason">What it did, in words that follow its address: "refuses connections".</param>
+/// <param name="Reason">A phrase that follows the address, such as "refuses connections".</param>
 public readonly record struct ManagerAttempt(ServerAddress Manager, string Reason);
 
-/// <summary>A reply and who gave it.</summary>
-/// <param name="Manager">The manager.</param>
-/// <param name="Reply">Its reply; one in the form of existing CshBBrain servers is put into ours.</param>
-/// <param name="IsCshBBrain">Whether the reply came in that form.</param>
+/// <summary>A reply and its sender. A reply in the CshBBrain format is translated and has <c>IsCshBBrain</c> set.</summary>
 internal sealed record ManagerAnswer(ServerAddress Manager, Reply Reply, bool IsCshBBrain);
 
-/// <summary>How long to wait before the managers are asked again who holds management authority: longer each time, with jitter.</summary>
+/// <summary>Exponential backoff with jitter between rounds of searching for the leader.</summary>
 internal static class HolderPause
 {
     private static readonly TimeSpan First = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1);
 
-    /// <summary>The pause.</summary>
-    /// <param name="round">How often all were asked before, from 0.</param>
-    /// <param name="random">From 0 (included) to 1: spreads the clients that lost a holder at one moment over half of the pause.</param>
+    /// <summary>
+    /// Returns the delay after a round, counted from 0. <paramref name="random"/> in [0, 1) spreads clients over half of it.
+    /// </summary>
     public static TimeSpan Of(int round, double random)
     {
         var doubled = First * Math.Pow(2, Math.Min(round, 10));
@@ -204,40 +194,41 @@ internal static class HolderPause
     }
 }
 
-/// <summary>A request and how far a client goes for its answer.</summary>
-/// <param name="Request">What is sent, at each try with the same seq if it has one.</param>
-/// <param name="Timeout">How long one server may take to accept a connection, shake hands and answer.</param>
+/// <summary>A request with its retry policy.</summary>
+/// <param name="Request">The message. Every attempt uses the same seq, if it has one.</param>
+/// <param name="Timeout">The time for one server to accept a connection, complete the handshake and reply.</param>
 internal sealed record Question(Message Request, TimeSpan Timeout)
 {
-    /// <summary>How long it is asked again while no manager knows a holder of management authority.</summary>
+    /// <summary>How long to retry while there is no leader.</summary>
     public TimeSpan Patience { get; init; }
 
-    /// <summary>Whether a server that did not answer is asked once more, being known not to do the same thing twice.</summary>
+    /// <summary>Whether the request is idempotent, so that it is sent once more to a server that did not reply.</summary>
     public bool IsRepeatable { get; init; }
 
-    /// <summary>Whether it is meant for the first manager alone: sent there once and followed to no other.</summary>
+    /// <summary>Whether the request is sent once, only to the first manager, without following redirects.</summary>
     public bool StaysWithFirst { get; init; }
 
-    /// <summary>Makes the failure of a request that was sent and not answered; <see langword="null"/> where nothing may have been done.</summary>
+    /// <summary>
+    /// Creates the exception for a request that was sent but got no reply. <see langword="null"/> if it changes nothing.
+    /// </summary>
     public Func<FleetException, FleetException>? Uncertain { get; init; }
 }
 
-/// <summary>The workers that a client was sent to lately and could not connect to. Managers are told, and send it elsewhere (PROTOCOL.md section 4.2).</summary>
+/// <summary>
+/// The workers that this client recently failed to reach. Managers are asked to avoid them (PROTOCOL.md section 4.2).
+/// </summary>
 internal sealed class UnreachableWorkers
 {
-    /// <summary>None.</summary>
     public static UnreachableWorkers None { get; } = new([]);
 
-    // A worker whose firewall or address was mended meanwhile gets clients again.
+    // After this time a worker is tried again, because its firewall or address may have been fixed.
     private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(5);
 
     private readonly ImmutableList<(string Node, DateTimeOffset Since)> _workers;
 
     private UnreachableWorkers(ImmutableList<(string Node, DateTimeOffset Since)> workers) => _workers = workers;
 
-    /// <summary>With one more, which pushes out the oldest of too many.</summary>
-    /// <param name="node">Its node id; <see langword="null"/> where a manager did not tell it.</param>
-    /// <param name="now">When it was tried.</param>
+    /// <summary>Adds a worker, unless its id is unknown. At the limit, the oldest one is dropped.</summary>
     public UnreachableWorkers Add(string? node, DateTimeOffset now)
     {
         if (node is null)
@@ -246,10 +237,9 @@ internal sealed class UnreachableWorkers
         return new((others.Count < AllocateRequest.MaxAvoided ? others : others.RemoveAt(0)).Add((node, now)));
     }
 
-    /// <summary>Without one that was connected to.</summary>
     public UnreachableWorkers Without(string? node) => new(_workers.RemoveAll(worker => worker.Node == node));
 
-    /// <summary>What managers are told; <see langword="null"/> when there is none.</summary>
+    /// <summary>Returns the workers to avoid, or <see langword="null"/> if there are none.</summary>
     public KeyList? At(DateTimeOffset now)
     {
         var nodes = _workers.Where(worker => now - worker.Since < Remembered).Select(worker => worker.Node).ToList();

@@ -6,21 +6,18 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Client;
 
 /// <summary>
-/// Puts questions to managers, in order until one answers, and keeps the link that did. While none knows a holder of management
-/// authority it goes round again, for as long as the question has patience.
+/// Sends a request to each manager in turn until one replies, and keeps that connection. While there is no leader, it repeats
+/// the round until the request's leader timeout expires.
 /// </summary>
 internal sealed class ManagerTalk(IReadOnlyList<ServerAddress> managers, ClientSettings settings, TimeProvider time)
 {
     private readonly LinkDialer _dialer = new(settings, settings.MaxReplyBytes, time, settings.Key);
     private (ServerAddress Manager, ManagerLink Link)? _kept;
 
-    /// <summary>Asks until there is an answer.</summary>
-    /// <param name="question">What and how far.</param>
-    /// <param name="read">Makes of a reply what was asked for, or throws what it is instead.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <summary>Sends a request. <paramref name="read"/> converts the reply, or throws if it is a refusal.</summary>
     public async Task<T> AskAsync<T>(Question question, Func<ManagerAnswer, T> read, CancellationToken cancellation)
     {
-        // What a link that is kept has seen says nothing of where this is meant to go.
+        // The open connection may lead to another manager than the first.
         if (question.StaysWithFirst)
             await CloseAsync();
         var (start, sent) = (time.GetTimestamp(), false);
@@ -50,7 +47,7 @@ internal sealed class ManagerTalk(IReadOnlyList<ServerAddress> managers, ClientS
                 }
                 catch (LinkException failure)
                 {
-                    // A kept link may have died long ago without anybody's fault, which says nothing of the managers now.
+                    // A reused connection may have died long ago, which implies nothing about the manager now.
                     var again = question.IsRepeatable && !sent;
                     sent = true;
                     Forget();
@@ -61,7 +58,7 @@ internal sealed class ManagerTalk(IReadOnlyList<ServerAddress> managers, ClientS
                 }
                 catch (OperationCanceledException)
                 {
-                    // The reply may still come and must not be taken for that of the next request.
+                    // A late reply must not be mistaken for the reply to the next request.
                     Forget();
                     throw;
                 }
@@ -75,7 +72,6 @@ internal sealed class ManagerTalk(IReadOnlyList<ServerAddress> managers, ClientS
         }
     }
 
-    /// <summary>Closes the link that was kept.</summary>
     public async ValueTask CloseAsync()
     {
         var kept = _kept;
@@ -108,53 +104,53 @@ internal sealed class ManagerTalk(IReadOnlyList<ServerAddress> managers, ClientS
     }
 }
 
-/// <summary>A link to one manager: a request, then its reply (PROTOCOL.md section 3), one at a time.</summary>
+/// <summary>A connection to one manager, with one request in flight at a time (PROTOCOL.md section 3).</summary>
 internal sealed class ManagerLink(ServerAddress manager, FramedConnection connection)
 {
     private long _lastSeq;
 
-    /// <summary>Asks and waits for the reply.</summary>
-    /// <exception cref="LinkException">The link ended or what came is no message.</exception>
+    /// <summary>Sends a request and waits for the reply.</summary>
+    /// <exception cref="LinkException">The connection ended, or the peer sent an invalid message.</exception>
     public async Task<ManagerAnswer> AskAsync(Message request, CancellationToken cancellation)
     {
         if (connection.IsCshBBrain && request is not AllocateRequest { Origin: null })
             return new ManagerAnswer(manager, Unanswerable(), IsCshBBrain: true);
 
-        // An existing CshBBrain server knows neither seq nor our parameters, and decodes escapes before it splits (section 5).
+        // A CshBBrain server supports neither seq nor our parameters, and decodes escapes before it splits (section 5).
         var seq = connection.IsCshBBrain ? null : request.Seq ?? (++_lastSeq).ToString(CultureInfo.InvariantCulture);
         await SendAsync(connection.IsCshBBrain ? new AllocateRequest() : request with { Seq = seq }, cancellation);
         while (true)
         {
             var received = await connection.ReceiveAsync(cancellation);
             if (!received.IsText)
-                throw new LinkException("sent a binary message where a reply was due");
+                throw new LinkException("sent a binary message instead of a reply");
             if (ReadCshBBrain(received.Payload.Span) is { } translated)
                 return new ManagerAnswer(manager, translated, IsCshBBrain: true);
             if (!MessageReader.TryRead(received.Payload.Span, out var message, out var refusal))
                 await RefuseAsync(refusal, cancellation);
             else if (message is not Reply reply)
-                await RefuseAsync(Reply.Failed(FailureCode.UnknownAction, "a client takes no requests") with { Seq = message!.Seq }, cancellation);
+                await RefuseAsync(Reply.Failed(FailureCode.UnknownAction, "a client does not accept requests") with { Seq = message!.Seq }, cancellation);
             else if (reply.Seq == seq || reply.Seq is null)
                 return new ManagerAnswer(manager, reply, connection.IsCshBBrain);
         }
     }
 
-    /// <summary>Closes the link politely.</summary>
+    /// <summary>Closes the connection with a close handshake.</summary>
     public ValueTask CloseAsync() => connection.DisposeAsync();
 
-    /// <summary>Drops the link without a word.</summary>
+    /// <summary>Drops the connection immediately.</summary>
     public void Abort() => connection.Abort();
 
     private static Reply Unanswerable() => Reply.Failed(
         FailureCode.UnknownAction,
-        "it is an existing CshBBrain (Java) server, which can allocate (action 0) but has no view of its servers (action 9), does not know where data is, and passes no commands on; ask a ClusterActors manager");
+        "it is a CshBBrain (Java) server, which supports allocation (action 0) but not views (action 9), allocation by store, or commands. Use a ClusterActors manager");
 
     private static Reply? ReadCshBBrain(ReadOnlySpan<byte> payload)
     {
         if (CshBBrainCompat.TryReadAllocation(payload, out var ip, out var port))
             return Reply.Done(new Parameter("ip", ip), new Parameter("port", port.ToString(CultureInfo.InvariantCulture)));
         return CshBBrainCompat.TryReadFailure(payload, out var reason)
-            ? Reply.Failed(FailureCode.Internal, $"{reason}; it answers so to an allocation when no server reports to it")
+            ? Reply.Failed(FailureCode.Internal, $"{reason} (a CshBBrain manager replies this to an allocation when no server reports to it)")
             : null;
     }
 

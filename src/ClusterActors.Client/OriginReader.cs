@@ -5,12 +5,12 @@ using ClusterActors.Protocol.Backup;
 namespace ClusterActors.Client;
 
 /// <summary>
-/// Reads all entries of a body of data at a worker that has it, as they are at the moment of the first question, however long that takes: a backup
-/// stream (PROTOCOL.md section 4.10). One question at a time.
+/// Reads all entries of a local store from a worker, through a backup stream (PROTOCOL.md section 4.10). It sees a snapshot
+/// taken at the first read, however long reading takes. Calls must not overlap.
 /// </summary>
 public sealed class OriginReader : IAsyncDisposable
 {
-    // The worker does nothing else for this data while it gathers an answer.
+    // The store is blocked while the worker collects a page.
     private const int MostBytes = 1024 * 1024;
 
     private readonly BackupMessageWriter _writer = new();
@@ -30,12 +30,12 @@ public sealed class OriginReader : IAsyncDisposable
 
     /// <summary>Opens a stream.</summary>
     /// <param name="worker">Cluster port of the worker.</param>
-    /// <param name="origin">Node id of the worker at which the data began.</param>
-    /// <param name="by">Who reads, 1-128 bytes without control characters.</param>
-    /// <param name="settings">Limits; each answer may take <see cref="ClientSettings.Timeout"/>.</param>
-    /// <param name="time">The clock of all timeouts.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <exception cref="WorkerUnreachableException">The worker took no connection, or has nothing of this data.</exception>
+    /// <param name="origin">The name of the local store.</param>
+    /// <param name="by">The caller's name, 1-128 bytes without control characters.</param>
+    /// <param name="settings">Limits and credentials. Each reply may take <see cref="ClientSettings.Timeout"/>.</param>
+    /// <param name="time">The clock for timeouts.</param>
+    /// <param name="cancellation">Cancels the attempt.</param>
+    /// <exception cref="WorkerUnreachableException">The worker is unreachable or does not have this store.</exception>
     public static Task<OriginReader> OpenAsync(
         ServerAddress worker, string origin, string by, ClientSettings? settings = null, TimeProvider? time = null, CancellationToken cancellation = default)
     {
@@ -59,11 +59,12 @@ public sealed class OriginReader : IAsyncDisposable
         }, cancellation);
     }
 
-    /// <summary>Reads the next entries, in the order of their keys.</summary>
-    /// <param name="after">The last key that was read; empty for the first question.</param>
-    /// <param name="cancellation">Gives up; nothing more can be read then.</param>
-    /// <returns>Put records, as in the log of the data, and the last record that the entries hold. Without records there are no more entries.</returns>
-    /// <exception cref="WorkerUnreachableException">The connection has ended, or no answer came in time.</exception>
+    /// <summary>Reads the next entries in key order.</summary>
+    /// <param name="after">The last key that was read, or empty for the first call.</param>
+    /// <param name="cancellation">Cancels the read. The stream is unusable afterwards.</param>
+    /// <returns>Put records in the log format, and the last log record that the snapshot includes. No records means the
+    /// end.</returns>
+    /// <exception cref="WorkerUnreachableException">The connection has ended, or no reply arrived in time.</exception>
     public Task<BackupMessage.Fetched> ReadAsync(ReadOnlyMemory<byte> after, CancellationToken cancellation = default) =>
         WithinAsync(_worker, _timeout, _time, async limited =>
         {
@@ -73,8 +74,8 @@ public sealed class OriginReader : IAsyncDisposable
             var received = await _connection.ReceiveAsync(limited);
             var reason = "a text message";
             if (received.IsText || _reader.Read(received.Payload.Span, out var message, out reason) != ReadStatus.Done)
-                throw new LinkException($"sent what is no backup message: {reason}");
-            return message as BackupMessage.Fetched ?? throw new LinkException("sent another message than the entries that were asked for");
+                throw new LinkException($"sent an invalid backup message: {reason}");
+            return message as BackupMessage.Fetched ?? throw new LinkException("sent another message instead of the requested entries");
         }, cancellation);
 
     /// <summary>Closes the stream.</summary>

@@ -4,12 +4,13 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Client;
 
-/// <summary>Makes of a manager's reply what was asked for.</summary>
+/// <summary>
+/// Converts the replies of managers. A refusal throws <see cref="RequestRefusedException"/>, and an invalid reply
+/// <see cref="LinkException"/>.
+/// </summary>
 internal static class Replies
 {
-    /// <summary>The worker of a reply to action 0.</summary>
-    /// <exception cref="RequestRefusedException">The reply is not done.</exception>
-    /// <exception cref="LinkException">It is done but lacks what it must carry.</exception>
+    /// <summary>Reads a reply to action 0.</summary>
     public static WorkerAllocation ReadAllocation(ManagerAnswer answer)
     {
         ThrowIfRefused(answer);
@@ -30,17 +31,14 @@ internal static class Replies
         };
     }
 
-    /// <summary>The servers of a reply to action 9.</summary>
-    /// <exception cref="RequestRefusedException">The reply is not done.</exception>
-    /// <exception cref="LinkException">It is done but lacks what it must carry.</exception>
+    /// <summary>Reads a reply to action 9.</summary>
     public static ViewReply ReadView(ManagerAnswer answer)
     {
         ThrowIfRefused(answer);
         return ViewReply.TryRead(answer.Reply, out var view, out var reason) ? view! : throw Unreadable(reason);
     }
 
-    /// <summary>The outcome of a reply to a command; what it leaves out, or what is no number, is not known.</summary>
-    /// <exception cref="RequestRefusedException">The reply is not done.</exception>
+    /// <summary>Reads a reply to a command. Missing or malformed values are treated as unknown.</summary>
     public static CommandOutcome ReadOutcome(ManagerAnswer answer, CommandRequest request)
     {
         ThrowIfRefused(answer);
@@ -66,28 +64,23 @@ internal static class Replies
         };
     }
 
-    /// <summary>The clients of a reply to action 12.</summary>
-    /// <exception cref="RequestRefusedException">The reply is not done.</exception>
-    /// <exception cref="LinkException">It is done but lacks what it must carry.</exception>
+    /// <summary>Reads a reply to action 12.</summary>
     public static ClientPage ReadClients(ManagerAnswer answer)
     {
         ThrowIfRefused(answer);
         return ClientPage.TryRead(answer.Reply, out var page, out var reason) ? page! : throw Unreadable(reason);
     }
 
-    /// <summary>The new holder of a reply to action 6.</summary>
-    /// <exception cref="RequestRefusedException">The reply is not done.</exception>
-    /// <exception cref="LinkException">It is done but does not say who holds authority now.</exception>
+    /// <summary>Reads a reply to action 6, which must identify the new leader.</summary>
     public static AuthorityOutcome ReadHandover(ManagerAnswer answer) => ReadAuthority(answer) switch
     {
-        { Node: null } => throw Unreadable("it does not name the holder"),
-        { Address: null } => throw Unreadable("it does not tell the holder's address"),
-        { Epoch: null } => throw Unreadable("it does not tell the epoch"),
+        { Node: null } => throw Unreadable("the leader's id is missing"),
+        { Address: null } => throw Unreadable("the leader's address is missing"),
+        { Epoch: null } => throw Unreadable("the epoch is missing"),
         var outcome => outcome,
     };
 
-    /// <summary>What a reply to action 6, 71 or 72 tells of the holder; what it leaves out, or what is no number, is not known.</summary>
-    /// <exception cref="RequestRefusedException">The reply is not done.</exception>
+    /// <summary>Reads a reply to action 6, 71 or 72. Missing or malformed values are treated as unknown.</summary>
     public static AuthorityOutcome ReadAuthority(ManagerAnswer answer)
     {
         ThrowIfRefused(answer);
@@ -97,7 +90,9 @@ internal static class Replies
             reply.Find("node") is { Length: > 0 } node ? node : null, Address(reply), epoch, Milliseconds(reply.Find("took")));
     }
 
-    /// <summary>Where a reply sends on to, or whom it names: <c>ip</c> and <c>port</c>; <see langword="null"/> without a good one of each.</summary>
+    /// <summary>
+    /// Returns the <c>ip</c> and <c>port</c> of a reply, or <see langword="null"/> if either is missing or invalid.
+    /// </summary>
     public static ServerAddress? Address(Reply reply) =>
         reply.Find("ip") is { Length: > 0 } ip
         && int.TryParse(reply.Find("port"), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
@@ -105,14 +100,13 @@ internal static class Replies
             ? new ServerAddress(ip, port)
             : null;
 
-    /// <summary>A reply that is not done, as an exception.</summary>
     public static RequestRefusedException Refusal(ManagerAnswer answer) =>
         new(answer.Manager, answer.Reply.Code!, Explain(answer.Reply), AllocationReply.ReadExplanation(answer.Reply));
 
-    // What a server says of a number is not for people.
+    // An unknown action number means nothing to a user, so add the likely cause.
     private static string Explain(Reply reply) =>
         reply is { Code: FailureCode.UnknownAction, Msg: { } msg } && msg.StartsWith("action ", StringComparison.Ordinal) && msg.EndsWith(" is not known here", StringComparison.Ordinal)
-            ? $"{msg}: the manager or the worker is of an older version that cannot do this"
+            ? $"{msg}: the manager or the worker runs an older version that does not support this"
             : reply.Msg ?? "";
 
     private static void ThrowIfRefused(ManagerAnswer answer)

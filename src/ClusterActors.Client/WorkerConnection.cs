@@ -5,8 +5,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Client;
 
 /// <summary>
-/// A client's connection to the worker it was allocated (PROTOCOL.md sections 1 and 2). One send and one receive may be
-/// under way at the same time.
+/// A connection to an allocated worker (PROTOCOL.md sections 1 and 2). One send and one receive may run concurrently.
 /// </summary>
 public sealed class WorkerConnection : IAsyncDisposable
 {
@@ -23,7 +22,7 @@ public sealed class WorkerConnection : IAsyncDisposable
     /// <summary>The allocation this connection claimed.</summary>
     public WorkerAllocation Allocation { get; }
 
-    /// <summary>Over how long the worker wants its clients to spread their return, should they lose it; zero where it does not say.</summary>
+    /// <summary>The window over which the worker asks its clients to spread their reconnects, or zero.</summary>
     internal TimeSpan ReturnSpread => _connection.ReturnSpread;
 
     /// <summary>Sends a text message.</summary>
@@ -37,7 +36,8 @@ public sealed class WorkerConnection : IAsyncDisposable
         SendAsync(Opcode.Binary, payload, cancellation);
 
     /// <summary>
-    /// Receives the next message; pings are answered meanwhile, and a close of the worker too. A worker that is frozen, or whose network is gone, is noticed within a minute.
+    /// Receives the next message, and replies to pings and a close meanwhile. A hung or unreachable worker is detected
+    /// within a minute.
     /// </summary>
     /// <exception cref="ConnectionLostException">The worker closed, or the connection failed.</exception>
     public async Task<WorkerMessage> ReceiveAsync(CancellationToken cancellation = default)
@@ -73,7 +73,7 @@ public sealed class WorkerConnection : IAsyncDisposable
 }
 
 /// <summary>A message on a connection to a worker.</summary>
-/// <param name="IsText">Whether it came as text, valid UTF-8; otherwise it is binary.</param>
+/// <param name="IsText">Whether the message is UTF-8 text. Otherwise it is binary.</param>
 /// <param name="Payload">Its bytes.</param>
 public readonly record struct WorkerMessage(bool IsText, ReadOnlyMemory<byte> Payload)
 {
@@ -81,39 +81,39 @@ public readonly record struct WorkerMessage(bool IsText, ReadOnlyMemory<byte> Pa
     public string Text => Encoding.UTF8.GetString(Payload.Span);
 }
 
-/// <summary>The worker a client was sent to: the answer to action 0 (PROTOCOL.md sections 4 and 5).</summary>
+/// <summary>The worker that a manager allocated: the reply to action 0 (PROTOCOL.md sections 4 and 5).</summary>
 public sealed record WorkerAllocation
 {
-    /// <summary>The worker's business port.</summary>
+    /// <summary>The worker's client port.</summary>
     public required ServerAddress Worker { get; init; }
 
     /// <summary>
-    /// Where clients from outside connect, as <c>wss://chat.example.com/worker-1</c>, which is then used instead of <see cref="Worker"/>; <see langword="null"/> where
-    /// they connect to that.
+    /// The worker's public URL, such as <c>wss://chat.example.com/worker-1</c>. If set, it is used instead of
+    /// <see cref="Worker"/>.
     /// </summary>
     public Uri? Url { get; init; }
 
-    /// <summary>The manager that allocated.</summary>
+    /// <summary>The manager that made the allocation.</summary>
     public required ServerAddress Manager { get; init; }
 
-    /// <summary>The worker's node id; <see langword="null"/> from an existing CshBBrain manager.</summary>
+    /// <summary>The worker's node id, or <see langword="null"/> from a CshBBrain manager.</summary>
     public string? Node { get; init; }
 
-    /// <summary>Token to present when connecting; <see langword="null"/> from an existing CshBBrain manager.</summary>
+    /// <summary>The token to present when connecting, or <see langword="null"/> from a CshBBrain manager.</summary>
     public string? Lease { get; init; }
 
-    /// <summary>How long the place is held; <see langword="null"/> when there is no <see cref="Lease"/>.</summary>
+    /// <summary>How long the connection slot is reserved, or <see langword="null"/> without a <see cref="Lease"/>.</summary>
     public TimeSpan? ExpiresIn { get; init; }
 
-    /// <summary>Epoch of the management authority under which it was allocated; <see langword="null"/> from a manager that does not tell.</summary>
+    /// <summary>The epoch of the leader that made the allocation, or <see langword="null"/> if it was not reported.</summary>
     public long? Epoch { get; init; }
 
-    /// <summary>The data that was asked for: node id of the worker at which it began; <see langword="null"/> where any worker would do.</summary>
+    /// <summary>The name of the requested local store, or <see langword="null"/> if none was requested.</summary>
     public string? Origin { get; init; }
 
-    /// <summary>Every worker and why it was or was not chosen; empty unless that was asked for.</summary>
+    /// <summary>Why each worker was or was not chosen. Empty unless an explanation was requested.</summary>
     public IReadOnlyList<AllocationCandidate> Explanation { get; init; } = [];
 
-    /// <summary>Host and port that are dialed.</summary>
+    /// <summary>The host and port to dial.</summary>
     internal ServerAddress Dialed => Url is null ? Worker : new ServerAddress(Url.IdnHost.Trim('[', ']'), Url.Port);
 }

@@ -1,15 +1,15 @@
 /** Text or binary data of a message. */
 export type FleetData = string | ArrayBuffer;
 
-/** What has changed. */
+/** The state of a client. */
 export interface FleetState {
-  /** `asking` a manager for a worker; `connected`; `waiting` before it asks again; `closed` by `close()`. */
+  /** `asking` a manager for a worker, `connected`, `waiting` before the next attempt, or `closed` by `close()`. */
   name: "asking" | "connected" | "waiting" | "closed";
-  /** Id of the worker it is connected to. */
+  /** Node id of the connected worker. */
   node?: string;
-  /** Where that is. */
+  /** Address of the connected worker. */
   address?: string;
-  /** Why it is so, in words. */
+  /** A human-readable reason for the state. */
   why?: string;
   /** While `waiting`: the HTTP status with which a worker refused the client, such as 401 for a rejected token. */
   status?: number;
@@ -18,30 +18,30 @@ export interface FleetState {
 }
 
 export interface FleetOptions {
-  /** Business ports of managers, as `host:port` or `wss://host:port/`. Without a scheme it is that of the page. */
+  /** Client ports of managers, as `host:port` or `wss://host:port/`. The default scheme follows the page. */
   managers?: string[];
-  /** A worker to begin with, without asking; also the one to return to where no manager answers. */
+  /** A worker to connect to first. It is also the fallback when no manager replies. */
   worker?: string | null;
-  /** Stays with the same worker while that is up. */
+  /** Clients with the same key get the same worker while it is up. */
   key?: string | null;
-  /** Proves to the workers who this is; a function is asked before each connection. */
+  /** The access token, or a function that returns one before each connection. */
   token?: string | null | (() => string | Promise<string>);
-  /** How long a server may take to answer, in ms. */
+  /** How long a server may take to reply, in ms. */
   timeout?: number;
-  /** The class to connect with, where there is none built in: that of the package `ws`, before Node.js 22. */
+  /** The WebSocket class. Before Node.js 22, pass the one from the package `ws`. */
   webSocket?: unknown;
 }
 
-/** Asks a manager for a worker, connects to it, and does both again when that worker goes away. */
+/** Requests a worker from a manager, connects to it, and reconnects when the connection is lost. */
 export class FleetClient {
   constructor(options: FleetOptions);
-  /** A message has come. */
+  /** Called for each message. */
   onmessage: (data: FleetData) => void;
-  /** Something has changed. */
+  /** Called when the state changes. */
   onstate: (state: FleetState) => void;
-  /** Sends a message; false when there is no connection, and then nothing is sent. */
+  /** Sends a message. Returns false, and sends nothing, if there is no connection. */
   send(data: string | ArrayBuffer | ArrayBufferView | Blob): boolean;
-  /** Leaves for good. */
+  /** Closes the connection and stops reconnecting. */
   close(): void;
 }
 

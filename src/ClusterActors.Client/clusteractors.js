@@ -13,22 +13,22 @@
 // The client never resends. A message that was in flight when a connection ended may or may not have arrived.
 class FleetClient {
   // Reconnect delays in ms (PROTOCOL.md section 7.1). The delay is a random part of a window that doubles after each
-  // failure, from #shortest to #longest. A worker can widen the window, up to #widest. A connection that lasted for
+  // failure, from #minWindow to #maxWindow. A worker can widen the window, up to #maxSpread. A connection that lasted for
   // #stable resets the count of failures.
-  static #shortest = 2000; static #longest = 10000; static #widest = 60000; static #stable = 5000;
+  static #minWindow = 2000; static #maxWindow = 10000; static #maxSpread = 60000; static #stable = 5000;
 
   // The heartbeat interval that the client requests, in seconds.
   static #heartbeat = 15;
 
-  // The client checks for silence every #look ms. After #silent checks it tries a second connection, for #trial ms.
+  // The client checks for silence every #checkInterval ms. After #silentChecks checks it tries a second connection, for #probeTimeout ms.
   // It counts checks instead of time, because timers stop while a laptop sleeps and slow down in a background tab.
-  static #look = 5000; static #silent = 5; static #trial = 10000;
+  static #checkInterval = 5000; static #silentChecks = 5; static #probeTimeout = 10000;
 
-  // For #avoidance ms, managers are asked to avoid a worker that was unreachable. At most #avoided workers are named.
-  static #avoidance = 300000; static #avoided = 16;
+  // For #avoidTime ms, managers are asked to avoid a worker that was unreachable. At most #maxAvoided workers are named.
+  static #avoidTime = 300000; static #maxAvoided = 16;
 
   // How long to wait, in ms, for a refusal or the first heartbeat. Only servers without heartbeats use all of it.
-  static #verdict = 1000;
+  static #refusalTimeout = 1000;
 
   // A page that was loaded over https may open only wss:// connections.
   static #secure = globalThis.location?.protocol === "https:";
@@ -60,8 +60,8 @@ class FleetClient {
    * @param webSocket The WebSocket class. Before Node.js 22, pass the one from the package ws.
    */
   constructor({ managers = [], worker = null, key = null, token = null, timeout = 5000, webSocket = globalThis.WebSocket }) {
-    if (!webSocket) throw new Error("There is no WebSocket here; give FleetClient one, as { webSocket: require('ws') }");
-    if (managers.length === 0 && !worker) throw new Error("FleetClient needs managers, or a worker");
+    if (!webSocket) throw new Error("WebSocket is not available. Pass { webSocket: require('ws') } to FleetClient.");
+    if (managers.length === 0 && !worker) throw new Error("FleetClient requires the option managers or worker.");
     [this.#managers, this.#worker, this.#key, this.#token, this.#timeout, this.#webSocket] = [[...managers], worker, key, token, timeout, webSocket];
     setTimeout(() => this.#run());
   }
@@ -80,22 +80,22 @@ class FleetClient {
   }
 
   async #run() {
-    let place = this.#worker && { address: this.#worker, why: "the worker it was told" };
+    let target = this.#worker && { address: this.#worker, why: "the configured worker" };
     for (let failures = 0; !this.#closed;) {
       let outcome, began = Infinity;
       try {
-        place ??= await this.#allocate();
-        const link = await this.#connect(place);
+        target ??= await this.#allocate();
+        const link = await this.#connect(target);
         began = Date.now();
-        outcome = await this.#serve(link, place);
+        outcome = await this.#serve(link, target);
       } catch (failure) {
         outcome = { why: failure.message, ...(failure.status && { status: failure.status }) };
       }
-      this.#socket = place = null;
+      this.#socket = target = null;
       if (this.#closed) break;
       failures = Date.now() - began >= FleetClient.#stable ? 0 : failures + 1;
       this.#emit(this.onstate, { name: "waiting", ...outcome });
-      const pause = Math.random() * Math.max(this.#spread, Math.min(FleetClient.#longest, FleetClient.#shortest * 2 ** failures));
+      const pause = Math.random() * Math.max(this.#spread, Math.min(FleetClient.#maxWindow, FleetClient.#minWindow * 2 ** failures));
       await this.#wait(pause);
     }
     this.#emit(this.onstate, { name: "closed" });
@@ -110,20 +110,20 @@ class FleetClient {
     }
   }
 
-  async #connect(place) {
+  async #connect(target) {
     const token = await this.#getToken();
-    const parameters = { lease: place.lease, heartbeat: FleetClient.#heartbeat, access_token: token };
+    const parameters = { lease: target.lease, heartbeat: FleetClient.#heartbeat, access_token: token };
     try {
-      const link = await this.#dial(place.address, parameters);
+      const link = await this.#dial(target.address, parameters);
       this.#hasFailed = false;
-      this.#unreachable.delete(place.node);
+      this.#unreachable.delete(target.node);
       return link;
     } catch (failure) {
       this.#hasFailed = true;
-      if (place.isManager) this.#rotateManagers();
+      if (target.isManager) this.#rotateManagers();
 
       // 401 and 403 are about this client. Another worker would refuse it too.
-      if (place.node && failure.status !== 401 && failure.status !== 403) this.#unreachable.set(place.node, Date.now());
+      if (target.node && failure.status !== 401 && failure.status !== 403) this.#unreachable.set(target.node, Date.now());
       throw failure;
     }
   }
@@ -143,11 +143,11 @@ class FleetClient {
       try {
         return await this.#open(address, parameters);
       } catch (failure) {
-        if (failure.late || failure.isNetworkError) throw failure;
+        if (failure.isTimeout || failure.isNetworkError) throw failure;
       }
     }
     const link = await this.#open(address, { ...parameters, clusteractors: "explain" });
-    if (link.backlog.length === 0) await this.#wait(FleetClient.#verdict, done => { link.onbacklog = done; });
+    if (link.backlog.length === 0) await this.#wait(FleetClient.#refusalTimeout, done => { link.onbacklog = done; });
     const refusal = FleetClient.#refusalOf(address, link.backlog[0]);
     if (refusal) throw refusal;
     return link;
@@ -160,33 +160,33 @@ class FleetClient {
   }
 
   // Resolves with { why, code } when the connection has ended or the worker has stopped responding.
-  #serve(link, place) {
+  #serve(link, target) {
     return new Promise(done => {
-      let silent = 0, doubts = 0;
+      let silent = 0, suspicion = 0;
       const end = (why, code) => {
-        clearInterval(looks);
+        clearInterval(checks);
         this.#pending.delete(leave);
         link.close();
         done({ why, ...(code && { code }) });
       };
       const leave = () => end("left");
-      const looks = setInterval(async () => {
-        if (++silent !== FleetClient.#silent) return;
-        const doubt = await this.#doubt(place.address);
-        if (silent < FleetClient.#silent) return;  // a message has arrived meanwhile
-        doubts = doubt && doubts + doubt;
-        if (doubts >= 2) end(`${place.address} does not answer any more`);
-        else silent = doubts && FleetClient.#silent - 3;  // if in doubt, try again soon
-      }, FleetClient.#look);
+      const checks = setInterval(async () => {
+        if (++silent !== FleetClient.#silentChecks) return;
+        const result = await this.#probe(target.address);
+        if (silent < FleetClient.#silentChecks) return;  // a message has arrived meanwhile
+        suspicion = result && suspicion + result;
+        if (suspicion >= 2) end(`${target.address} has stopped responding`);
+        else silent = suspicion && FleetClient.#silentChecks - 3;  // after a failed probe, try again soon
+      }, FleetClient.#checkInterval);
       if (this.#closed) return leave();
       this.#pending.add(leave);
       this.#socket = link.socket;
-      this.#emit(this.onstate, { name: "connected", node: place.node, address: place.address, why: place.why });
+      this.#emit(this.onstate, { name: "connected", node: target.node, address: target.address, why: target.why });
       link.listen(event => {
-        if (event.isClose) return end(`${place.address} ${event.reason ? `closed: ${event.reason}` : "is gone"}`, event.code);
-        silent = doubts = 0;
+        if (event.isClose) return end(`${target.address} ${event.reason ? `closed: ${event.reason}` : "disconnected"}`, event.code);
+        silent = suspicion = 0;
         const beat = FleetClient.#heartbeatOf(event.data);
-        if (beat) this.#spread = Math.min(FleetClient.#widest, Number(beat[1]));
+        if (beat) this.#spread = Math.min(FleetClient.#maxSpread, Number(beat[1]));
         else this.#emit(this.onmessage, event.data);
       });
     });
@@ -198,16 +198,16 @@ class FleetClient {
 
   // Tests whether a silent worker still accepts connections. 0: it does. 1: it is unreachable, perhaps only briefly.
   // 2: it does not reply.
-  async #doubt(address) {
+  async #probe(address) {
     try {
-      (await this.#open(address, {}, FleetClient.#trial)).close();
+      (await this.#open(address, {}, FleetClient.#probeTimeout)).close();
       return 0;
     } catch (failure) {
-      if (failure.late) return 2;
+      if (failure.isTimeout) return 2;
     }
     // A full worker refuses WebSockets but replies to a plain request. A script cannot read the reply, but sees that there is one.
     const url = FleetClient.#url(address).href.replace(/^ws/, "http");
-    return this.#within(address, FleetClient.#trial, (done, fail) => fetch(url, { mode: "no-cors" }).then(done, fail)).then(() => 0, () => 1);
+    return this.#within(address, FleetClient.#probeTimeout, (done, fail) => fetch(url, { mode: "no-cors" }).then(done, fail)).then(() => 0, () => 1);
   }
 
   async #allocate() {
@@ -218,7 +218,7 @@ class FleetClient {
       try {
         const reply = await this.#ask(manager);
         if (FleetClient.#isFromWorker(reply)) return { address: manager, isManager: true, why: "it serves clients itself" };
-        if (reply.isClose) throw new Error(reply.reason || "closed without an answer");
+        if (reply.isClose) throw new Error(reply.reason || "closed without a reply");
         refused = true;
         return FleetClient.#read(reply.data);
       } catch (failure) {
@@ -228,7 +228,7 @@ class FleetClient {
     }
     // A manager that refuses is alive and will soon know a worker, so the fallback is not used.
     if (refused || !this.#worker) throw new Error(errors.join("; "));
-    return { address: this.#worker, why: errors.length ? "no manager answers" : "no manager is known" };
+    return { address: this.#worker, why: errors.length ? "no manager replied" : "no manager is configured" };
   }
 
   #rotateManagers() {
@@ -251,8 +251,8 @@ class FleetClient {
 
   // Returns the parameter that names the workers which were recently unreachable.
   #avoid() {
-    for (const [node, since] of this.#unreachable) if (Date.now() - since > FleetClient.#avoidance) this.#unreachable.delete(node);
-    const nodes = [...this.#unreachable.keys()].slice(-FleetClient.#avoided);
+    for (const [node, since] of this.#unreachable) if (Date.now() - since > FleetClient.#avoidTime) this.#unreachable.delete(node);
+    const nodes = [...this.#unreachable.keys()].slice(-FleetClient.#maxAvoided);
     return nodes.length ? `&avoid=${encodeURIComponent(nodes.map(node => node.replace(/%/g, "%25").replace(/,/g, "%2C")).join(","))}` : "";
   }
 
@@ -304,7 +304,7 @@ class FleetClient {
     const status = Number(/^Unexpected server response: (\d+)$/.exec(cause?.message)?.[1]);
     if (status) return Object.assign(new Error(`${address} refused the connection (${status})`), { status });
     const isNetworkError = typeof cause?.code === "string";
-    return Object.assign(new Error(`${address} takes no connection${isNetworkError ? ` (${cause.code})` : ""}`), { isNetworkError });
+    return Object.assign(new Error(`${address} is unreachable${isNetworkError ? ` (${cause.code})` : ""}`), { isNetworkError });
   }
 
   // A link holds the events of an open socket until listen() is called. The package ws delivers the frames that arrive
@@ -338,7 +338,7 @@ class FleetClient {
     if (this.#closed) return Promise.reject(new Error("closed"));
     let timer, cancel;
     return new Promise((done, fail) => {
-      timer = setTimeout(() => fail(Object.assign(new Error(`${address} does not answer`), { late: true })), timeout);
+      timer = setTimeout(() => fail(Object.assign(new Error(`${address} did not reply in time`), { isTimeout: true })), timeout);
       this.#pending.add(cancel = () => fail(new Error("closed")));
       work(done, fail);
     }).finally(() => {

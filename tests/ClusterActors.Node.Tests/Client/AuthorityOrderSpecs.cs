@@ -56,14 +56,14 @@ public class AuthorityOrderSpecs
 
             Assert.Equal(
                 $"No manager answered: {server.Address} closed the connection. "
-                + "All the same w-2 may hold management authority: the view of the fleet (status) tells.",
+                + "However, w-2 may have become the leader. Check with 'clusteractors status'.",
                 failure.Message);
         }
 
         [Theory]
-        [InlineData("ip=127.0.0.1&port=9294&epoch=8", "it does not name the holder")]
-        [InlineData("node=w-2&ip=127.0.0.1&port=0&epoch=8", "it does not tell the holder's address")]
-        [InlineData("node=w-2&ip=127.0.0.1&port=9294&epoch=x", "it does not tell the epoch")]
+        [InlineData("ip=127.0.0.1&port=9294&epoch=8", "the leader's id is missing")]
+        [InlineData("node=w-2&ip=127.0.0.1&port=0&epoch=8", "the leader's address is missing")]
+        [InlineData("node=w-2&ip=127.0.0.1&port=9294&epoch=x", "the epoch is missing")]
         public async Task A_reply_that_does_not_say_who_holds_it_is_none(string values, string words)
         {
             Task Script(ScriptedConnection connection) => AnswerAsync(connection, [], "action=1000&" + values);
@@ -145,8 +145,8 @@ public class AuthorityOrderSpecs
             var readmit = await Assert.ThrowsAsync<AuthorityUncertainException>(() => client.ReadmitAsync());
 
             Assert.Equal(["action=71", "action=72"], seen.Select(text => text.Split('&')[0]));
-            Assert.Contains($"All the same {server.Address} may go on with these voters: ", force.Message, StringComparison.Ordinal);
-            Assert.Contains($"All the same {server.Address} may be admitted: ", readmit.Message, StringComparison.Ordinal);
+            Assert.Contains($"However, {server.Address} may have switched to these voters. ", force.Message, StringComparison.Ordinal);
+            Assert.Contains($"However, {server.Address} may have been readmitted. ", readmit.Message, StringComparison.Ordinal);
         }
 
         [Fact]

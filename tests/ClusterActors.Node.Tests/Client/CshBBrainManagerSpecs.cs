@@ -78,7 +78,7 @@ public class CshBBrainManagerSpecs
         await client.DisposeAsync();
         await server.PlayedAsync();
 
-        Assert.Contains("existing CshBBrain (Java) server, which can allocate (action 0) but has no view of its servers (action 9)", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("CshBBrain (Java) server, which supports allocation (action 0) but not views (action 9)", refusal.Message, StringComparison.Ordinal);
         Assert.Equal([0x88, 0x00], rest);
     }
 

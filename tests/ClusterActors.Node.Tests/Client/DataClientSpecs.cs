@@ -162,8 +162,8 @@ public class DataClientSpecs
         });
 
     [Theory]
-    [InlineData("ok=1&seq=2", "sent a reply with seq '2', which is not the next one due")]
-    [InlineData("nonsense", "sent what cannot be read")]
+    [InlineData("ok=1&seq=2", "sent a reply with seq '2', which is out of order")]
+    [InlineData("nonsense", "sent an invalid message")]
     public Task A_worker_that_answers_wrongly_is_left(string reply, string reason) => PlayAsync(
         async connection =>
         {

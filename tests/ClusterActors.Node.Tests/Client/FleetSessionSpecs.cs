@@ -101,7 +101,7 @@ public class FleetSessionSpecs
         Assert.True(await next);
 
         if (isFrozen)
-            Assert.Equal($"The worker at {worker.Address} has said nothing for a while and takes no other connection.", Assert.IsType<SessionEvent.Lost>(news.Current).Reason.Message);
+            Assert.Equal($"The worker at {worker.Address} has stopped responding and accepts no new connection.", Assert.IsType<SessionEvent.Lost>(news.Current).Reason.Message);
         else
             Assert.Equal("that took a while", Assert.IsType<SessionEvent.Received>(news.Current).Message.Text);
     }

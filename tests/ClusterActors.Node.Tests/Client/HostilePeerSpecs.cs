@@ -104,7 +104,7 @@ public class HostilePeerSpecs
             { "a close", [0x88, 0x00], "closed the connection" },
             { "a close with a reason", [0x88, 0x07, 0x03, 0xf5, .. "later"u8], "closed the connection with code 1013: later" },
             { "a reserved opcode", [0x83, 0x00], "broke the protocol: opcode 3 is reserved" },
-            { "binary", [0x82, 0x01, 0x00], "sent a binary message where a reply was due" },
+            { "binary", [0x82, 0x01, 0x00], "sent a binary message instead of a reply" },
             { "a done reply without what was asked for", [0x81, 0x11, .. "action=1000&seq=1"u8], "sent a reply that cannot be read: the reply has no count" },
             { "a reply that is none", [0x81, 0x15, .. "action=1000&seq=1&a=%"u8], "sent a reply that cannot be read" },
         };

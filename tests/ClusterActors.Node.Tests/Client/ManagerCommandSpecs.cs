@@ -146,7 +146,7 @@ public class ManagerCommandSpecs
             Assert.Equal(("w-1", "t_1"), (failure.Node, failure.Seq));
             Assert.Equal(
                 $"No manager answered: {server.Address} closed the connection. "
-                + "The command may have been executed by w-1 all the same: the same again with seq t_1 asks for its outcome.",
+                + "The command may have been executed by w-1. Repeat it with seq t_1 to get its result.",
                 failure.Message);
         }
 

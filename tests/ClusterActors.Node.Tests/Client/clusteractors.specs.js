@@ -67,7 +67,7 @@ const specs = {
     world.sockets[0].say("clusteractors:heartbeat=0");
     await world.pass(60);
     const waiting = world.states.find(state => state.name === "waiting");
-    assert.equal(waiting?.why, "w:1 does not answer any more");
+    assert.equal(waiting?.why, "w:1 has stopped responding");
     assert.ok(waiting.at >= 30000 && waiting.at <= 40000, `${waiting.at}`);
   },
 
@@ -98,7 +98,7 @@ const specs = {
     world.onsocket = socket => setImmediate(() => socket.drop());
     await world.pass(60);
     const waiting = world.states.find(state => state.name === "waiting");
-    assert.equal(waiting?.why, "w:1 does not answer any more");
+    assert.equal(waiting?.why, "w:1 has stopped responding");
     assert.ok(waiting.at >= 40000 && waiting.at <= 45000, `${waiting.at}`);
   },
 
@@ -180,7 +180,7 @@ const specs = {
     world.onsocket = socket => setImmediate(() => socket.fail({ code: "ECONNREFUSED" }));
     world.client({ worker: "w:1" });
     await world.pass(0);
-    assert.deepEqual(world.states, [{ name: "waiting", why: "w:1 takes no connection (ECONNREFUSED)", at: 0 }]);
+    assert.deepEqual(world.states, [{ name: "waiting", why: "w:1 is unreachable (ECONNREFUSED)", at: 0 }]);
     assert.equal(world.sockets.length, 1);
   },
 
