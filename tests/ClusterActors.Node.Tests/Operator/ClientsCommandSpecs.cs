@@ -71,7 +71,7 @@ public class ClientsCommandSpecs
         var console = await CallAsync(1, "action=2000&code=unknown-action&msg=action 12 is not known here", "", call);
 
         Assert.StartsWith(
-            "w-1  refused (unknown-action): action 12 is not known here: the manager or the worker is of an older version that cannot do this  (manager ", console.Errors, StringComparison.Ordinal);
+            "w-1  refused (unknown-action): action 12 is not known here: the manager or the worker runs an older version that does not support this  (manager ", console.Errors, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -98,7 +98,7 @@ public class CommandCommandSpecs
 
         Assert.Equal(1, await console.RunAsync("command", "w-1", "add-workers", "1", "--manager", manager.Address.ToString()));
 
-        Assert.Contains("passes no commands on", console.Errors, StringComparison.Ordinal);
+        Assert.Contains("allocation by store, or commands", console.Errors, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public class CommandCommandSpecs
         Assert.Equal(2, commands);
         Assert.Equal(
             $"No manager answered: {manager.Address} is connected but did not answer within 15 s. "
-            + "The command may have been executed by w-1 all the same: the same again with seq t asks for its outcome.\n",
+            + "The command may have been executed by w-1. Repeat it with seq t to get its result.\n",
             console.Errors);
     }
 }

@@ -73,7 +73,7 @@ public class HandoverCommandSpecs
 
             Assert.Equal(1, await console.RunAsync("handover", "worker-2", "--manager", manager.Address.ToString()));
 
-            Assert.EndsWith("All the same worker-2 may hold management authority: the view of the fleet (status) tells.\n", console.Errors, StringComparison.Ordinal);
+            Assert.EndsWith("However, worker-2 may have become the leader. Check with 'clusteractors status'.\n", console.Errors, StringComparison.Ordinal);
         }
     }
 
