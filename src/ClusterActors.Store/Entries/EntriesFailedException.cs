@@ -1,9 +1,11 @@
 namespace ClusterActors.Store.Entries;
 
-/// <summary>The disk refused: it is full, broken, in use by another process, or may not be used.</summary>
+/// <summary>
+/// The entries cannot be accessed: the disk is full or failing, another process uses them, or access is denied.
+/// </summary>
 /// <param name="operation">What failed, as a verb.</param>
 /// <param name="directory">The directory of the entries.</param>
-/// <param name="inner">What was said.</param>
+/// <param name="inner">The underlying error.</param>
 public sealed class EntriesFailedException(string operation, string directory, Exception inner)
     : IOException($"cannot {operation} the entries in {directory}: {inner?.Message}", inner)
 {
@@ -14,17 +16,17 @@ public sealed class EntriesFailedException(string operation, string directory, E
     public string DirectoryPath { get; } = directory;
 }
 
-/// <summary>The entries on the disk are not what was written. They are built again from the log or from a copy.</summary>
-/// <param name="path">The file, or the directory when it is not known which.</param>
-/// <param name="reason">What is wrong, in words.</param>
-/// <param name="inner">What RocksDB said, or <see langword="null"/>.</param>
+/// <summary>The entries on disk are corrupt. They must be rebuilt from the log or a replica.</summary>
+/// <param name="path">The file, or its directory if the file is unknown.</param>
+/// <param name="reason">A human-readable description.</param>
+/// <param name="inner">The RocksDB error, or <see langword="null"/>.</param>
 public sealed class EntriesDamagedException(string path, string reason, Exception? inner)
     : Exception($"{path} is damaged: {reason}", inner)
 {
-    /// <summary>The file, or the directory when it is not known which.</summary>
+    /// <summary>The file, or its directory if the file is unknown.</summary>
     public string FilePath { get; } = path;
 }
 
-/// <summary>The native library that keeps the entries cannot be used on this system.</summary>
-/// <param name="reason">Which, and why, in words.</param>
+/// <summary>The native RocksDB library cannot be loaded on this system.</summary>
+/// <param name="reason">Names the library and the cause.</param>
 public sealed class EntriesLibraryException(string reason) : IOException(reason);

@@ -5,7 +5,7 @@ using ClusterActors.Store.Log;
 
 namespace ClusterActors.Store.Entries;
 
-/// <summary>The entries as they were after one group, whatever is applied meanwhile. For one thread, any one.</summary>
+/// <summary>A snapshot of the entries at a batch boundary. Use it on one thread at a time.</summary>
 public sealed class EntriesView : IDisposable
 {
     private readonly Rocks _rocks;
@@ -31,13 +31,13 @@ public sealed class EntriesView : IDisposable
 
     private static ReadOnlySpan<byte> EntriesOnly => "e"u8;
 
-    /// <summary>The last record that is in it.</summary>
+    /// <summary>The last record that the snapshot includes.</summary>
     public LogPoint Applied { get; }
 
-    /// <summary>Reads entries for a snapshot that is sent to a copy.</summary>
-    /// <param name="after">The key to begin behind; nothing to begin with the first.</param>
-    /// <param name="maxBytes">Most bytes; one entry is read even if it is larger.</param>
-    /// <exception cref="EntriesDamagedException">They cannot be read as they were written.</exception>
+    /// <summary>Reads a chunk of entries to send to a replica.</summary>
+    /// <param name="after">The key to start after; empty to start with the first.</param>
+    /// <param name="maxBytes">Maximum bytes. At least one entry is read, even if it is larger.</param>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     public EntryChunk Read(ReadOnlySpan<byte> after, int maxBytes)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -66,19 +66,19 @@ public sealed class EntriesView : IDisposable
         return new EntryChunk(records.WrittenMemory, count, last);
     }
 
-    /// <summary>The hash of the next entries, and where they end.</summary>
-    /// <param name="after">The key to begin behind; nothing to begin with the first.</param>
-    /// <param name="maxEntries">Most entries.</param>
-    /// <exception cref="EntriesDamagedException">They cannot be read as they were written.</exception>
+    /// <summary>Hashes the next entries and returns where they end.</summary>
+    /// <param name="after">The key to start after; empty to start with the first.</param>
+    /// <param name="maxEntries">Maximum number of entries.</param>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     public RangeHash HashNext(ReadOnlySpan<byte> after, int maxEntries) => Hash(after, null, maxEntries);
 
-    /// <summary>The hash of the entries of a range that somebody else has chosen.</summary>
-    /// <param name="after">The key to begin behind; nothing to begin with the first.</param>
-    /// <param name="through">The last key; <see langword="null"/> for all that are behind.</param>
-    /// <exception cref="EntriesDamagedException">They cannot be read as they were written.</exception>
+    /// <summary>Hashes the entries of a given key range.</summary>
+    /// <param name="after">The key to start after; empty to start with the first.</param>
+    /// <param name="through">The last key; <see langword="null"/> for all remaining keys.</param>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     public RangeHash HashRange(ReadOnlySpan<byte> after, ReadOnlyMemory<byte>? through) => Hash(after, through, long.MaxValue);
 
-    /// <summary>Lets go of what it kept.</summary>
+    /// <summary>Releases the snapshot.</summary>
     public void Dispose()
     {
         if (_isDisposed)

@@ -4,11 +4,11 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Store.Entries;
 
 /// <summary>
-/// How entries stand in RocksDB, all in one column family, so that a write buffer goes to the disk with the mark it belongs to:
+/// The RocksDB layout. There is one column family, so that entries are flushed together with their applied mark.
 /// <code>
 /// "a"                         applied mark: sequence, ownership, start (i64 each, little-endian), u8 1 = there were expiries
 /// "e" key                     ownership, start, sequence, expiry (i64 each, little-endian), then the value
-/// "x" expiry (i64, big-endian) key   nothing: the index of expiries
+/// "x" expiry (i64, big-endian) key   empty value: the expiry index
 /// </code>
 /// </summary>
 internal static class EntryLayout
@@ -20,10 +20,10 @@ internal static class EntryLayout
     public const int HeaderBytes = 32;
     public const int AppliedBytes = 25;
 
-    /// <summary>Bytes in front of the key in the index of expiries.</summary>
+    /// <summary>Bytes before the key in the expiry index.</summary>
     public const int ExpiryPrefix = 1 + sizeof(long);
 
-    /// <summary>Most bytes of a key in RocksDB.</summary>
+    /// <summary>Maximum size of a RocksDB key.</summary>
     public const int MaxKeyBytes = ExpiryPrefix + RecordLimits.MaxKeyBytes;
 
     public static ReadOnlySpan<byte> AppliedKey => "a"u8;
@@ -74,25 +74,25 @@ internal static class EntryLayout
         bytes[24] != 0);
 }
 
-/// <summary>What a key has.</summary>
-/// <param name="Version">The record that put it there.</param>
-/// <param name="Expiry">When it ends, in milliseconds since 1970 (UTC); 0 when it does not. It is there until a record removes it.</param>
+/// <summary>A stored entry.</summary>
+/// <param name="Version">The record that wrote it.</param>
+/// <param name="Expiry">Expiry time in Unix milliseconds; 0 for none. An expired entry stays until a record removes it.</param>
 /// <param name="Value">The value.</param>
 public sealed record Entry(LogPoint Version, long Expiry, ReadOnlyMemory<byte> Value);
 
 /// <summary>A part of a snapshot.</summary>
-/// <param name="Records">A put record for each entry, with its own version, one behind the other in the order of the keys.</param>
-/// <param name="Count">How many they are; 0 when there is nothing left.</param>
+/// <param name="Records">One put record per entry, with the entry's version, in key order.</param>
+/// <param name="Count">The number of entries; 0 at the end of the snapshot.</param>
 /// <param name="LastKey">The last key: the next chunk is read after it.</param>
 public sealed record EntryChunk(ReadOnlyMemory<byte> Records, int Count, ReadOnlyMemory<byte> LastKey);
 
-/// <summary>A key that is there, without its value.</summary>
+/// <summary>An entry without its value.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Version">The record that put it there.</param>
-/// <param name="Expiry">When it ends, in milliseconds since 1970 (UTC); 0 when it does not.</param>
+/// <param name="Version">The record that wrote it.</param>
+/// <param name="Expiry">Expiry time in Unix milliseconds; 0 for none.</param>
 public sealed record EntryName(ReadOnlyMemory<byte> Key, LogPoint Version, long Expiry);
 
-/// <summary>What was applied last; written in the same batch as what it says.</summary>
+/// <summary>The last applied record. It is written in the same RocksDB batch as that record's changes.</summary>
 /// <param name="Point">The record.</param>
-/// <param name="HasExpiries">Whether there ever was an entry with an expiry: before, no write has to look for an older one.</param>
+/// <param name="HasExpiries">Whether any entry ever had an expiry. Until then, writes skip the lookup of the old expiry.</param>
 internal sealed record AppliedMark(LogPoint Point, bool HasExpiries);

@@ -2,7 +2,7 @@ using ClusterActors.Store.Log;
 
 namespace ClusterActors.Store.Entries;
 
-/// <summary>What is found by walking through the entries.</summary>
+/// <summary>Queries that iterate over the entries.</summary>
 internal static class EntryListing
 {
     private static ReadOnlySpan<byte> ExpiriesOnly => "x"u8;
@@ -47,7 +47,7 @@ internal static class EntryListing
     public static long? NextExpiry(EntryCursor cursor) =>
         cursor.Seek(ExpiriesOnly, ExpiriesOnly) ? EntryLayout.ReadExpiryOfKey(cursor.Key) : null;
 
-    /// <summary>Moves to the first entry of a prefix that is behind a key.</summary>
+    /// <summary>Moves to the first entry that has the prefix and sorts after a key.</summary>
     public static bool SeekBehind(EntryCursor cursor, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after)
     {
         Span<byte> within = [EntryLayout.Entries, .. prefix];
@@ -58,20 +58,20 @@ internal static class EntryListing
     }
 }
 
-/// <summary>A part of a list.</summary>
-/// <param name="Names">The keys, in the order of their bytes.</param>
-/// <param name="HasMore">Whether there are others behind the last of them.</param>
+/// <summary>One page of keys.</summary>
+/// <param name="Names">The keys, in byte order.</param>
+/// <param name="HasMore">Whether more keys follow.</param>
 public sealed record EntryPage(IReadOnlyList<EntryName> Names, bool HasMore);
 
-/// <summary>Walks through keys of RocksDB in their order. For one thread.</summary>
+/// <summary>Iterates over RocksDB keys in order. Not thread-safe.</summary>
 internal sealed unsafe class EntryCursor : IDisposable
 {
     private readonly Rocks _rocks;
     private readonly bool _hasEntered;
     private nint _iterator;
 
-    /// <summary>One over what is there now, which keeps it open.</summary>
-    /// <exception cref="ObjectDisposedException">It is closed.</exception>
+    /// <summary>Creates a cursor over the current data. It keeps the database open.</summary>
+    /// <exception cref="ObjectDisposedException">The database is closed.</exception>
     public EntryCursor(Rocks rocks)
     {
         rocks.Enter();
@@ -80,31 +80,31 @@ internal sealed unsafe class EntryCursor : IDisposable
         _iterator = rocks.Iterate(0);
     }
 
-    /// <summary>One for somebody who keeps it open himself.</summary>
-    /// <param name="rocks">The database.</param>
-    /// <param name="readOptions">How to read; they stay until the cursor is disposed of.</param>
+    /// <summary>
+    /// Creates a cursor. The caller keeps the database open and the read options alive until it is disposed of.
+    /// </summary>
     public EntryCursor(Rocks rocks, nint readOptions)
     {
         _rocks = rocks;
         _iterator = rocks.Iterate(readOptions);
     }
 
-    /// <summary>The key it is at, of RocksDB; until it moves.</summary>
+    /// <summary>The current RocksDB key, valid until the cursor moves.</summary>
     public ReadOnlySpan<byte> Key => new((void*)RocksApi.Key(_iterator, out var length), checked((int)length));
 
-    /// <summary>The stored bytes it is at; until it moves.</summary>
+    /// <summary>The current stored bytes, valid until the cursor moves.</summary>
     public ReadOnlySpan<byte> Value => new((void*)RocksApi.Value(_iterator, out var length), checked((int)length));
 
-    /// <summary>Moves to the first key that is not smaller.</summary>
-    /// <returns>Whether there is one that begins so.</returns>
+    /// <summary>
+    /// Moves to the first key at or after <paramref name="key"/>. Returns whether one exists and has the prefix.
+    /// </summary>
     public bool Seek(ReadOnlySpan<byte> key, ReadOnlySpan<byte> prefix)
     {
         RocksApi.Seek(_iterator, key, key.Length);
         return IsWithin(prefix);
     }
 
-    /// <summary>Moves to the next key.</summary>
-    /// <returns>Whether there is one that begins so.</returns>
+    /// <summary>Moves to the next key. Returns whether one exists and has the prefix.</summary>
     public bool Next(ReadOnlySpan<byte> prefix)
     {
         RocksApi.Next(_iterator);
@@ -124,8 +124,8 @@ internal sealed unsafe class EntryCursor : IDisposable
     private bool IsWithin(ReadOnlySpan<byte> prefix) => _rocks.IsValid(_iterator) && Key.StartsWith(prefix);
 }
 
-/// <summary>What the entries of a range of keys come to. Two stores that applied the same records have the same.</summary>
-/// <param name="Through">The last key of the range; <see langword="null"/> when it goes to the end of all keys.</param>
-/// <param name="Count">How many entries.</param>
+/// <summary>The hash of a key range. It is equal in two stores that applied the same records.</summary>
+/// <param name="Through">The last key of the range; <see langword="null"/> if the range extends to the end.</param>
+/// <param name="Count">The number of entries.</param>
 /// <param name="Hash">XXH128 over keys, versions, expiries and values.</param>
 public sealed record RangeHash(ReadOnlyMemory<byte>? Through, long Count, UInt128 Hash);

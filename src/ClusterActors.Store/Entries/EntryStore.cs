@@ -4,13 +4,13 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Store.Entries;
 
 /// <summary>
-/// The current entries of an origin, in RocksDB: what the log comes to when its records are applied up to the applied mark. It is never
-/// ahead of that mark and never behind it, also after a crash, which may only take both back; then the log is applied again from there.
+/// The current entries of an origin in RocksDB: the result of applying the log exactly through the applied mark. A crash can
+/// only roll back the entries and the mark together, and the log is then replayed from there.
 /// </summary>
 /// <remarks>
-/// One thread applies, flushes and asks for expiries; any thread reads, at any time, and sees whole groups only through a
-/// <see cref="EntriesView"/>. After <see cref="Dispose"/> reads throw <see cref="ObjectDisposedException"/>; RocksDB itself is closed when
-/// the last read and the last view have ended.
+/// One thread applies, flushes and queries expiries. Any thread can read, but only an <see cref="EntriesView"/> is sure to
+/// see whole batches. After <see cref="Dispose"/>, reads throw <see cref="ObjectDisposedException"/>. RocksDB closes when
+/// the last read and view have ended.
 /// </remarks>
 public sealed class EntryStore : IDisposable
 {
@@ -33,24 +33,24 @@ public sealed class EntryStore : IDisposable
     /// <summary>The last record that was applied; <see cref="LogPoint.Beginning"/> before the first.</summary>
     public LogPoint Applied => Volatile.Read(ref _mark).Point;
 
-    /// <summary>The last applied record that is known to be on the disk: log segments up to it are not needed to start again.</summary>
+    /// <summary>The last applied record known to be on disk. A restart does not need the log segments up to it.</summary>
     public LogPoint Flushed => _flushed;
 
     /// <summary>Number of removals that were applied since the store was opened. Read it while nothing is being applied.</summary>
     internal long Removals => _writer.Removals;
 
-    /// <summary>Makes sure that this system can keep entries at all.</summary>
-    /// <exception cref="EntriesLibraryException">It cannot; the message names the library and the reason.</exception>
+    /// <summary>Checks that the native RocksDB library can be loaded.</summary>
+    /// <exception cref="EntriesLibraryException">Loading failed. The message names the library and the reason.</exception>
     public static void CheckLibrary() => RocksLibrary.Check();
 
-    /// <summary>Whether there is anything in a directory, whole or damaged.</summary>
+    /// <summary>Whether a directory exists and is not empty. Its contents are not validated.</summary>
     public static bool Exists(string directory) => Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory).Any();
 
     /// <summary>Creates an empty store.</summary>
     /// <param name="directory">Its directory, which is created.</param>
-    /// <param name="options">How much memory it may take.</param>
-    /// <exception cref="InvalidOperationException">There is something in the directory.</exception>
-    /// <exception cref="EntriesFailedException">The disk refused.</exception>
+    /// <param name="options">The memory limits.</param>
+    /// <exception cref="InvalidOperationException">The directory is not empty.</exception>
+    /// <exception cref="EntriesFailedException">A disk operation failed.</exception>
     public static EntryStore Create(string directory, EntriesOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -69,17 +69,17 @@ public sealed class EntryStore : IDisposable
         return new EntryStore(directory, Rocks.Open(directory, options, create: true), new AppliedMark(LogPoint.Beginning, false));
     }
 
-    /// <summary>Opens the store in a directory: one that was created there, or a checkpoint.</summary>
+    /// <summary>Opens an existing store or checkpoint.</summary>
     /// <param name="directory">Its directory.</param>
-    /// <param name="options">How much memory it may take, and whether all of it is verified.</param>
-    /// <exception cref="EntriesDamagedException">Something is not as it was written, or not there.</exception>
-    /// <exception cref="EntriesFailedException">The disk refused, or another process has it open.</exception>
+    /// <param name="options">The memory limits, and whether to verify all files.</param>
+    /// <exception cref="EntriesDamagedException">A file is corrupt or missing.</exception>
+    /// <exception cref="EntriesFailedException">A disk operation failed, or another process has it open.</exception>
     public static EntryStore Open(string directory, EntriesOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
         directory = Path.GetFullPath(directory);
         if (!Exists(directory))
-            throw new EntriesDamagedException(directory, "there is nothing in it", null);
+            throw new EntriesDamagedException(directory, "it is missing or empty", null);
         var rocks = Rocks.Open(directory, options, create: false);
         try
         {
@@ -94,12 +94,12 @@ public sealed class EntryStore : IDisposable
         }
     }
 
-    /// <summary>Applies committed records. Those that were applied before are left out.</summary>
-    /// <exception cref="ArgumentException">Records between the last applied one and these are missing.</exception>
-    /// <exception cref="EntriesFailedException">The disk refused; nothing of the group was applied.</exception>
+    /// <summary>Applies committed records, and skips those that were already applied.</summary>
+    /// <exception cref="ArgumentException">There is a gap after the last applied record.</exception>
+    /// <exception cref="EntriesFailedException">A disk operation failed. Nothing was applied.</exception>
     public void Apply(RecordGroup group) => Apply([group]);
 
-    /// <summary>Applies committed records of several groups that follow each other, with one write.</summary>
+    /// <summary>Applies several consecutive committed batches with one write.</summary>
     /// <inheritdoc cref="Apply(RecordGroup)"/>
     public void Apply(IReadOnlyCollection<RecordGroup> groups)
     {
@@ -120,11 +120,11 @@ public sealed class EntryStore : IDisposable
             Write(applied);
     }
 
-    /// <summary>Takes in a part of a snapshot, into a store where nothing was applied.</summary>
+    /// <summary>Loads one part of a snapshot into a store that has applied no records.</summary>
     /// <param name="records">Put records, as in <see cref="EntryChunk.Records"/>.</param>
-    /// <exception cref="ArgumentException">They are no put records; the message says what is wrong. Nothing was taken in.</exception>
+    /// <exception cref="ArgumentException">The bytes are not valid put records. Nothing was loaded.</exception>
     /// <exception cref="InvalidOperationException">Records were applied already.</exception>
-    /// <exception cref="EntriesFailedException">The disk refused.</exception>
+    /// <exception cref="EntriesFailedException">A disk operation failed.</exception>
     public void Load(ReadOnlyMemory<byte> records)
     {
         CheckLoading();
@@ -133,10 +133,10 @@ public sealed class EntryStore : IDisposable
         Write(null);
     }
 
-    /// <summary>Ends the loading of a snapshot, and returns when all of it is on the disk.</summary>
-    /// <param name="applied">The last record that the snapshot holds.</param>
+    /// <summary>Completes the loading of a snapshot and flushes it to disk.</summary>
+    /// <param name="applied">The last record that the snapshot includes.</param>
     /// <exception cref="InvalidOperationException">Records were applied already.</exception>
-    /// <exception cref="EntriesFailedException">The disk refused.</exception>
+    /// <exception cref="EntriesFailedException">A disk operation failed.</exception>
     public void FinishLoad(LogPoint applied)
     {
         CheckLoading();
@@ -145,8 +145,8 @@ public sealed class EntryStore : IDisposable
         Flush();
     }
 
-    /// <summary>What a key has, whole and committed; <see langword="null"/> when there is nothing.</summary>
-    /// <exception cref="EntriesDamagedException">It cannot be read as it was written.</exception>
+    /// <summary>Returns the committed entry of a key, or <see langword="null"/>.</summary>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     /// <exception cref="ObjectDisposedException">The store is closed.</exception>
     public Entry? Get(ReadOnlySpan<byte> key)
     {
@@ -166,24 +166,25 @@ public sealed class EntryStore : IDisposable
         }
     }
 
-    /// <summary>Lists keys, in the order of their bytes.</summary>
-    /// <param name="prefix">What they begin with; nothing for all.</param>
-    /// <param name="after">The key to begin behind, itself left out; nothing to begin with the first.</param>
-    /// <param name="limit">Most keys.</param>
-    /// <param name="maxBytes">Most bytes of keys; the first is listed whatever its length.</param>
-    /// <param name="now">Milliseconds since 1970 (UTC): entries that have ended by then are left out.</param>
-    /// <exception cref="EntriesDamagedException">They cannot be read as they were written.</exception>
+    /// <summary>Lists keys in byte order.</summary>
+    /// <param name="prefix">The key prefix; empty for all keys.</param>
+    /// <param name="after">The key to start after; empty to start with the first.</param>
+    /// <param name="limit">Maximum number of keys.</param>
+    /// <param name="maxBytes">Maximum total bytes of the keys. The first key is always listed.</param>
+    /// <param name="now">Unix milliseconds. Entries that have expired by then are skipped.</param>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     /// <exception cref="ObjectDisposedException">The store is closed.</exception>
     public EntryPage List(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, int maxBytes, long now) =>
         List(prefix, after, limit, maxBytes, (_, expiry) => expiry <= now);
 
-    /// <summary>Lists keys, in the order of their bytes.</summary>
-    /// <param name="prefix">What they begin with; nothing for all.</param>
-    /// <param name="after">The key to begin behind, itself left out; nothing to begin with the first.</param>
-    /// <param name="limit">Most keys.</param>
-    /// <param name="maxBytes">Most bytes of keys; the first is listed whatever its length.</param>
-    /// <param name="isOver">Whether an entry is left out, by its version and when it ends; not asked of those that do not end.</param>
-    /// <exception cref="EntriesDamagedException">They cannot be read as they were written.</exception>
+    /// <summary>Lists keys in byte order.</summary>
+    /// <param name="prefix">The key prefix; empty for all keys.</param>
+    /// <param name="after">The key to start after; empty to start with the first.</param>
+    /// <param name="limit">Maximum number of keys.</param>
+    /// <param name="maxBytes">Maximum total bytes of the keys. The first key is always listed.</param>
+    /// <param name="isOver">Whether to skip an entry, given its version and expiry. Not called for entries without an
+    /// expiry.</param>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     /// <exception cref="ObjectDisposedException">The store is closed.</exception>
     public EntryPage List(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, int maxBytes, Func<LogPoint, long, bool> isOver)
     {
@@ -192,32 +193,34 @@ public sealed class EntryStore : IDisposable
         return EntryListing.List(cursor, prefix, after, limit, maxBytes, isOver);
     }
 
-    /// <summary>The entries that have ended, the longest ended first. They are there until records remove them.</summary>
-    /// <param name="until">Milliseconds since 1970 (UTC).</param>
-    /// <param name="limit">Most entries.</param>
-    /// <param name="after">The entry to begin behind, or one without a key for those that end from a time on; <see langword="null"/> for all.</param>
-    /// <exception cref="EntriesDamagedException">They cannot be read as they were written.</exception>
+    /// <summary>Lists expired entries, oldest expiry first. They stay until records remove them.</summary>
+    /// <param name="until">The latest expiry to include, in Unix milliseconds.</param>
+    /// <param name="limit">Maximum number of entries.</param>
+    /// <param name="after">The entry to start after, or one without a key to start at its expiry; null for all.</param>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     public IReadOnlyList<EntryName> Expired(long until, int limit, EntryName? after = null)
     {
         using var cursor = new EntryCursor(_rocks);
         return EntryListing.Expired(cursor, _rocks, until, limit, after);
     }
 
-    /// <summary>When the next entry ends, in milliseconds since 1970 (UTC); <see langword="null"/> when none does.</summary>
-    /// <exception cref="EntriesDamagedException">It cannot be read as it was written.</exception>
+    /// <summary>Returns the earliest expiry in Unix milliseconds; <see langword="null"/> if no entry expires.</summary>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     public long? NextExpiry()
     {
         using var cursor = new EntryCursor(_rocks);
         return EntryListing.NextExpiry(cursor);
     }
 
-    /// <summary>A view of the entries as they are between two groups. The caller disposes of it soon: it keeps what is replaced on the disk.</summary>
+    /// <summary>
+    /// Opens a snapshot at a batch boundary. Dispose of it promptly, because it keeps overwritten entries on disk.
+    /// </summary>
     /// <exception cref="ObjectDisposedException">The store is closed.</exception>
     public EntriesView OpenView() => new(_directory, _rocks);
 
-    /// <summary>Brings what was applied to the disk.</summary>
-    /// <returns>The last record that is on it.</returns>
-    /// <exception cref="EntriesFailedException">The disk refused.</exception>
+    /// <summary>Flushes the applied records to disk.</summary>
+    /// <returns>The last flushed record.</returns>
+    /// <exception cref="EntriesFailedException">A disk operation failed.</exception>
     public LogPoint Flush()
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -227,10 +230,10 @@ public sealed class EntryStore : IDisposable
     }
 
     /// <summary>
-    /// Writes a copy of the store as it is to another directory of the same file system, fast, since files that do not change are shared.
+    /// Copies the store to another directory on the same file system. This is fast, because immutable files are shared.
     /// </summary>
-    /// <param name="target">The directory, which must not be there.</param>
-    /// <exception cref="EntriesFailedException">The disk refused, or it is there.</exception>
+    /// <param name="target">The directory, which must not exist.</param>
+    /// <exception cref="EntriesFailedException">A disk operation failed, or the directory exists.</exception>
     public void Checkpoint(string target)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -239,8 +242,8 @@ public sealed class EntryStore : IDisposable
     }
 
     /// <summary>Reads every file and compares checksums.</summary>
-    /// <exception cref="EntriesDamagedException">One is not as it was written.</exception>
-    /// <exception cref="EntriesFailedException">The disk refused.</exception>
+    /// <exception cref="EntriesDamagedException">A file is corrupt.</exception>
+    /// <exception cref="EntriesFailedException">A disk operation failed.</exception>
     /// <exception cref="ObjectDisposedException">The store is closed.</exception>
     public void Verify()
     {
@@ -255,7 +258,7 @@ public sealed class EntryStore : IDisposable
         }
     }
 
-    /// <summary>Closes it. RocksDB brings what was applied to the disk if it can; what it cannot is applied again from the log.</summary>
+    /// <summary>Closes the store. RocksDB flushes what it can, and the rest is replayed from the log at the next start.</summary>
     public void Dispose()
     {
         if (_isDisposed)
@@ -314,7 +317,7 @@ public sealed class EntryStore : IDisposable
             if (RecordReader.TryRead(ref rest, out var record, out var reason) != RecordStatus.Done)
                 throw new ArgumentException($"not a whole record: {reason ?? "its end is missing"}", nameof(records));
             if (isSnapshot && record.Operation != RecordOperation.Put)
-                throw new ArgumentException($"a snapshot holds put records only; {record.Point} is none", nameof(records));
+                throw new ArgumentException($"a snapshot may hold only put records; {record.Point} is not a put", nameof(records));
             if (record.Point.Sequence > after)
                 _writer.Add(record, records.Slice(start, record.Length));
         }
@@ -327,20 +330,20 @@ public sealed class EntryStore : IDisposable
     }
 }
 
-/// <summary>
-/// How much memory the entries may take: the block cache, plus one and a half times the write buffer, plus a few MB.
-/// </summary>
+/// <summary>Configures the entries. They use the block cache, plus 1.5 times the write buffer, plus a few MB of memory.</summary>
 public sealed record EntriesOptions
 {
-    /// <summary>Bytes of blocks that are kept after they were read, indexes and filters included.</summary>
+    /// <summary>Size of the block cache, including indexes and filters.</summary>
     public long BlockCacheBytes { get; init; } = 32 * 1024 * 1024;
 
-    /// <summary>Bytes that are gathered in memory before they are written as a file. When half as much has come before that is done, applying waits.</summary>
+    /// <summary>
+    /// Bytes buffered before they are flushed to a file. Applying blocks if half as much again arrives during the flush.
+    /// </summary>
     public long WriteBufferBytes { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>Files that are held open at most; others are opened when they are needed.</summary>
+    /// <summary>Maximum number of open files. Others are opened on demand.</summary>
     public int MaxOpenFiles { get; init; } = 256;
 
-    /// <summary>Whether every byte is verified when the entries are opened; without it, damage is found when it is read.</summary>
+    /// <summary>Whether to verify all checksums at opening. Otherwise corruption is found when the data is read.</summary>
     public bool VerifyAtOpen { get; init; } = true;
 }

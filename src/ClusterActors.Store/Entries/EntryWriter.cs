@@ -4,8 +4,8 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Store.Entries;
 
 /// <summary>
-/// Turns records into one batch for RocksDB, the index of expiries kept in step. Of each key only the last record counts, and keys are written in their
-/// order: the place of one is found near that of the one before it. For one thread.
+/// Turns records into one RocksDB batch and maintains the expiry index. It writes only the last record of each key, in key
+/// order, so that each insert is close to the previous one. Not thread-safe.
 /// </summary>
 internal sealed class EntryWriter(Rocks rocks) : IDisposable
 {
@@ -26,9 +26,7 @@ internal sealed class EntryWriter(Rocks rocks) : IDisposable
     /// <summary>Number of removals that were added since the store was opened.</summary>
     public long Removals { get; private set; }
 
-    /// <summary>Adds a record.</summary>
-    /// <param name="record">It.</param>
-    /// <param name="bytes">Its bytes, which are not changed before <see cref="Clear"/>.</param>
+    /// <summary>Adds a record. Its bytes must not change before <see cref="Clear"/>.</summary>
     public void Add(in LogRecord record, ReadOnlyMemory<byte> bytes)
     {
         if (record.Operation == RecordOperation.Remove)
@@ -37,9 +35,7 @@ internal sealed class EntryWriter(Rocks rocks) : IDisposable
             _changes.Add(new Change(bytes, record.Key.Length, record.Point.Sequence));
     }
 
-    /// <summary>Writes what was added, and the mark with it.</summary>
-    /// <param name="applied">The last record that was applied then; <see langword="null"/>: none was.</param>
-    /// <returns>The mark.</returns>
+    /// <summary>Writes the added records together with the applied mark, if one is given, and returns that mark.</summary>
     public AppliedMark? Write(LogPoint? applied)
     {
         _changes.Sort();

@@ -5,8 +5,9 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Store.Entries;
 
 /// <summary>
-/// A RocksDB that is closed when its owner and everyone who reads in it have left: a call into one that is closed would end the process. The options it is used
-/// with live as long. What RocksDB says comes out as <see cref="EntriesDamagedException"/>, <see cref="EntriesFailedException"/> or <see cref="NewerFormatException"/>.
+/// A reference-counted RocksDB handle and its options. It closes after the last user has left, because a call into a closed
+/// database crashes the process. Errors become <see cref="EntriesDamagedException"/>, <see cref="EntriesFailedException"/>
+/// or <see cref="NewerFormatException"/>.
 /// </summary>
 internal sealed partial class Rocks
 {
@@ -34,14 +35,11 @@ internal sealed partial class Rocks
         RocksApi.DisableLog(_write, 1);
         RocksApi.SetWait(_flush, 1);
 
-        // Otherwise a flush under load begins only when a merge has ended, which takes seconds.
+        // Otherwise a flush under load waits for a compaction, which takes seconds.
         RocksApi.SetAllowWriteStall(_flush, 1);
     }
 
-    /// <summary>Opens the database in a directory.</summary>
-    /// <param name="directory">The directory.</param>
-    /// <param name="options">How much memory it may take.</param>
-    /// <param name="create">Whether there is none yet.</param>
+    /// <summary>Opens or creates the database in a directory.</summary>
     /// <exception cref="EntriesLibraryException">This system cannot load RocksDB.</exception>
     public static Rocks Open(string directory, EntriesOptions options, bool create)
     {
@@ -67,8 +65,8 @@ internal sealed partial class Rocks
         }
     }
 
-    /// <summary>Keeps it open until <see cref="Leave"/>.</summary>
-    /// <exception cref="ObjectDisposedException">It is closed to those who come.</exception>
+    /// <summary>Keeps the database open until <see cref="Leave"/>.</summary>
+    /// <exception cref="ObjectDisposedException"><see cref="Close"/> was called.</exception>
     public void Enter()
     {
         int users;
@@ -80,14 +78,14 @@ internal sealed partial class Rocks
         while (Interlocked.CompareExchange(ref _users, users + 1, users) != users);
     }
 
-    /// <summary>Closes it to all who come, and leaves.</summary>
+    /// <summary>Refuses new users and releases the initial reference.</summary>
     public void Close()
     {
         Interlocked.Or(ref _users, Closed);
         Leave();
     }
 
-    /// <summary>After it was closed, the last who leaves lets go of it.</summary>
+    /// <summary>Releases a reference. After <see cref="Close"/>, the last one frees the database.</summary>
     public void Leave()
     {
         if (Interlocked.Decrement(ref _users) != Closed)
@@ -99,9 +97,7 @@ internal sealed partial class Rocks
         RocksApi.DestroyFlushOptions(_flush);
     }
 
-    /// <summary>The stored bytes of a key; <see langword="null"/> when it is not there.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="readOptions">How to read; 0 for what is there now.</param>
+    /// <summary>Returns the stored bytes of a key, or <see langword="null"/>. Read options of 0 read the current data.</summary>
     public unsafe byte[]? Get(ReadOnlySpan<byte> key, nint readOptions = 0)
     {
         nint error = 0;
@@ -120,7 +116,7 @@ internal sealed partial class Rocks
         }
     }
 
-    /// <summary>Writes a batch as a whole.</summary>
+    /// <summary>Writes a batch atomically.</summary>
     public void Write(nint batch)
     {
         nint error = 0;
@@ -128,7 +124,7 @@ internal sealed partial class Rocks
         Check("write", _directory, error);
     }
 
-    /// <summary>Brings what was written to the disk.</summary>
+    /// <summary>Flushes the write buffers to disk.</summary>
     public void Flush()
     {
         nint error = 0;
@@ -193,8 +189,7 @@ internal sealed partial class Rocks
         }
     }
 
-    /// <summary>Keeps what is there now readable, until <see cref="Release"/>.</summary>
-    /// <returns>The snapshot, and options to read it with.</returns>
+    /// <summary>Creates a snapshot and its read options. Both are valid until <see cref="Release"/>.</summary>
     public (nint Snapshot, nint ReadOptions) CreateSnapshot()
     {
         var (snapshot, options) = (RocksApi.CreateSnapshot(_database), RocksApi.CreateReadOptions());
@@ -203,18 +198,16 @@ internal sealed partial class Rocks
         return (snapshot, options);
     }
 
-    /// <summary>Lets go of a snapshot.</summary>
     public void Release(nint snapshot, nint readOptions)
     {
         RocksApi.ReleaseSnapshot(_database, snapshot);
         RocksApi.DestroyReadOptions(readOptions);
     }
 
-    /// <summary>Creates an iterator, which the caller destroys.</summary>
-    /// <param name="readOptions">How to read; 0 for what is there now.</param>
+    /// <summary>Creates an iterator, which the caller destroys. Read options of 0 read the current data.</summary>
     public nint Iterate(nint readOptions) => RocksApi.CreateIterator(_database, readOptions == 0 ? _read : readOptions);
 
-    /// <summary>Whether an iterator is at an entry. One that met damage is not, and would pass for one that is at its end.</summary>
+    /// <summary>Whether an iterator is at an entry. Throws on corruption, which would otherwise look like the end.</summary>
     public bool IsValid(nint iterator)
     {
         if (RocksApi.IsValid(iterator) != 0)
@@ -225,7 +218,7 @@ internal sealed partial class Rocks
         return false;
     }
 
-    /// <summary>What RocksDB said, as the exception that tells what to do.</summary>
+    /// <summary>Maps a RocksDB error message to an exception.</summary>
     internal static Exception Translate(string operation, string directory, string message)
     {
         var file = FileName().Match(message);
@@ -259,17 +252,17 @@ internal sealed partial class Rocks
         "paranoid_checks=true",
         "compression=kLZ4Compression",
 
-        // In parts that fit into the cache of a processor, where the place of a key is found in two thirds of the time.
+        // Small memtables fit in the CPU cache, where an insert takes two thirds of the time.
         $"write_buffer_size={options.WriteBufferBytes / BufferParts}",
         $"min_write_buffer_number_to_merge={BufferParts}",
         $"max_write_buffer_number={BufferParts * 3 / 2}",
 
-        // Each merge of the newest files rewrites much of the level below: a quarter as many merges are worth some more filters to look at.
+        // Each level 0 compaction rewrites much of the next level. A quarter as many compactions are worth more filter checks.
         "level0_file_num_compaction_trigger=16",
         "level0_slowdown_writes_trigger=32",
         "level0_stop_writes_trigger=48",
 
-        // That level stays in proportion to them, so that a merge takes no longer in a large store than in a small one.
+        // Sized in proportion to level 0, so that a compaction takes no longer in a large store than in a small one.
         $"max_bytes_for_level_base={options.WriteBufferBytes * 8}",
         $"target_file_size_base={options.WriteBufferBytes}",
         "target_file_size_multiplier=2",
@@ -279,16 +272,17 @@ internal sealed partial class Rocks
         "keep_log_file_num=2",
         "stats_dump_period_sec=0",
 
-        // In parts, since a whole index or filter is larger than a shard of the cache: it would be read again for every key.
+        // Partitioned, because a whole index or filter exceeds a cache shard and would be read again for every key.
         $$"""block_based_table_factory={block_cache={{options.BlockCacheBytes}};index_type=kTwoLevelIndexSearch;cache_index_and_filter_blocks=true""",
         "filter_policy=bloomfilter:10:false;partition_filters=true;pin_top_level_index_and_filter=true}",
     ]);
 
-    // The first one named is the one that was read.
+    // The first file name in a message is the file that was read.
     [GeneratedRegex(@"\d+\.sst|MANIFEST-\d+|CURRENT")]
     private static partial Regex FileName();
 
-    // How RocksDB says that a file is from its future: as "Corruption" too. The version stands in the last bytes of a file; what no version will be for long is damage.
+    // RocksDB also reports files from newer versions as "Corruption". The version is in a file's last bytes, so an
+    // implausibly high one means damage.
     [GeneratedRegex(@"newer version of RocksDB|future (version|feature)|unsupported format_version \d{1,2}\b|Unrecognized feature|Forward incompatible|custom field not supported")]
     private static partial Regex Newer();
 }

@@ -3,10 +3,12 @@ using System.Runtime.InteropServices;
 namespace ClusterActors.Store.Entries;
 
 /// <summary>
-/// The functions of RocksDB that the entries need (rocksdb/c.h), and nothing around them: what one creates lives until another destroys it, and the garbage
-/// collector has no part in that.
+/// Raw bindings for the RocksDB functions that the entries need (rocksdb/c.h). The caller must destroy every handle; the
+/// garbage collector does not.
 /// </summary>
-/// <remarks>An error is a text that <see cref="Free"/> frees; it must be 0 before a call, since RocksDB frees what stands there.</remarks>
+/// <remarks>
+/// Free an error string with <see cref="Free"/>. The error pointer must be 0 before a call, because RocksDB frees it.
+/// </remarks>
 internal static partial class RocksApi
 {
     private const string Library = RocksLibrary.Name;
@@ -147,12 +149,10 @@ internal static partial class RocksApi
     public static partial void ReadOptions(nint defaults, string text, nint options, ref nint error);
 }
 
-/// <summary>
-/// Finds the native library of RocksDB: the one that came with the program, by its full path. A file of that name in the current directory is never looked at.
-/// </summary>
+/// <summary>Loads the program's native RocksDB library by its full path. It never searches the current directory.</summary>
 internal static class RocksLibrary
 {
-    /// <summary>How <see cref="RocksApi"/> names it.</summary>
+    /// <summary>The library name that <see cref="RocksApi"/> imports.</summary>
     public const string Name = "rocksdb";
 
     private static readonly Lazy<nint> Loaded = new(() => Load(Places()));
@@ -160,24 +160,24 @@ internal static class RocksLibrary
     static RocksLibrary() =>
         NativeLibrary.SetDllImportResolver(typeof(RocksLibrary).Assembly, (name, _, _) => name == Name ? Loaded.Value : 0);
 
-    /// <summary>Its names as a file, the likely one first: for musl (Alpine) there is another one than for glibc.</summary>
+    /// <summary>Candidate file names, most likely first. musl (Alpine) and glibc need different files.</summary>
     private static string[] FileNames =>
         OperatingSystem.IsWindows() ? ["rocksdb.dll"]
         : OperatingSystem.IsMacOS() ? ["librocksdb.dylib"]
         : RuntimeInformation.RuntimeIdentifier.Contains("musl", StringComparison.Ordinal) ? ["librocksdb-musl.so", "librocksdb.so"]
         : ["librocksdb.so", "librocksdb-musl.so"];
 
-    /// <summary>This kind of system, as packages call it: <c>linux-x64</c>.</summary>
+    /// <summary>The runtime identifier that packages use, such as <c>linux-x64</c>.</summary>
     private static string System =>
         (OperatingSystem.IsWindows() ? "win" : OperatingSystem.IsMacOS() ? "osx" : "linux") + $"-{RuntimeInformation.ProcessArchitecture}".ToLowerInvariant();
 
-    /// <summary>Loads it, unless it is loaded.</summary>
-    /// <exception cref="EntriesLibraryException">It is missing, or this system cannot load it.</exception>
+    /// <summary>Loads the library once.</summary>
+    /// <exception cref="EntriesLibraryException">The library is missing or cannot be loaded.</exception>
     public static void Check() => _ = Loaded.Value;
 
-    /// <summary>Loads the first library that this system takes.</summary>
-    /// <param name="places">Whole paths of files, of which some are there.</param>
-    /// <exception cref="EntriesLibraryException">None is there, or this system takes none; the message says why not the first one.</exception>
+    /// <summary>Loads the first usable library.</summary>
+    /// <param name="places">Full paths to try.</param>
+    /// <exception cref="EntriesLibraryException">None can be loaded. The message reports the first failure.</exception>
     internal static nint Load(IEnumerable<string> places)
     {
         string? reason = null;
@@ -194,10 +194,12 @@ internal static class RocksLibrary
         }
 
         return InSystem() is var found and not 0 ? found : throw new EntriesLibraryException(
-            reason ?? $"RocksDB, which keeps business data, is missing: there is no {FileNames[0]} for {System} beside the program; build or publish it for this system");
+            reason ?? $"RocksDB, which the local store needs, is missing: there is no {FileNames[0]} for {System} beside the program; build or publish it for this system");
     }
 
-    /// <summary>Where the program has it: the runtime knows the directories of native libraries; a program that is copied together has it beside its assemblies.</summary>
+    /// <summary>
+    /// Returns paths in the runtime's native search directories, and beside the assemblies for a copied deployment.
+    /// </summary>
     private static IEnumerable<string> Places()
     {
         var known = (AppContext.GetData("NATIVE_DLL_SEARCH_DIRECTORIES") as string)?.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries) ?? [];
@@ -207,7 +209,7 @@ internal static class RocksLibrary
         return from name in FileNames from directory in directories select Path.Combine(directory, name);
     }
 
-    /// <summary>The library that the system has installed, for kinds of systems that the package does not know; 0 when there is none.</summary>
+    /// <summary>Loads the system's library, for platforms that the package does not cover. Returns 0 if there is none.</summary>
     private static nint InSystem()
     {
         var name = OperatingSystem.IsMacOS() ? "/opt/homebrew/lib/librocksdb.dylib" : "librocksdb.so";
@@ -216,10 +218,10 @@ internal static class RocksLibrary
 
     private static string WhyNot(string path, string message)
     {
-        // .NET gives advice first, and then what the system said.
+        // .NET's message starts with advice and ends with the loader's error.
         var reason = message.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)[^1];
         return reason.Contains("GLIBC_", StringComparison.Ordinal)
-            ? $"RocksDB, which keeps business data, needs glibc 2.34 or newer, and this system has an older one: {reason}"
-            : $"RocksDB, which keeps business data, cannot be loaded from {path}: {reason}";
+            ? $"RocksDB, which the local store needs, requires glibc 2.34 or newer, but this system has an older one: {reason}"
+            : $"RocksDB, which the local store needs, cannot be loaded from {path}: {reason}";
     }
 }

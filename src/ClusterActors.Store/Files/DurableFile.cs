@@ -3,45 +3,48 @@ using System.Runtime.InteropServices;
 namespace ClusterActors.Store.Files;
 
 /// <summary>
-/// A small file that is always replaced as a whole: a crash at any moment leaves the old one or the new one, never a part. One writer
-/// at a time; every method blocks on the disk.
+/// A small file that is replaced atomically: a crash leaves either the old or the new content. One writer at a time; every
+/// method blocks on the disk.
 /// </summary>
-/// <param name="path">The file, absolute. Its directory is created with the first write.</param>
-/// <param name="maxBytes">The longest one that is read.</param>
+/// <param name="path">The absolute path. The first write creates its directory.</param>
+/// <param name="maxBytes">The maximum size to read.</param>
 public sealed class DurableFile(string path, int maxBytes)
 {
     private readonly string _directory = Path.GetDirectoryName(path)!;
 
-    /// <summary>The file.</summary>
+    /// <summary>The path of the file.</summary>
     public string FilePath { get; } = path;
 
-    /// <summary>Reads it; <see langword="null"/> when there is none.</summary>
-    /// <exception cref="IOException">It cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be read, or is a directory.</exception>
-    /// <exception cref="InvalidDataException">It is too long; the message says how long it may be.</exception>
+    /// <summary>Reads the file. Returns <see langword="null"/> if it does not exist.</summary>
+    /// <exception cref="IOException">The read failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied, or the path is a directory.</exception>
+    /// <exception cref="InvalidDataException">The file exceeds the maximum size.</exception>
     public byte[]? Read()
     {
         if (!File.Exists(FilePath) && !Directory.Exists(FilePath))
             return null;
         using var file = new FileStream(FilePath, FileMode.Open, FileAccess.Read);
         if (file.Length > maxBytes)
-            throw new InvalidDataException($"it has {file.Length} bytes; allowed are {maxBytes}");
+            throw new InvalidDataException($"it has {file.Length} bytes; the maximum is {maxBytes}");
         var bytes = new byte[file.Length];
         file.ReadExactly(bytes);
         return bytes;
     }
 
-    /// <summary>Makes sure that the file that is there now is there after a power cut: whoever put it there may have been ended too early.</summary>
-    /// <exception cref="IOException">Its directory could not be written to the disk.</exception>
+    /// <summary>
+    /// Makes the existing file survive a power failure, in case its writer stopped before syncing the directory.
+    /// </summary>
+    /// <exception cref="IOException">The directory could not be synced.</exception>
     public void Settle()
     {
         if (File.Exists(FilePath))
             DirectorySync.Sync(_directory);
     }
 
-    /// <summary>Replaces it, and returns when the new one is on the disk.</summary>
-    /// <exception cref="IOException">It could not be written. What <see cref="Read"/> gives after <see cref="Settle"/> holds.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be written there.</exception>
+    /// <summary>Replaces the file durably.</summary>
+    /// <exception cref="IOException">The write failed. Call <see cref="Settle"/> and <see cref="Read"/> to see which content
+    /// remains.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public void Write(ReadOnlySpan<byte> bytes)
     {
         DirectorySync.Create(_directory);
@@ -56,10 +59,10 @@ public sealed class DurableFile(string path, int maxBytes)
         DirectorySync.Sync(_directory);
     }
 
-    /// <summary>Moves it out of the way, to the first free <c>.damaged-1</c>, <c>.damaged-2</c>, ... beside it.</summary>
-    /// <returns>Where it is now.</returns>
-    /// <exception cref="IOException">It could not be moved, or there is none.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be moved.</exception>
+    /// <summary>Renames the file with the first free suffix of <c>.damaged-1</c>, <c>.damaged-2</c>, ...</summary>
+    /// <returns>The new path.</returns>
+    /// <exception cref="IOException">The move failed, or the path does not exist.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public string SetAside()
     {
         var number = 1;
@@ -73,30 +76,30 @@ public sealed class DurableFile(string path, int maxBytes)
 }
 
 /// <summary>
-/// Puts a directory in its place when it is complete, and takes it away as a whole, so that a crash at any moment leaves all of it there or nothing. What is
-/// made and unmade stands beside it, under names with a <c>~</c>, which no node id has.
+/// Installs and removes directories atomically, so that a crash leaves all of a directory or none. Temporary directories are
+/// siblings whose names contain <c>~</c>, which no node id does.
 /// </summary>
 public static class DirectoryMove
 {
-    /// <summary>The name under which a directory is made until it is complete. What is left there by a crash means nothing.</summary>
+    /// <summary>Returns the path at which a directory is built. Leftovers there after a crash can be discarded.</summary>
     public static string UnfinishedOf(string path) => path + "~new";
 
-    /// <summary>Clears up what a crash has left. To be called before anything is looked for at the path.</summary>
-    /// <exception cref="IOException">It could not be removed.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be removed.</exception>
+    /// <summary>Cleans up after a crash. Call it before accessing the path.</summary>
+    /// <exception cref="IOException">The deletion failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static void Discard(string path)
     {
-        // The new one was not in its place yet, and the old one not any more.
+        // A crash between the two renames of Finish: restore the old directory.
         if (!Directory.Exists(path) && Directory.Exists(ReplacedOf(path)))
             Directory.Move(ReplacedOf(path), path);
         foreach (var left in new[] { UnfinishedOf(path), ReplacedOf(path), RemovedOf(path) }.Where(Directory.Exists))
             Directory.Delete(left, recursive: true);
     }
 
-    /// <summary>Moves a directory that is complete and on the disk to its place, instead of whatever is there, and returns when that is on the disk.</summary>
-    /// <param name="path">Its place; it stands at <see cref="UnfinishedOf"/> that.</param>
-    /// <exception cref="IOException">It could not be moved.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be moved.</exception>
+    /// <summary>Durably moves a complete, synced directory into place, and replaces any existing one.</summary>
+    /// <param name="path">The target. The source is its <see cref="UnfinishedOf"/> path.</param>
+    /// <exception cref="IOException">The move failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static void Finish(string path)
     {
         if (Directory.Exists(path))
@@ -107,9 +110,9 @@ public static class DirectoryMove
             Directory.Delete(ReplacedOf(path), recursive: true);
     }
 
-    /// <summary>Deletes a directory, if there is one: never a part of it alone.</summary>
-    /// <exception cref="IOException">It could not be removed.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be removed.</exception>
+    /// <summary>Deletes a directory atomically, if it exists.</summary>
+    /// <exception cref="IOException">The deletion failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static void Remove(string path)
     {
         if (!Directory.Exists(path))
@@ -119,10 +122,10 @@ public static class DirectoryMove
         Directory.Delete(RemovedOf(path), recursive: true);
     }
 
-    /// <summary>Moves a directory out of the way, to the first free <c>~damaged-1</c>, <c>~damaged-2</c>, ... beside it.</summary>
-    /// <returns>Where it is now.</returns>
-    /// <exception cref="IOException">It could not be moved, or there is none.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be moved.</exception>
+    /// <summary>Renames a directory with the first free suffix of <c>~damaged-1</c>, <c>~damaged-2</c>, ...</summary>
+    /// <returns>The new path.</returns>
+    /// <exception cref="IOException">The move failed, or the path does not exist.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static string SetAside(string path)
     {
         var number = 1;
@@ -139,13 +142,13 @@ public static class DirectoryMove
     private static string RemovedOf(string path) => path + "~removed";
 }
 
-/// <summary>Makes the names in a directory durable: a file that was created, renamed or deleted is so only once its directory is synced.</summary>
+/// <summary>Syncs directories. Creating, renaming or deleting a file is durable only after its directory is synced.</summary>
 internal static partial class DirectorySync
 {
     private const int OpenReadOnly = 0;
 
-    /// <summary>Returns when the names in the directory are on the disk. Windows does that by itself and offers no such call.</summary>
-    /// <exception cref="IOException">They could not be written.</exception>
+    /// <summary>Syncs a directory. Does nothing on Windows, which needs and offers no such call.</summary>
+    /// <exception cref="IOException">The sync failed.</exception>
     public static void Sync(string path)
     {
         if (OperatingSystem.IsWindows())
@@ -157,15 +160,15 @@ internal static partial class DirectorySync
         var error = Marshal.GetLastPInvokeError();
         _ = CloseFile(descriptor);
         if (failed)
-            throw new IOException($"cannot write the directory {path} to its disk (error {error})");
+            throw new IOException($"cannot sync the directory {path} to disk (error {error})");
     }
 
-    /// <summary>Creates a directory with those above it that are missing, and returns when their names are on the disk.</summary>
-    /// <exception cref="IOException">It could not be created, or not be made durable.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be created.</exception>
+    /// <summary>Durably creates a directory and any missing parents.</summary>
+    /// <exception cref="IOException">Creating or syncing failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static void Create(string path)
     {
-        // The one above always: an earlier attempt may have been ended between the two.
+        // Always sync the parent: an earlier attempt may have stopped between creating and syncing.
         List<string> changed = [];
         string? directory = path;
         do

@@ -3,18 +3,18 @@ using Microsoft.Win32.SafeHandles;
 namespace ClusterActors.Store.Files;
 
 /// <summary>
-/// Creates what the program writes, so that only the user it runs as can read it: directories with mode 0700, files with 0600. What is there already keeps
-/// its mode, since an operator may have opened it on purpose. Windows decides by the directory above, and is left alone.
+/// Creates directories (mode 0700) and files (0600) that only the current user can read. Existing directories keep their
+/// mode, because an operator may have changed it on purpose. On Windows, permissions are inherited from the parent.
 /// </summary>
 public static class OwnerFiles
 {
     private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const UnixFileMode FileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>Creates a directory with those above it that are missing.</summary>
-    /// <param name="path">The directory; nothing happens where it is there.</param>
-    /// <exception cref="IOException">It could not be created.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be created.</exception>
+    /// <summary>Creates a directory and any missing parents.</summary>
+    /// <param name="path">The directory. Nothing happens if it exists.</param>
+    /// <exception cref="IOException">The creation failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static void CreateDirectory(string path)
     {
         if (OperatingSystem.IsWindows())
@@ -23,18 +23,18 @@ public static class OwnerFiles
             return;
         }
 
-        // One by one: .NET gives the mode to the last one only.
+        // One level at a time, because .NET applies the mode only to the last.
         if (Path.GetDirectoryName(Path.GetFullPath(path)) is { } above && !Directory.Exists(above))
             CreateDirectory(above);
         Directory.CreateDirectory(path, DirectoryMode);
     }
 
-    /// <summary>Creates a file, or empties the one that is there.</summary>
+    /// <summary>Creates a file, or truncates an existing one.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="access">What the caller does with it.</param>
-    /// <param name="share">What others may do meanwhile.</param>
-    /// <exception cref="IOException">It could not be created.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be created.</exception>
+    /// <param name="access">The caller's access.</param>
+    /// <param name="share">The access that others may have meanwhile.</param>
+    /// <exception cref="IOException">The creation failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static FileStream Create(string path, FileAccess access, FileShare share)
     {
         var file = new FileStream(path, System.IO.FileMode.Create, access, share);
@@ -42,7 +42,7 @@ public static class OwnerFiles
         return file;
     }
 
-    /// <summary>Takes an empty file from everyone but its owner.</summary>
+    /// <summary>Restricts an empty file to the user that owns it.</summary>
     /// <param name="file">The file, before anything is written to it.</param>
     public static void Restrict(SafeFileHandle file)
     {
@@ -54,11 +54,12 @@ public static class OwnerFiles
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // File systems without modes (FAT, some network shares) refuse, and so does a file that another user made: its directory decides then.
+            // This fails on file systems without modes (FAT, some network shares) and for another user's file. The
+            // directory's mode then applies.
         }
     }
 
-    /// <summary>Whether other users of this machine can read a file or list a directory. A container has none, and Windows is not asked.</summary>
+    /// <summary>Whether other users can read a file or list a directory. Always false in a container and on Windows.</summary>
     /// <param name="path">The file or directory.</param>
     public static bool IsOpenToOthers(string path)
     {
@@ -69,7 +70,7 @@ public static class OwnerFiles
             if ((File.GetUnixFileMode(path) & UnixFileMode.OtherRead) == 0)
                 return false;
 
-            // Nobody gets past a directory that is closed to others.
+            // Others cannot reach the path if any parent is closed to them.
             for (var directory = Path.GetDirectoryName(Path.GetFullPath(path)); directory is not null; directory = Path.GetDirectoryName(directory))
             {
                 if ((File.GetUnixFileMode(directory) & UnixFileMode.OtherExecute) == 0)

@@ -5,8 +5,9 @@ using System.Text.Json;
 namespace ClusterActors.Store.Files;
 
 /// <summary>
-/// The form of a small file that must not be believed when it is damaged: one JSON object with <c>format</c>, what is kept, and last the <c>sha256</c> of the
-/// same object with an empty <c>sha256</c>. A file is whole when it is, to the byte, what would be written for what it says.
+/// A checksummed format for small files: one JSON object with <c>format</c>, the content, and finally <c>sha256</c>, the
+/// hash of the same object with an empty <c>sha256</c>. A file is valid only if writing its content again gives identical
+/// bytes.
 /// </summary>
 public static class SealedJson
 {
@@ -16,18 +17,18 @@ public static class SealedJson
 
     private static readonly JsonWriterOptions Options = new() { Indented = true, NewLine = "\n" };
 
-    /// <summary>Gives the bytes of a file.</summary>
-    /// <param name="writeMembers">Writes what is kept, as members of the object.</param>
+    /// <summary>Serializes a file.</summary>
+    /// <param name="writeMembers">Writes the content as members of the object.</param>
     public static byte[] Write(Action<Utf8JsonWriter> writeMembers)
     {
         ArgumentNullException.ThrowIfNull(writeMembers);
         return Write(writeMembers, Convert.ToHexStringLower(SHA256.HashData(Write(writeMembers, ""))));
     }
 
-    /// <summary>Looks what is in a file, strictly.</summary>
+    /// <summary>Reads and validates a file.</summary>
     /// <param name="file">The file.</param>
-    /// <param name="read">Reads what is kept; fails with <see cref="FormatException"/>.</param>
-    /// <param name="write">Writes the whole file again.</param>
+    /// <param name="read">Parses the content, or throws <see cref="FormatException"/>.</param>
+    /// <param name="write">Serializes the whole file again.</param>
     public static Stored<T> Load<T>(DurableFile file, Func<JsonElement, T> read, Func<T, byte[]> write)
         where T : class
     {
@@ -43,29 +44,29 @@ public static class SealedJson
             var format = FormatOf(document.RootElement);
             if (format > Format && IsSealed(bytes))
             {
-                var newer = new NewerFormatException(file.FilePath, $"its {FormatName} is {format}, and this version knows {Format}");
+                var newer = new NewerFormatException(file.FilePath, $"its {FormatName} is {format}, but this version supports {Format}");
                 return new Stored<T>.Damaged(newer.Message, true) { Newer = newer };
             }
 
             if (format != Format)
-                throw new FormatException($"its {FormatName} is {format}, which this version does not know; it knows {Format}");
+                throw new FormatException($"its {FormatName} is {format}, but this version supports {Format}");
             var value = read(document.RootElement);
             return write(value).AsSpan().SequenceEqual(bytes)
                 ? new Stored<T>.Found(value)
-                : new Stored<T>.Damaged($"its {SealName} does not belong to what it says: it was changed, or the disk has damaged it", false);
+                : new Stored<T>.Damaged($"its {SealName} does not match its content: the file was edited or is corrupt", false);
         }
-        catch (JsonException mistake)
+        catch (JsonException error)
         {
-            return new Stored<T>.Damaged($"it is no JSON: line {mistake.LineNumber + 1}, byte {mistake.BytePositionInLine + 1}", false);
+            return new Stored<T>.Damaged($"invalid JSON: line {error.LineNumber + 1}, byte {error.BytePositionInLine + 1}", false);
         }
-        catch (Exception mistake) when (mistake is FormatException or InvalidDataException)
+        catch (Exception error) when (error is FormatException or InvalidDataException)
         {
-            return new Stored<T>.Damaged(mistake.Message, false);
+            return new Stored<T>.Damaged(error.Message, false);
         }
         catch (InvalidOperationException)
         {
-            // How the reader of JSON says that a text is not UTF-8.
-            return new Stored<T>.Damaged("it holds a text that is not UTF-8", false);
+            // The JSON reader throws this for invalid UTF-8.
+            return new Stored<T>.Damaged("it contains a string that is not UTF-8", false);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -75,9 +76,9 @@ public static class SealedJson
 
     private static long FormatOf(JsonElement root) => root.ValueKind == JsonValueKind.Object
         ? root.Whole(FormatName, 0, int.MaxValue)
-        : throw new FormatException("it is no JSON object");
+        : throw new FormatException("it is not a JSON object");
 
-    /// <summary>Whether the seal belongs to what a file says, whatever that means: the seal is its last text.</summary>
+    /// <summary>Verifies the hash without parsing the format. The hash is the file's last string.</summary>
     private static bool IsSealed(ReadOnlySpan<byte> bytes)
     {
         var end = bytes.LastIndexOf((byte)'"');
@@ -103,26 +104,29 @@ public static class SealedJson
     }
 }
 
-/// <summary>Reads the members of a JSON object strictly; what is missing or of the wrong kind is a <see cref="FormatException"/> that names it.</summary>
+/// <summary>
+/// Reads members of a JSON object strictly. A missing or invalid member throws a <see cref="FormatException"/> that names
+/// it.
+/// </summary>
 public static class JsonMembers
 {
-    /// <summary>A whole number.</summary>
+    /// <summary>Reads an integer.</summary>
     /// <param name="element">The object.</param>
     /// <param name="name">Name of the member.</param>
-    /// <param name="min">The smallest it may be.</param>
-    /// <param name="max">The largest it may be.</param>
-    /// <exception cref="FormatException">It is missing, or is none.</exception>
+    /// <param name="min">The minimum value.</param>
+    /// <param name="max">The maximum value.</param>
+    /// <exception cref="FormatException">The member is missing or invalid.</exception>
     public static long Whole(this JsonElement element, string name, long min, long max) =>
         element.Member(name, JsonValueKind.Number).TryGetInt64(out var number) && number >= min && number <= max
             ? number
             : throw new FormatException($"{name} must be a whole number from {min} to {max}");
 
-    /// <summary>A text.</summary>
-    /// <exception cref="FormatException">It is missing, or is none.</exception>
+    /// <summary>Reads a string.</summary>
+    /// <exception cref="FormatException">The member is missing or invalid.</exception>
     public static string Text(this JsonElement element, string name) => element.Member(name, JsonValueKind.String).GetString()!;
 
-    /// <summary>True or false.</summary>
-    /// <exception cref="FormatException">It is missing, or neither.</exception>
+    /// <summary>Reads a boolean.</summary>
+    /// <exception cref="FormatException">The member is missing or invalid.</exception>
     public static bool Flag(this JsonElement element, string name) => element.Find(name).ValueKind switch
     {
         JsonValueKind.True => true,
@@ -130,12 +134,12 @@ public static class JsonMembers
         _ => throw new FormatException($"{name} must be true or false"),
     };
 
-    /// <summary>The elements of a list.</summary>
-    /// <exception cref="FormatException">It is missing, or is none.</exception>
+    /// <summary>Reads the elements of an array.</summary>
+    /// <exception cref="FormatException">The member is missing or invalid.</exception>
     public static IEnumerable<JsonElement> List(this JsonElement element, string name) => element.Member(name, JsonValueKind.Array).EnumerateArray();
 
-    /// <summary>A member that may be <c>null</c>, which is then <see langword="null"/> here too.</summary>
-    /// <exception cref="FormatException">It is missing.</exception>
+    /// <summary>Reads a member. Returns <see langword="null"/> for a JSON <c>null</c>.</summary>
+    /// <exception cref="FormatException">The member is missing.</exception>
     public static JsonElement? OrNull(this JsonElement element, string name) =>
         element.Find(name) is { ValueKind: not JsonValueKind.Null } member ? member : null;
 
@@ -148,8 +152,8 @@ public static class JsonMembers
             : throw new FormatException($"{name} is missing");
 }
 
-/// <summary>What there is in a file.</summary>
-/// <typeparam name="T">What it keeps.</typeparam>
+/// <summary>The result of loading a file.</summary>
+/// <typeparam name="T">The type of its content.</typeparam>
 public abstract record Stored<T>
     where T : class
 {
@@ -160,25 +164,25 @@ public abstract record Stored<T>
     /// <summary>There is no file.</summary>
     public sealed record Missing : Stored<T>;
 
-    /// <summary>There is one, and nothing in it may be believed.</summary>
-    /// <param name="Reason">Why, in words.</param>
-    /// <param name="IsUnreadable">It could not be read at all, and perhaps can be later; otherwise it was read and is wrong.</param>
+    /// <summary>The file exists but cannot be trusted.</summary>
+    /// <param name="Reason">A human-readable reason.</param>
+    /// <param name="IsUnreadable">True if it could not be read, which may be temporary. False if its content is invalid.</param>
     public sealed record Damaged(string Reason, bool IsUnreadable) : Stored<T>
     {
-        /// <summary>Says so where nothing is wrong with it, and a newer version of the program has written it.</summary>
+        /// <summary>Set if the file is intact but was written by a newer version.</summary>
         public NewerFormatException? Newer { get; init; }
     }
 
-    /// <summary>It is whole, and it is on the disk.</summary>
-    /// <param name="Value">What it says.</param>
+    /// <summary>The file is valid and durable.</summary>
+    /// <param name="Value">Its content.</param>
     public sealed record Found(T Value) : Stored<T>;
 }
 
 /// <summary>
-/// A newer version of the program has written a file, in a form that this one does not know. Nothing is damaged, so nothing may be moved away, restored or
-/// written over: the newer version reads it.
+/// A newer version of the program wrote a file in a format that this version does not support. The file is not damaged, so
+/// it must not be moved, restored or overwritten.
 /// </summary>
-/// <param name="path">The file, or the directory when it is not known which.</param>
-/// <param name="reason">What is not known, in words.</param>
+/// <param name="path">The file, or its directory if the file is unknown.</param>
+/// <param name="reason">Describes the unsupported format.</param>
 public sealed class NewerFormatException(string path, string reason)
-    : IOException($"{path} was written by a newer version of this program, and this one is too old to read it; nothing is damaged, start the newer one ({reason})");
+    : IOException($"{path} was written by a newer version of this program, and this version is too old to read it. Nothing is damaged; start the newer version ({reason})");

@@ -3,18 +3,16 @@ using System.Security.Cryptography;
 
 namespace ClusterActors.Store.Log;
 
-/// <summary>The newest segment: the one that is written to.</summary>
+/// <summary>The newest segment, to which the log appends.</summary>
 internal sealed class ActiveSegment : IDisposable
 {
-    /// <summary>What the name of a file ends with until it is whole; such a file is left over from a crash and means nothing.</summary>
+    /// <summary>The suffix of an incomplete file. Such a file can be deleted after a crash.</summary>
     public const string Unfinished = ".new";
 
     private readonly ILogFile _file;
     private readonly long _capacity;
 
-    /// <param name="file">The file, which is disposed of with this.</param>
-    /// <param name="segment">What is in it.</param>
-    /// <param name="durable">The highest mark in it.</param>
+    /// <summary>Takes ownership of the file. <paramref name="durable"/> is its highest durable mark.</summary>
     public ActiveSegment(ILogFile file, Segment segment, long durable)
     {
         _file = file;
@@ -25,17 +23,17 @@ internal sealed class ActiveSegment : IDisposable
 
     public Segment Segment { get; }
 
-    /// <summary>The highest mark in it.</summary>
+    /// <summary>The highest durable mark in the segment.</summary>
     public long Marked { get; private set; }
 
-    /// <summary>Creates a segment, durably and under its name, behind a log that is synced.</summary>
+    /// <summary>Durably creates the next segment of a synced log.</summary>
     /// <param name="disk">The directory.</param>
     /// <param name="before">The last record of the log.</param>
     /// <param name="segmentBytes">The usual size.</param>
-    /// <param name="groupBytes">Bytes that must fit in.</param>
+    /// <param name="groupBytes">The size of the batch that must fit.</param>
     /// <param name="previous">The active segment, which is closed once the new file has its space.</param>
-    /// <exception cref="LogNoRoomException">There is no room for it; nothing has changed.</exception>
-    /// <exception cref="LogFailedException">The disk refused.</exception>
+    /// <exception cref="LogNoRoomException">There is no space for the segment. Nothing has changed.</exception>
+    /// <exception cref="LogFailedException">A disk operation failed.</exception>
     public static ActiveSegment Create(ILogDisk disk, LogPoint before, long segmentBytes, int groupBytes, ActiveSegment? previous = null)
     {
         Span<byte> id = stackalloc byte[16];
@@ -61,16 +59,16 @@ internal sealed class ActiveSegment : IDisposable
         }
     }
 
-    /// <summary>Whether records fit in, and the mark behind them.</summary>
+    /// <summary>Whether records of this size and a following mark fit.</summary>
     public bool Fits(int bytes) => Segment.End + bytes + SegmentMark.Bytes <= _capacity;
 
-    /// <summary>Writes a group that fits; who reads the file finds it after <see cref="Flush"/>.</summary>
+    /// <summary>Appends a batch that fits. Readers of the file see it after <see cref="Flush"/>.</summary>
     public void Write(RecordGroup group)
     {
         var bytes = group.Bytes.Span;
         _file.Append(bytes, Segment.End);
 
-        // The points between the ends are needed for nothing but the place of a record, and that only now and then.
+        // The points inside a batch are needed only for the sparse offset index.
         var sequence = group.First.Sequence;
         var terms = group.Terms;
         var term = 0;
@@ -88,7 +86,7 @@ internal sealed class ActiveSegment : IDisposable
 
     public void Sync() => _file.Sync();
 
-    /// <summary>Writes down what is durable, unless that stands there already; it goes to the disk with what comes next, or at the next flush.</summary>
+    /// <summary>Appends a durable mark if it is higher than the last. It is written with the next batch or flush.</summary>
     public void Mark(long durable)
     {
         if (durable <= Marked || !Fits(0))
@@ -115,11 +113,10 @@ internal sealed class ActiveSegment : IDisposable
     }
 }
 
-/// <summary>What is known of a segment file: where its records are, roughly, and where they end.</summary>
-/// <param name="header">Its header.</param>
+/// <summary>The in-memory index of a segment file: approximate record offsets, and the end of its data.</summary>
 internal sealed class Segment(SegmentHeader header)
 {
-    // A reader skips at most this much to find a record; in return a place costs 16 bytes of memory.
+    // A reader skips at most this many bytes to find a record. Each index entry costs 16 bytes.
     private const int Stride = 64 * 1024;
 
     private readonly List<(long Sequence, long Offset)> _places = [(header.First, SegmentHeader.Bytes)];
@@ -128,7 +125,7 @@ internal sealed class Segment(SegmentHeader header)
 
     public string Name { get; } = header.Name;
 
-    /// <summary>The last record in it, or the one before it.</summary>
+    /// <summary>The last record, or the record before the segment if it is empty.</summary>
     public LogPoint Last { get; private set; } = header.Before;
 
     /// <summary>Where the next item goes.</summary>
@@ -136,7 +133,7 @@ internal sealed class Segment(SegmentHeader header)
 
     public LogSegment View => new(Name, Header.First, Last.Sequence, End);
 
-    /// <summary>Takes note of a record that stands at the end.</summary>
+    /// <summary>Indexes a record at the end of the segment.</summary>
     public void AddRecord(LogPoint point, int bytes)
     {
         if (End - _places[^1].Offset >= Stride)
@@ -145,7 +142,7 @@ internal sealed class Segment(SegmentHeader header)
         End += bytes;
     }
 
-    /// <summary>Takes note of a mark that stands at the end.</summary>
+    /// <summary>Accounts for a mark at the end of the segment.</summary>
     public void AddMark() => End += SegmentMark.Bytes;
 
     /// <summary>An offset where an item begins, at or before the record.</summary>
@@ -165,7 +162,7 @@ internal sealed class Segment(SegmentHeader header)
     }
 }
 
-/// <summary>A file of a log.</summary>
+/// <summary>A segment file of a log.</summary>
 /// <param name="Name">Its name in the directory of the log.</param>
 /// <param name="First">Sequence of the first record that is, or will be, in it.</param>
 /// <param name="Last">Sequence of the last record in it; one less than the first when there is none yet.</param>

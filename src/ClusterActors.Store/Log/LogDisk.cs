@@ -2,8 +2,7 @@ using ClusterActors.Store.Files;
 
 namespace ClusterActors.Store.Log;
 
-/// <summary>A directory of the real disk.</summary>
-/// <param name="path">The directory.</param>
+/// <summary>An <see cref="ILogDisk"/> in a file system directory.</summary>
 internal sealed class LogDisk(string path) : ILogDisk
 {
     private readonly string _directory = Path.GetFullPath(path);
@@ -32,7 +31,8 @@ internal sealed class LogDisk(string path) : ILogDisk
     {
         try
         {
-            // Reserved now, so that a full disk is met here and not in the middle of a group; file systems that cannot do it do not fail.
+            // Preallocate, so that a full disk fails here and not in the middle of a batch. File systems without
+            // preallocation ignore it.
             var handle = File.OpenHandle(PathOf(name), FileMode.Create, FileAccess.ReadWrite, FileShare.Read | FileShare.Delete, FileOptions.None, bytes);
             try
             {
@@ -72,7 +72,7 @@ internal sealed class LogDisk(string path) : ILogDisk
         }
     }
 
-    /// <summary>Whether an exception is how the system says that it cannot.</summary>
+    /// <summary>Whether an exception is a file system error.</summary>
     public static bool IsRefusal(Exception failure) => failure is IOException or UnauthorizedAccessException;
 
     private LogFile Open(string name, FileAccess access)
@@ -100,19 +100,19 @@ internal sealed class LogDisk(string path) : ILogDisk
     }
 }
 
-/// <summary>The directory of a log. Every method throws <see cref="LogFailedException"/>, and nothing else, when the disk refuses.</summary>
+/// <summary>The directory of a log. Every method reports disk errors only as <see cref="LogFailedException"/>.</summary>
 internal interface ILogDisk
 {
-    /// <summary>The whole path of a file, for messages.</summary>
+    /// <summary>Returns the full path of a file, for messages.</summary>
     string PathOf(string name);
 
-    /// <summary>The names of the files that are there; none when there is no directory.</summary>
+    /// <summary>Lists the file names; empty if the directory does not exist.</summary>
     IReadOnlyList<string> Names();
 
-    /// <summary>Creates the directory, durably, unless it is there.</summary>
+    /// <summary>Durably creates the directory if it does not exist.</summary>
     void CreateDirectory();
 
-    /// <summary>Creates a file of that many zeros, whose space is reserved; replaces one of that name.</summary>
+    /// <summary>Creates or replaces a preallocated, zero-filled file.</summary>
     ILogFile Create(string name, long bytes);
 
     /// <summary>Opens an existing file for reading and writing. Windows fails if the file is already open for writing.</summary>
@@ -124,33 +124,32 @@ internal interface ILogDisk
     /// <summary>Renames a file and replaces any file of the new name. Windows fails if the replaced file is open.</summary>
     void Rename(string from, string to);
 
-    /// <summary>Deletes a file.</summary>
     void Delete(string name);
 
-    /// <summary>Returns when what was created, renamed and deleted is so on the disk.</summary>
+    /// <summary>Syncs the directory, which makes creations, renames and deletions durable.</summary>
     void SyncNames();
 }
 
-/// <summary>A file of a log. Every method throws <see cref="LogFailedException"/>, and nothing else, when the disk refuses.</summary>
+/// <summary>A file of a log. Every method reports disk errors only as <see cref="LogFailedException"/>.</summary>
 internal interface ILogFile : IDisposable
 {
-    /// <summary>Bytes of the file.</summary>
     long Length { get; }
 
-    /// <summary>Reads what is there from an offset on.</summary>
-    /// <returns>Bytes read; less than asked for only at the end of the file.</returns>
+    /// <summary>Reads from an offset and returns the byte count, which is short only at the end of the file.</summary>
     int Read(Span<byte> bytes, long offset);
 
-    /// <summary>Writes all of it.</summary>
     void Write(ReadOnlySpan<byte> bytes, long offset);
 
-    /// <summary>Writes at the end of a file that is filled, behind which stand zeros only; may wait until <see cref="Flush"/>, <see cref="Sync"/> or the end.</summary>
+    /// <summary>
+    /// Writes at the end of the data, after which the file has only zeros. May buffer until <see cref="Flush"/>,
+    /// <see cref="Sync"/> or disposal.
+    /// </summary>
     void Append(ReadOnlySpan<byte> bytes, long offset);
 
-    /// <summary>Gives the system what was appended: whoever opens the file finds it there.</summary>
+    /// <summary>Passes buffered appends to the operating system, so that other readers of the file see them.</summary>
     void Flush();
 
-    /// <summary>Returns when all that was written is on the disk.</summary>
-    /// <exception cref="LogSyncException">It is not.</exception>
+    /// <summary>Blocks until all writes are durable.</summary>
+    /// <exception cref="LogSyncException">The sync failed.</exception>
     void Sync();
 }

@@ -1,14 +1,14 @@
 namespace ClusterActors.Store.Log;
 
 /// <summary>
-/// The disk refused something: it is full, broken, or may not be used. A log that could not be changed is read-only from then on and
-/// throws this again at every further change; what it says about itself holds, and after a restart it is what is found on the disk.
+/// A log operation failed: the disk is full or failing, or access is denied. After a failed change the log is read-only, and
+/// every further change throws this exception again. Its index stays valid, and a restart recovers what is on disk.
 /// </summary>
 public class LogFailedException : IOException
 {
     /// <param name="operation">What failed, as a verb: <c>write</c>, <c>create</c>, ...</param>
     /// <param name="path">The file or directory.</param>
-    /// <param name="cause">What the system said.</param>
+    /// <param name="cause">The underlying error.</param>
     public LogFailedException(string operation, string path, Exception cause)
         : base($"cannot {operation} {path}: {cause?.Message}", cause)
     {
@@ -23,36 +23,36 @@ public class LogFailedException : IOException
     public string FilePath { get; }
 }
 
-/// <summary>A log that was whole when it was opened is not any more.</summary>
-/// <param name="damage">Where, and what is wrong.</param>
+/// <summary>A log that was intact at opening has become corrupt.</summary>
+/// <param name="damage">The location and kind of the damage.</param>
 public sealed class LogDamagedException(LogDamage damage) : Exception(damage?.ToString())
 {
-    /// <summary>Where, and what is wrong.</summary>
+    /// <summary>The location and kind of the damage.</summary>
     public LogDamage Damage { get; } = damage!;
 }
 
-/// <summary>A place in a log where what was durable is not there any more. It is repaired from a copy, never cut.</summary>
+/// <summary>A location where durable log data is corrupt or missing. It is repaired from a replica and never truncated.</summary>
 /// <param name="FilePath">The file.</param>
-/// <param name="Offset">Byte in it.</param>
-/// <param name="Reason">What is wrong, in words.</param>
+/// <param name="Offset">The byte offset in the file.</param>
+/// <param name="Reason">A human-readable description.</param>
 public sealed record LogDamage(string FilePath, long Offset, string Reason)
 {
-    /// <summary>For people.</summary>
+    /// <summary>Returns a human-readable description.</summary>
     public override string ToString() => $"{FilePath} is damaged at byte {Offset}: {Reason}";
 }
 
 /// <summary>
-/// A group needs a new file, and the disk gives none: it is full, as a rule. Nothing of the group was written, and unlike after any other
-/// failure the log is as it was: the next group may be appended when there is room.
+/// A new segment could not be created, usually because the disk is full. Nothing of the batch was written. Unlike after
+/// other failures, the log stays writable.
 /// </summary>
 /// <param name="path">The file.</param>
-/// <param name="cause">What the system said.</param>
+/// <param name="cause">The underlying error.</param>
 public sealed class LogNoRoomException(string path, Exception cause) : LogFailedException("create", path, cause);
 
 /// <summary>
-/// What was written could not be brought to the disk. It is never tried again: the system may have dropped the very pages it could not
-/// write, and a second sync would find nothing left to do and succeed.
+/// A sync failed. It is never retried: the operating system may have dropped the pages that it could not write, so a second
+/// sync could succeed without them.
 /// </summary>
 /// <param name="path">The file or directory.</param>
-/// <param name="cause">What the system said.</param>
+/// <param name="cause">The underlying error.</param>
 public sealed class LogSyncException(string path, Exception cause) : LogFailedException("sync", path, cause);

@@ -4,14 +4,14 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ClusterActors.Store.Log;
 
-/// <summary>A file of the real disk.</summary>
+/// <summary>An <see cref="ILogFile"/> in the file system.</summary>
 internal sealed partial class LogFile(string path, SafeFileHandle handle) : ILogFile
 {
     private const int Interrupted = 4;
 
     private TailWriter? _tail;
 
-    // Something was written that is perhaps not on the disk, besides what the tail is going to write.
+    // Whether there are unsynced writes other than those buffered in the tail.
     private bool _isUnsynced = true;
 
     public long Length
@@ -109,14 +109,14 @@ internal sealed partial class LogFile(string path, SafeFileHandle handle) : ILog
         }
         catch (LogFailedException)
         {
-            // Nobody was promised that it is there.
+            // These bytes were never reported as durable.
         }
 
         _tail?.Dispose();
         handle.Dispose();
     }
 
-    // One call instead of two. It vouches for nothing but its own bytes.
+    // Writes and syncs with one system call, which covers only its own bytes.
     private bool TryFlushDurably()
     {
         try
@@ -129,7 +129,7 @@ internal sealed partial class LogFile(string path, SafeFileHandle handle) : ILog
         }
     }
 
-    // The times of the file are not worth the second write that fsync makes for them.
+    // fdatasync avoids the second write that fsync makes for the file's timestamps.
     private void SyncData()
     {
         while (DataSync(handle) != 0)

@@ -3,22 +3,24 @@ using System.Collections.Immutable;
 
 namespace ClusterActors.Store.Log;
 
-/// <summary>What a log holds, without the bytes.</summary>
+/// <summary>Describes the records of a log without their contents.</summary>
 public sealed record LogIndex
 {
-    /// <summary>The record before the first that is held: dropped, or known from a snapshot, or <see cref="LogPoint.Beginning"/>.</summary>
+    /// <summary>
+    /// The record before the first retained one: a dropped record, a snapshot point, or <see cref="LogPoint.Beginning"/>.
+    /// </summary>
     public required LogPoint Base { get; init; }
 
-    /// <summary>Each held record that is of another term than the one before it, oldest first.</summary>
+    /// <summary>Each retained record that starts a new term, oldest first.</summary>
     public required ImmutableArray<LogPoint> Terms { get; init; }
 
-    /// <summary>The last record; the base when none is held.</summary>
+    /// <summary>The last record; the base if the log is empty.</summary>
     public required LogPoint Last { get; init; }
 
-    /// <summary>Sequence through which all is synced.</summary>
+    /// <summary>The last synced sequence.</summary>
     public required long Durable { get; init; }
 
-    /// <summary>The term of a record that is held, or of the base; <see langword="null"/> for any other sequence.</summary>
+    /// <summary>Returns the term of a retained record or the base; <see langword="null"/> for any other sequence.</summary>
     public LogTerm? TermAt(long sequence)
     {
         if (sequence < Base.Sequence || sequence > Last.Sequence)
@@ -54,10 +56,10 @@ public sealed record LogIndex
     };
 }
 
-/// <summary>Collects records that follow each other from the segments of a log, checksums checked again.</summary>
+/// <summary>Reads consecutive records from log segments and verifies their checksums.</summary>
 /// <param name="disk">The directory.</param>
-/// <param name="maxBytes">Most bytes; the first record is taken whatever its size.</param>
-/// <param name="last">Sequence of the last record to take.</param>
+/// <param name="maxBytes">Maximum bytes. The first record is read even if it is larger.</param>
+/// <param name="last">Sequence of the last record to read.</param>
 internal sealed class LogReading(ILogDisk disk, int maxBytes, long last)
 {
     private readonly ArrayBufferWriter<byte> _bytes = new();
@@ -66,11 +68,10 @@ internal sealed class LogReading(ILogDisk disk, int maxBytes, long last)
     private int _count;
     private bool _isFull;
 
-    /// <summary>Whether there is nothing more to take.</summary>
     public bool IsDone => _isFull || (_count > 0 && _last.Sequence >= last);
 
-    /// <summary>Takes records of one segment, from a sequence that is in it.</summary>
-    /// <exception cref="LogDamagedException">A record that was whole is not any more.</exception>
+    /// <summary>Reads records from one segment, starting at a sequence in it.</summary>
+    /// <exception cref="LogDamagedException">A log record is corrupt.</exception>
     public void Add(ILogFile file, Segment segment, long from)
     {
         using var reader = new SegmentReader(file, segment.Header.Id, segment.Near(from));
@@ -81,9 +82,9 @@ internal sealed class LogReading(ILogDisk disk, int maxBytes, long last)
             if (item == SegmentItem.Mark || (item == SegmentItem.Record && record.Point.Sequence < from))
                 continue;
             if (item == SegmentItem.Record)
-                wrong = record.Point.Sequence == next ? null : $"record {record.Point} stands where {next} was";
+                wrong = record.Point.Sequence == next ? null : $"found record {record.Point} instead of {next}";
             else
-                wrong ??= $"nothing stands where record {next} was";
+                wrong ??= $"record {next} is missing";
             if (wrong is not null)
                 throw new LogDamagedException(new LogDamage(disk.PathOf(segment.Name), reader.Offset, wrong));
             Add(record.Point, reader.Bytes);
@@ -106,7 +107,7 @@ internal sealed class LogReading(ILogDisk disk, int maxBytes, long last)
     }
 }
 
-/// <summary>The groups that were appended last, as they came: whoever reads them a moment later needs neither the disk nor their checksums.</summary>
+/// <summary>Caches the most recently appended batches, so that reading them needs no disk access or checksum.</summary>
 internal sealed class NewestGroups
 {
     private const int MostBytes = 1024 * 1024;
@@ -114,7 +115,7 @@ internal sealed class NewestGroups
     private readonly Queue<RecordGroup> _groups = new();
     private int _bytes;
 
-    /// <summary>Takes a group that follows those before it.</summary>
+    /// <summary>Adds the next batch.</summary>
     public void Add(RecordGroup group)
     {
         _groups.Enqueue(group);
@@ -123,16 +124,16 @@ internal sealed class NewestGroups
             _bytes -= _groups.Dequeue().Bytes.Length;
     }
 
-    /// <summary>Forgets them: some are not in the log any more.</summary>
+    /// <summary>Empties the cache after a truncation.</summary>
     public void Clear()
     {
         _groups.Clear();
         _bytes = 0;
     }
 
-    /// <summary>Records from a sequence on, of as many whole groups as may be; <see langword="null"/> when the log has to be read for them.</summary>
-    /// <param name="sequence">The first.</param>
-    /// <param name="maxBytes">Most bytes.</param>
+    /// <summary>
+    /// Returns records from a sequence on, from as many whole batches as fit; <see langword="null"/> on a cache miss.
+    /// </summary>
     public RecordGroup? From(long sequence, int maxBytes)
     {
         if (!_groups.TryPeek(out var oldest) || oldest.First.Sequence > sequence)

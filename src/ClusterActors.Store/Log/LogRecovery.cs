@@ -5,12 +5,12 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Store.Log;
 
 /// <summary>
-/// Reads a log as a crash, or the disk, has left it. What was not durable may be torn: only at the end of the newest segment, beyond the
-/// last mark and beyond what the copies have committed. Everything else that is not as it was written is damage.
+/// Opens a log after a shutdown or crash. A torn tail is allowed only at the end of the newest segment, after the last
+/// durable mark and the last committed record. Any other invalid data is damage.
 /// </summary>
 /// <param name="disk">The directory.</param>
-/// <param name="options">How the log is kept.</param>
-/// <param name="committed">Sequence through which others know that the log was durable.</param>
+/// <param name="options">The log options.</param>
+/// <param name="committed">The last sequence that is known from other sources to have been durable.</param>
 internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long committed)
 {
     private readonly List<Segment> _segments = [];
@@ -71,7 +71,7 @@ internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long commit
         if (scan.Segment.Last != next.Before)
         {
             return Damaged(
-                header.Name, scan.Segment.End, $"{scan.Wrong ?? "nothing stands there"}; the next file begins behind {next.Before}, and this reads up to {scan.Segment.Last}");
+                header.Name, scan.Segment.End, $"{scan.Wrong ?? "data is missing"}; the next file starts after {next.Before}, but this one is readable only up to {scan.Segment.Last}");
         }
 
         Add(scan);
@@ -84,21 +84,21 @@ internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long commit
         var scan = SegmentScan.Run(file, header);
         var last = scan.Segment.Last;
         var tail = SegmentTail.Look(file, header.Id, scan.Segment.End);
-        var reason = scan.Wrong ?? "nothing stands there";
+        var reason = scan.Wrong ?? "data is missing";
         if (tail.Durable > last.Sequence)
-            return Damaged(header.Name, scan.Segment.End, $"{reason}; records through {tail.Durable} were durable, and it reads up to {last}");
+            return Damaged(header.Name, scan.Segment.End, $"{reason}; records through {tail.Durable} were durable, but the file is readable only up to {last}");
         if (committed > last.Sequence)
-            return Damaged(header.Name, scan.Segment.End, $"{reason}; records through {committed} are committed, and it reads up to {last}");
+            return Damaged(header.Name, scan.Segment.End, $"{reason}; records through {committed} are committed, but the file is readable only up to {last}");
 
         Add(scan);
         TornTail? cut = null;
         if (tail.End > scan.Segment.End)
         {
-            cut = new TornTail(disk.PathOf(header.Name), scan.Segment.End, tail.End - scan.Segment.End, scan.Wrong ?? "zeros stand before it");
+            cut = new TornTail(disk.PathOf(header.Name), scan.Segment.End, tail.End - scan.Segment.End, scan.Wrong ?? "it follows a gap of zeros");
             SegmentTail.Clear(file, scan.Segment.End, tail.End);
         }
 
-        // Whoever wrote it may have been ended before he synced it.
+        // The previous process may have stopped before it synced the file.
         file.Sync();
         disk.SyncNames();
         var active = new ActiveSegment(file, scan.Segment, scan.Durable);
@@ -116,7 +116,7 @@ internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long commit
     private LogOpening.Damaged Damaged(string name, long offset, string reason) => new(new LogDamage(disk.PathOf(name), offset, reason));
 }
 
-/// <summary>What became of opening a log.</summary>
+/// <summary>The result of opening a log.</summary>
 public abstract record LogOpening
 {
     private LogOpening()
@@ -126,26 +126,25 @@ public abstract record LogOpening
     /// <summary>There is no log in the directory.</summary>
     public sealed record Missing : LogOpening;
 
-    /// <summary>Something that was durable is not there; nothing was changed.</summary>
-    /// <param name="Damage">Where, and what is wrong.</param>
+    /// <summary>Durable data is corrupt or missing. Nothing was changed.</summary>
+    /// <param name="Damage">The location and kind of the damage.</param>
     public sealed record Damaged(LogDamage Damage) : LogOpening;
 
-    /// <summary>It is whole, and all of it is on the disk.</summary>
+    /// <summary>The log is intact and fully synced.</summary>
     /// <param name="Log">The log; the caller disposes of it.</param>
-    /// <param name="Cut">The torn tail that was cut, or <see langword="null"/>.</param>
+    /// <param name="Cut">The torn tail that was truncated, or <see langword="null"/>.</param>
     public sealed record Opened(OriginLog Log, TornTail? Cut) : LogOpening;
 }
 
 /// <summary>
-/// Takes the newest records out of a log. A crash at any moment leaves a log that is whole and holds what stays: newer files go first,
-/// newest of all, and the file that is cut in two is replaced by one that holds only what stays of it, with zeros behind.
+/// Truncates a log so that a crash at any point leaves it valid, with all retained records. Later segments are deleted,
+/// newest first. The last retained segment is then replaced by a copy of its retained part, padded with zeros.
 /// </summary>
-/// <param name="disk">The directory.</param>
 internal sealed class LogCutting(ILogDisk disk)
 {
     private const int CopyBytes = 1024 * 1024;
 
-    /// <summary>Deletes files, so that after each step those that are left follow each other.</summary>
+    /// <summary>Deletes files and syncs after each, so that a crash leaves no gap.</summary>
     public void Delete(IEnumerable<string> names)
     {
         foreach (var name in names)
@@ -155,10 +154,8 @@ internal sealed class LogCutting(ILogDisk disk)
         }
     }
 
-    /// <summary>Where a segment ends once it is cut.</summary>
-    /// <param name="segment">The segment.</param>
-    /// <param name="last">The last sequence that stays.</param>
-    /// <exception cref="LogDamagedException">A record that was whole is not any more.</exception>
+    /// <summary>Returns the offset at which a segment ends when it is truncated after <paramref name="last"/>.</summary>
+    /// <exception cref="LogDamagedException">A log record is corrupt.</exception>
     public long EndOf(Segment segment, long last)
     {
         if (last < segment.Header.First)
@@ -169,15 +166,13 @@ internal sealed class LogCutting(ILogDisk disk)
         {
             var item = reader.Read(out var record, out _, out var wrong);
             if (item is SegmentItem.Nothing or SegmentItem.Wrong)
-                throw new LogDamagedException(new LogDamage(disk.PathOf(segment.Name), reader.Offset, wrong ?? "nothing stands there"));
+                throw new LogDamagedException(new LogDamage(disk.PathOf(segment.Name), reader.Offset, wrong ?? "data is missing"));
             if (item == SegmentItem.Record && record.Point.Sequence == last)
                 return reader.Next;
         }
     }
 
-    /// <summary>Replaces a segment by its beginning.</summary>
-    /// <param name="segment">The segment, which nobody has open.</param>
-    /// <param name="end">Where it ends.</param>
+    /// <summary>Replaces a segment, which must not be open, with its first <paramref name="end"/> bytes.</summary>
     public ActiveSegment Shorten(Segment segment, long end)
     {
         using var old = disk.OpenRead(segment.Name);
@@ -201,10 +196,9 @@ internal sealed class LogCutting(ILogDisk disk)
         }
     }
 
-    /// <summary>Writes records to a file of their own, one behind the other; a file that is there already is left alone.</summary>
-    /// <param name="path">The file; the first free of <c>path</c>, <c>path-2</c>, <c>path-3</c>, ...</param>
-    /// <param name="groups">The records.</param>
-    /// <returns>The file.</returns>
+    /// <summary>
+    /// Saves records to the first free file of <c>path</c>, <c>path-2</c>, <c>path-3</c>, ... and returns its path.
+    /// </summary>
     public static string SetAside(string path, IEnumerable<RecordGroup> groups)
     {
         var free = path;
@@ -242,9 +236,11 @@ internal sealed class LogCutting(ILogDisk disk)
     }
 }
 
-/// <summary>What a crash left behind the last whole record, and what was cut: nothing of it was ever acknowledged.</summary>
+/// <summary>
+/// Incomplete data that a crash left after the last whole record. It was never acknowledged and has been truncated.
+/// </summary>
 /// <param name="FilePath">The file.</param>
-/// <param name="Offset">First byte that was cut.</param>
-/// <param name="Length">Bytes that were cut.</param>
-/// <param name="Reason">What was wrong with them, in words.</param>
+/// <param name="Offset">The first truncated byte.</param>
+/// <param name="Length">The number of truncated bytes.</param>
+/// <param name="Reason">Why they were invalid.</param>
 public sealed record TornTail(string FilePath, long Offset, long Length, string Reason);

@@ -1,8 +1,9 @@
 namespace ClusterActors.Store.Log;
 
 /// <summary>
-/// The log of an origin, at its owner or at a copy: the truth, from which everything else can be built again. Records are appended in
-/// groups, and durable once synced. One thread at a time; every method but <see cref="Index"/> and <see cref="Segments"/> waits for the disk.
+/// The write-ahead log of a primary or replica, from which all other state can be rebuilt. Records are appended in batches
+/// and are durable once synced. Not thread-safe. Members other than <see cref="Index"/> and <see cref="Segments"/> may block
+/// on the disk.
 /// </summary>
 public sealed class OriginLog : IDisposable
 {
@@ -25,34 +26,32 @@ public sealed class OriginLog : IDisposable
         Index = index;
     }
 
-    /// <summary>What it holds.</summary>
+    /// <summary>Describes the records in the log.</summary>
     public LogIndex Index { get; private set; }
 
-    /// <summary>Its files, oldest first.</summary>
+    /// <summary>The segments, oldest first.</summary>
     public IReadOnlyList<LogSegment> Segments => [.. _segments.Select(segment => segment.View)];
 
-    /// <summary>How many files it has.</summary>
+    /// <summary>The number of segments.</summary>
     public int SegmentCount => _segments.Count;
 
-    /// <summary>Why it is read-only; <see langword="null"/> while it is not.</summary>
+    /// <summary>The failure that made the log read-only, or <see langword="null"/>.</summary>
     public LogFailedException? Failure { get; private set; }
 
-    /// <summary>
-    /// Opens the log in a directory and verifies every byte of it. A torn tail is cut; after that, all that is in it is durable.
-    /// </summary>
+    /// <summary>Opens and fully verifies the log in a directory. It truncates a torn tail and syncs the rest.</summary>
     /// <param name="directory">Its directory, which holds nothing else.</param>
-    /// <param name="options">How it is kept.</param>
-    /// <param name="copiesMark">Sequence through which others know that this log was durable: what copies know to be committed, and what
-    /// was applied to the entries. Through there nothing is ever cut.</param>
-    /// <exception cref="LogFailedException">The disk refused.</exception>
+    /// <param name="options">The log options.</param>
+    /// <param name="copiesMark">The last sequence known to have been durable, because replicas committed it or the entries
+    /// include it. The log is never truncated below it.</param>
+    /// <exception cref="LogFailedException">A disk operation failed.</exception>
     public static LogOpening Open(string directory, LogOptions options, long copiesMark) => Open(new LogDisk(directory), options, copiesMark);
 
-    /// <summary>Creates a log, durably, in a directory without one.</summary>
-    /// <param name="directory">Its directory, which is created unless it is there.</param>
-    /// <param name="options">How it is kept.</param>
-    /// <param name="after">The record its first one follows: <see cref="LogPoint.Beginning"/>, or the point of a snapshot.</param>
-    /// <exception cref="InvalidOperationException">There is a log.</exception>
-    /// <exception cref="LogFailedException">The disk refused.</exception>
+    /// <summary>Durably creates an empty log.</summary>
+    /// <param name="directory">Its directory, which is created if needed.</param>
+    /// <param name="options">The log options.</param>
+    /// <param name="after">The record before the first: <see cref="LogPoint.Beginning"/>, or the point of a snapshot.</param>
+    /// <exception cref="InvalidOperationException">The directory already has a log.</exception>
+    /// <exception cref="LogFailedException">A disk operation failed.</exception>
     public static OriginLog Create(string directory, LogOptions options, LogPoint after) => Create(new LogDisk(directory), options, after);
 
     internal static LogOpening Open(ILogDisk disk, LogOptions options, long copiesMark) => new LogRecovery(disk, options, copiesMark).Run();
@@ -67,13 +66,13 @@ public sealed class OriginLog : IDisposable
     }
 
     /// <summary>
-    /// Writes a group; it is durable after the next <see cref="Sync"/>. A group is never split over two files: one that does not fit begins
-    /// a new file, after what is in the old one was synced.
+    /// Appends a batch, which is durable after the next <see cref="Sync"/>. A batch never spans segments. If it does not
+    /// fit, the current segment is synced and a new one starts.
     /// </summary>
-    /// <exception cref="ArgumentException">It does not follow the last record, or is of an older term.</exception>
-    /// <exception cref="LogNoRoomException">It needs a new file, and there is no room for one; the log is as it was.</exception>
-    /// <exception cref="LogFailedException">The disk refused; the log is read-only from now on. What was not synced is not in the index any more, and may
-    /// be found after a restart.</exception>
+    /// <exception cref="ArgumentException">The batch does not follow the last record, or has an older term.</exception>
+    /// <exception cref="LogNoRoomException">There is no space for a new segment. The log is unchanged.</exception>
+    /// <exception cref="LogFailedException">The write failed, and the log is now read-only. Unsynced records leave the
+    /// index, but may reappear after a restart.</exception>
     public void Append(RecordGroup group)
     {
         ArgumentNullException.ThrowIfNull(group);
@@ -89,21 +88,20 @@ public sealed class OriginLog : IDisposable
         });
     }
 
-    /// <summary>Whether a group needs a new file.</summary>
-    /// <param name="bytes">Its length.</param>
+    /// <summary>Whether a batch needs a new segment.</summary>
+    /// <param name="bytes">The size of the batch.</param>
     public bool NeedsFile(int bytes) => !_active.Fits(bytes);
 
     /// <summary>
-    /// Writes what waits for the next sync to be written with it: the mark that says what is durable. To be called now and then, so that it is there
-    /// when nothing more comes.
+    /// Writes buffered data, including the last durable mark. Call it periodically, so that an idle log gets its mark too.
     /// </summary>
-    /// <exception cref="LogFailedException">The disk refused; the log is read-only from now on.</exception>
+    /// <exception cref="LogFailedException">A disk operation failed, and the log is now read-only.</exception>
     public void Flush() => Change(() => _active.Flush());
 
-    /// <summary>Brings all that was appended to the disk.</summary>
-    /// <returns>Sequence through which all is durable: the last.</returns>
-    /// <exception cref="LogSyncException">It could not be; the log is read-only from now on and a sync is never tried again.</exception>
-    /// <exception cref="LogFailedException">The log is read-only, or became so just now.</exception>
+    /// <summary>Makes all appended records durable.</summary>
+    /// <returns>The last sequence.</returns>
+    /// <exception cref="LogSyncException">The sync failed. The log is now read-only, and the sync is never retried.</exception>
+    /// <exception cref="LogFailedException">The log is or has just become read-only.</exception>
     public long Sync()
     {
         Change(() =>
@@ -117,19 +115,19 @@ public sealed class OriginLog : IDisposable
         return Index.Durable;
     }
 
-    /// <summary>Reads records, those included that are not synced yet.</summary>
-    /// <param name="sequence">The first.</param>
-    /// <param name="maxBytes">Most bytes; one record is read even if it is larger.</param>
-    /// <returns>The records; <see langword="null"/> when the sequence is the one behind the last.</returns>
-    /// <exception cref="ArgumentOutOfRangeException">The record is not held any more, or was never there.</exception>
-    /// <exception cref="LogDamagedException">A record that was whole is not any more.</exception>
-    /// <exception cref="LogFailedException">The disk refused.</exception>
+    /// <summary>Reads records, including unsynced ones.</summary>
+    /// <param name="sequence">The first record to read.</param>
+    /// <param name="maxBytes">Maximum bytes. At least one record is read, even if it is larger.</param>
+    /// <returns>The records; <see langword="null"/> if the sequence directly follows the last record.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">The record was dropped or never existed.</exception>
+    /// <exception cref="LogDamagedException">A log record is corrupt.</exception>
+    /// <exception cref="LogFailedException">A disk operation failed.</exception>
     public RecordGroup? ReadFrom(long sequence, int maxBytes)
     {
         if (sequence <= Index.Base.Sequence || sequence > Index.Last.Sequence + 1)
         {
             throw new ArgumentOutOfRangeException(
-                nameof(sequence), sequence, $"records {Index.Base.Sequence + 1} to {Index.Last.Sequence} are held");
+                nameof(sequence), sequence, $"the log has records {Index.Base.Sequence + 1} to {Index.Last.Sequence}");
         }
 
         if (sequence > Index.Last.Sequence)
@@ -148,22 +146,20 @@ public sealed class OriginLog : IDisposable
         return reading.Finish();
     }
 
-    /// <summary>
-    /// Takes all records behind a sequence out of the log, durably. The caller must know that none of them is committed.
-    /// </summary>
-    /// <param name="sequence">The last that stays.</param>
-    /// <param name="setAside">A file that is to keep them, one record behind the other, or <see langword="null"/>.</param>
-    /// <returns>The file that keeps them: that one, or with <c>-2</c>, <c>-3</c>, ... behind it when there was one; <see langword="null"/>
-    /// when none was wanted or there was nothing to cut.</returns>
-    /// <exception cref="ArgumentOutOfRangeException">The sequence is not held.</exception>
-    /// <exception cref="LogDamagedException">A record that was whole is not any more; nothing was cut.</exception>
-    /// <exception cref="LogFailedException">The disk refused; the log is read-only from now on.</exception>
+    /// <summary>Durably removes all records after a sequence. None of them may be committed.</summary>
+    /// <param name="sequence">The last record to keep.</param>
+    /// <param name="setAside">A file in which to save the removed records, or <see langword="null"/>.</param>
+    /// <returns>The file written, with <c>-2</c>, <c>-3</c>, ... appended if the name was taken; otherwise
+    /// <see langword="null"/>.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">The sequence is not in the log.</exception>
+    /// <exception cref="LogDamagedException">A log record is corrupt. Nothing was removed.</exception>
+    /// <exception cref="LogFailedException">A disk operation failed, and the log is now read-only.</exception>
     public string? CutAfter(long sequence, string? setAside)
     {
         if (sequence < Index.Base.Sequence || sequence > Index.Last.Sequence)
         {
             throw new ArgumentOutOfRangeException(
-                nameof(sequence), sequence, $"the log can be cut after {Index.Base.Sequence} to {Index.Last.Sequence}");
+                nameof(sequence), sequence, $"the log can be truncated after {Index.Base.Sequence} to {Index.Last.Sequence}");
         }
 
         if (sequence == Index.Last.Sequence)
@@ -189,9 +185,9 @@ public sealed class OriginLog : IDisposable
         return aside;
     }
 
-    /// <summary>Drops the files that hold only records before a sequence; never the newest.</summary>
+    /// <summary>Deletes the segments that hold only records before a sequence. The newest segment always stays.</summary>
     /// <param name="sequence">The first record that is still needed.</param>
-    /// <exception cref="LogFailedException">The disk refused; the log is read-only from now on.</exception>
+    /// <exception cref="LogFailedException">A disk operation failed, and the log is now read-only.</exception>
     public void DropBefore(long sequence) => Change(() =>
     {
         while (_segments.Count > 1 && _segments[0].Last.Sequence < sequence)
@@ -202,7 +198,7 @@ public sealed class OriginLog : IDisposable
         }
     });
 
-    /// <summary>Closes the files; what was not synced is left to the system.</summary>
+    /// <summary>Closes the files without syncing.</summary>
     public void Dispose() => _active.Dispose();
 
     private void Change(Action change)
@@ -217,14 +213,14 @@ public sealed class OriginLog : IDisposable
         {
             Failure = failure;
 
-            // The rest may never have left the memory of this process.
+            // Unsynced records may never have left this process.
             Index = Index.CutAfter(Index.Durable);
             _newest.Clear();
             throw;
         }
     }
 
-    // A crash never finds a file behind one that is torn: that is how a torn tail is known from damage.
+    // Sync first, so that a torn segment never has a successor. That tells a torn tail from damage.
     private void Roll(int groupBytes)
     {
         if (Index.Durable < Index.Last.Sequence)
@@ -235,7 +231,7 @@ public sealed class OriginLog : IDisposable
 
         var next = ActiveSegment.Create(_disk, Index.Last, _options.SegmentBytes, groupBytes, previous: _active);
 
-        // One that holds nothing was replaced: the new one has its name.
+        // An empty segment was replaced, because the new one has the same name.
         if (_active.Segment.Last == _active.Segment.Header.Before)
             _segments.Remove(_active.Segment);
         _active = next;
@@ -254,7 +250,7 @@ public sealed class OriginLog : IDisposable
     private int SegmentOf(long sequence) => _segments.FindLastIndex(segment => segment.Header.First <= sequence);
 }
 
-/// <summary>How a log is kept.</summary>
+/// <summary>Configures a log.</summary>
 public sealed record LogOptions
 {
     /// <summary>The smallest segment.</summary>
@@ -266,53 +262,55 @@ public sealed record LogOptions
     private readonly long _segmentBytes = 64 * 1024 * 1024;
 
     /// <summary>
-    /// Bytes of a segment file, 4 KiB to 1 GiB. Larger ones are created less often, smaller ones free their space earlier. A group that is
-    /// larger gets a file of its own size.
+    /// Size of a segment file, 4 KiB to 1 GiB. Larger segments are created less often, and smaller ones free their space
+    /// earlier. A batch that is larger gets a segment of its own size.
     /// </summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is outside of that.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The value is out of range.</exception>
     public long SegmentBytes
     {
         get => _segmentBytes;
         init => _segmentBytes = value is >= MinSegmentBytes and <= MaxSegmentBytes
             ? value
             : throw new ArgumentOutOfRangeException(
-                nameof(value), value, $"a segment has {MinSegmentBytes} to {MaxSegmentBytes} bytes");
+                nameof(value), value, $"a segment must have {MinSegmentBytes} to {MaxSegmentBytes} bytes");
     }
 }
 
-/// <summary>A record's place in a log, and the version of the entry it writes: no two different records ever have the same.</summary>
+/// <summary>
+/// A record's position in a log, and the version of the entry that it writes. It identifies the record uniquely.
+/// </summary>
 /// <param name="Term">Its term.</param>
 /// <param name="Sequence">Its sequence, counted from 1 without gaps; 0 before the first.</param>
 public readonly record struct LogPoint(LogTerm Term, long Sequence)
 {
-    /// <summary>Before the first record there ever was.</summary>
+    /// <summary>The point before the first record of an origin.</summary>
     public static LogPoint Beginning => default;
 
-    /// <summary>As it stands in versions: <c>ownership.start.sequence</c>.</summary>
+    /// <summary>Formats the point as <c>ownership.start.sequence</c>.</summary>
     public override string ToString() => $"{Term}.{Sequence}";
 }
 
 /// <summary>The term a record was written in. Terms are compared as a pair, ownership first.</summary>
-/// <param name="Ownership">Number of the ownership, issued by the authority; 0 or more.</param>
-/// <param name="Start">Number of the owner's start within it; 0 or more.</param>
+/// <param name="Ownership">The ownership number from the origin's register; 0 or more.</param>
+/// <param name="Start">Counts the primary's starts within that ownership; 0 or more.</param>
 public readonly record struct LogTerm(long Ownership, long Start) : IComparable<LogTerm>
 {
     /// <inheritdoc/>
     public int CompareTo(LogTerm other) =>
         Ownership != other.Ownership ? Ownership.CompareTo(other.Ownership) : Start.CompareTo(other.Start);
 
-    /// <summary>Whether one is older.</summary>
+    /// <summary>Whether the first term is older.</summary>
     public static bool operator <(LogTerm one, LogTerm other) => one.CompareTo(other) < 0;
 
-    /// <summary>Whether one is newer.</summary>
+    /// <summary>Whether the first term is newer.</summary>
     public static bool operator >(LogTerm one, LogTerm other) => one.CompareTo(other) > 0;
 
-    /// <summary>Whether one is not newer.</summary>
+    /// <summary>Whether the first term is older or equal.</summary>
     public static bool operator <=(LogTerm one, LogTerm other) => one.CompareTo(other) <= 0;
 
-    /// <summary>Whether one is not older.</summary>
+    /// <summary>Whether the first term is newer or equal.</summary>
     public static bool operator >=(LogTerm one, LogTerm other) => one.CompareTo(other) >= 0;
 
-    /// <summary>As it stands in versions: <c>ownership.start</c>.</summary>
+    /// <summary>Formats the term as <c>ownership.start</c>.</summary>
     public override string ToString() => $"{Ownership}.{Start}";
 }

@@ -4,10 +4,7 @@ using System.Collections.Immutable;
 
 namespace ClusterActors.Store.Log;
 
-/// <summary>
-/// Whole records that follow each other without a gap: what is written to a log and synced at once, and what goes to the copies. The
-/// bytes are the same in both places, and are never changed.
-/// </summary>
+/// <summary>An immutable batch of consecutive records. The same bytes are written to the log and sent to replicas.</summary>
 public sealed class RecordGroup
 {
     private RecordGroup(ReadOnlyMemory<byte> bytes, int count, ImmutableArray<LogPoint> terms, LogPoint last)
@@ -18,13 +15,13 @@ public sealed class RecordGroup
         Last = last;
     }
 
-    /// <summary>The records, one behind the other.</summary>
+    /// <summary>The encoded records.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
-    /// <summary>How many they are; 1 or more.</summary>
+    /// <summary>The number of records, at least 1.</summary>
     public int Count { get; }
 
-    /// <summary>The first record, and each that is of another term than the one before it.</summary>
+    /// <summary>The first record, and each one that starts a new term.</summary>
     public ImmutableArray<LogPoint> Terms { get; }
 
     /// <summary>The first record.</summary>
@@ -33,9 +30,9 @@ public sealed class RecordGroup
     /// <summary>The last record.</summary>
     public LogPoint Last { get; }
 
-    /// <summary>Looks whether bytes are a group, checksums included.</summary>
+    /// <summary>Parses a batch and verifies its checksums.</summary>
     /// <param name="bytes">The bytes, which must not be changed afterwards.</param>
-    /// <param name="group">The group.</param>
+    /// <param name="group">The batch, if the bytes are valid.</param>
     /// <param name="reason">What is wrong, with the offset.</param>
     public static bool TryRead(ReadOnlyMemory<byte> bytes, out RecordGroup? group, out string? reason)
     {
@@ -50,7 +47,7 @@ public sealed class RecordGroup
             var status = RecordReader.TryRead(ref rest, out var record, out reason);
             if (status != RecordStatus.Done)
             {
-                reason = $"byte {offset}: {(status == RecordStatus.NeedMore ? "the record is not whole" : reason)}";
+                reason = $"byte {offset}: {(status == RecordStatus.NeedMore ? "the record is incomplete" : reason)}";
                 return false;
             }
 
@@ -71,8 +68,8 @@ public sealed class RecordGroup
         return true;
     }
 
-    /// <summary>The records from a sequence on; all of them when none stands in front of it.</summary>
-    /// <param name="sequence">At most that of the last.</param>
+    /// <summary>Returns the records from a sequence on.</summary>
+    /// <param name="sequence">At most the sequence of the last record.</param>
     public RecordGroup From(long sequence)
     {
         if (sequence <= First.Sequence)
@@ -82,8 +79,8 @@ public sealed class RecordGroup
         return new RecordGroup(Bytes[OffsetOf(sequence)..], (int)(Last.Sequence - sequence + 1), terms, Last);
     }
 
-    /// <summary>The records through a sequence; all of them when none stands behind it.</summary>
-    /// <param name="sequence">At least that of the first.</param>
+    /// <summary>Returns the records up to and including a sequence.</summary>
+    /// <param name="sequence">At least the sequence of the first record.</param>
     public RecordGroup Through(long sequence)
     {
         if (sequence >= Last.Sequence)
@@ -96,11 +93,11 @@ public sealed class RecordGroup
             new LogPoint(TermAt(sequence), sequence));
     }
 
-    /// <summary>A group of records that the caller has just written himself.</summary>
+    /// <summary>Wraps records that the caller has just encoded, without validation.</summary>
     internal static RecordGroup Of(ReadOnlyMemory<byte> bytes, int count, ImmutableArray<LogPoint> terms, LogPoint last) =>
         new(bytes, count, terms, last);
 
-    /// <summary>Why a record cannot stand behind another, or <see langword="null"/>.</summary>
+    /// <summary>Returns why a record cannot follow another, or <see langword="null"/>.</summary>
     internal static string? WhyNotNext(LogPoint last, LogPoint next)
     {
         if (next.Sequence != last.Sequence + 1)
@@ -119,10 +116,10 @@ public sealed class RecordGroup
     }
 }
 
-/// <summary>Writes the records of one group, and gives each its sequence. For one group only; not thread-safe.</summary>
-/// <param name="term">The term of all of them.</param>
-/// <param name="first">The sequence of the first.</param>
-/// <param name="expectedBytes">How many bytes they will likely be: what is right saves making room again and again.</param>
+/// <summary>Encodes the records of one batch and assigns their sequences. Single use; not thread-safe.</summary>
+/// <param name="term">The term of the records.</param>
+/// <param name="first">The sequence of the first record.</param>
+/// <param name="expectedBytes">The expected size. A good estimate avoids growing the buffer.</param>
 public sealed class GroupWriter(LogTerm term, long first, int expectedBytes = 0)
 {
     private const int FewestBytes = 1024;
@@ -140,24 +137,24 @@ public sealed class GroupWriter(LogTerm term, long first, int expectedBytes = 0)
     /// <summary>Sets the value of a key.</summary>
     /// <param name="key">The key, 1 to 1024 bytes.</param>
     /// <param name="value">The value, up to 1 MiB.</param>
-    /// <param name="expiry">When the entry ends, in milliseconds since 1970 (UTC); 0 when it does not.</param>
-    /// <returns>The record: its version.</returns>
+    /// <param name="expiry">Expiry time in Unix milliseconds; 0 for none.</param>
+    /// <returns>The record's point, which is its version.</returns>
     /// <exception cref="ArgumentException">A part is too long, or the expiry negative.</exception>
     public LogPoint Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiry) => Add(RecordOperation.Put, key, value, expiry);
 
     /// <summary>Removes a key.</summary>
-    /// <returns>The record: its version.</returns>
+    /// <returns>The record's point, which is its version.</returns>
     /// <exception cref="ArgumentException">The key is empty or too long.</exception>
     public LogPoint Remove(ReadOnlySpan<byte> key) => Add(RecordOperation.Remove, key, default, 0);
 
-    /// <summary>Begins the term.</summary>
+    /// <summary>Writes the record that starts the term.</summary>
     /// <returns>The record.</returns>
     public LogPoint BeginTerm() => Add(RecordOperation.Term, default, default, 0);
 
-    /// <summary>The group; nothing may be written after.</summary>
+    /// <summary>Returns the batch. Nothing may be written afterwards.</summary>
     /// <exception cref="InvalidOperationException">Nothing was written.</exception>
     public RecordGroup Finish() => _count == 0
-        ? throw new InvalidOperationException("a group has at least one record")
+        ? throw new InvalidOperationException("a batch must have at least one record")
         : RecordGroup.Of(_bytes.WrittenMemory, _count, [new LogPoint(term, first)], new LogPoint(term, first + _count - 1));
 
     private LogPoint Add(RecordOperation operation, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiry)
@@ -169,7 +166,7 @@ public sealed class GroupWriter(LogTerm term, long first, int expectedBytes = 0)
     }
 }
 
-/// <summary>A record, over the bytes it was read from.</summary>
+/// <summary>A record that refers to the bytes it was read from.</summary>
 public readonly ref struct LogRecord
 {
     /// <summary>Its term and sequence.</summary>
@@ -178,20 +175,20 @@ public readonly ref struct LogRecord
     /// <summary>What it does.</summary>
     public required RecordOperation Operation { get; init; }
 
-    /// <summary>When the entry ends, in milliseconds since 1970 (UTC); 0 when it does not.</summary>
+    /// <summary>Expiry time in Unix milliseconds; 0 for none.</summary>
     public required long Expiry { get; init; }
 
     /// <summary>The key; empty in a term record.</summary>
     public required ReadOnlySpan<byte> Key { get; init; }
 
-    /// <summary>The value; empty but in a put.</summary>
+    /// <summary>The value; empty except in a put.</summary>
     public required ReadOnlySpan<byte> Value { get; init; }
 
     /// <summary>Bytes of the whole record.</summary>
     public int Length => RecordLimits.HeaderBytes + Key.Length + Value.Length;
 }
 
-/// <summary>What a record does. The number stands in the file.</summary>
+/// <summary>What a record does. The numeric value is stored on disk.</summary>
 public enum RecordOperation
 {
     /// <summary>No operation; never in a record.</summary>
@@ -207,23 +204,23 @@ public enum RecordOperation
     Term = 3,
 }
 
-/// <summary>How large the parts of a record may be.</summary>
+/// <summary>Size limits of a record.</summary>
 public static class RecordLimits
 {
-    /// <summary>Most bytes of a key; the fewest are 1.</summary>
+    /// <summary>Maximum size of a key. The minimum is 1 byte.</summary>
     public const int MaxKeyBytes = 1024;
 
-    /// <summary>Most bytes of a value; the fewest are 0.</summary>
+    /// <summary>Maximum size of a value. A value may be empty.</summary>
     public const int MaxValueBytes = 1024 * 1024;
 
-    /// <summary>Bytes in front of the key.</summary>
+    /// <summary>Size of the header before the key.</summary>
     public const int HeaderBytes = 44;
 
-    /// <summary>Most bytes of a record.</summary>
+    /// <summary>Maximum size of a record.</summary>
     public const int MaxRecordBytes = HeaderBytes + MaxKeyBytes + MaxValueBytes;
 }
 
-/// <summary>What a record may say; the same for who writes and who reads.</summary>
+/// <summary>Validates records for both writers and readers.</summary>
 internal static class RecordRules
 {
     /// <summary>What is wrong with a record, or <see langword="null"/>.</summary>
@@ -232,26 +229,26 @@ internal static class RecordRules
         if (record.Point.Sequence < 1)
             return $"its sequence is {record.Point.Sequence}; the first is 1";
         if (record.Point.Term.Ownership < 0 || record.Point.Term.Start < 0)
-            return $"its term is {record.Point.Term}; both numbers are 0 or more";
+            return $"its term is {record.Point.Term}; both numbers must be 0 or more";
         return record.Operation switch
         {
             RecordOperation.Put => WhyNoPut(record),
             RecordOperation.Remove => WhyNoKey(record) ?? WhyNotBare(record),
             RecordOperation.Term => record.Key.IsEmpty ? WhyNotBare(record) : "a term record has no key",
-            _ => $"its operation is {(int)record.Operation}; known are 1 (put), 2 (remove) and 3 (term)",
+            _ => $"its operation is {(int)record.Operation}; valid values are 1 (put), 2 (remove) and 3 (term)",
         };
     }
 
     private static string? WhyNoPut(in LogRecord record)
     {
         if (record.Value.Length > RecordLimits.MaxValueBytes)
-            return $"a value of {record.Value.Length} bytes; allowed are {RecordLimits.MaxValueBytes}";
-        return record.Expiry < 0 ? $"its expiry is {record.Expiry}; allowed are 0 and later" : WhyNoKey(record);
+            return $"a value of {record.Value.Length} bytes; the maximum is {RecordLimits.MaxValueBytes}";
+        return record.Expiry < 0 ? $"its expiry is {record.Expiry}; it must not be negative" : WhyNoKey(record);
     }
 
     private static string? WhyNoKey(in LogRecord record) =>
         record.Key.Length is < 1 or > RecordLimits.MaxKeyBytes
-            ? $"a key of {record.Key.Length} bytes; allowed are 1 to {RecordLimits.MaxKeyBytes}"
+            ? $"a key of {record.Key.Length} bytes; the valid range is 1 to {RecordLimits.MaxKeyBytes}"
             : null;
 
     private static string? WhyNotBare(in LogRecord record)

@@ -4,12 +4,12 @@ using System.Numerics;
 
 namespace ClusterActors.Store.Log;
 
-/// <summary>Reads records, whose layout is in <see cref="RecordLayout"/>. It never throws, whatever the bytes are.</summary>
+/// <summary>Reads records in the <see cref="RecordLayout"/>. It never throws on invalid input.</summary>
 public static class RecordReader
 {
     /// <summary>Reads one record from the start of the input.</summary>
-    /// <param name="input">The bytes; what is behind the record when done, otherwise as it was.</param>
-    /// <param name="record">The record, over the input's memory.</param>
+    /// <param name="input">The bytes. Advanced past the record on success, and otherwise unchanged.</param>
+    /// <param name="record">The record, which refers to the input's memory.</param>
     /// <param name="reason">On a violation, what is wrong.</param>
     public static RecordStatus TryRead(scoped ref ReadOnlySpan<byte> input, out LogRecord record, out string? reason)
     {
@@ -19,13 +19,13 @@ public static class RecordReader
             return RecordStatus.NeedMore;
         var length = BinaryPrimitives.ReadUInt32LittleEndian(input);
         if (length is < RecordLimits.HeaderBytes or > RecordLimits.MaxRecordBytes)
-            return Refuse($"a record of {length} bytes; allowed are {RecordLimits.HeaderBytes} to {RecordLimits.MaxRecordBytes}", out reason);
+            return Refuse($"a record of {length} bytes; the valid range is {RecordLimits.HeaderBytes} to {RecordLimits.MaxRecordBytes}", out reason);
         if (input.Length < length)
             return RecordStatus.NeedMore;
 
         var bytes = input[..(int)length];
         if (Crc32C.OfItem(bytes) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[RecordLayout.Checksum..]))
-            return Refuse("its checksum does not belong to what it says", out reason);
+            return Refuse("its checksum does not match its content", out reason);
         var keyLength = BinaryPrimitives.ReadUInt16LittleEndian(bytes[RecordLayout.KeyLength..]);
         if (RecordLimits.HeaderBytes + keyLength > length)
             return Refuse($"a key of {keyLength} bytes is longer than its record", out reason);
@@ -39,8 +39,7 @@ public static class RecordReader
         return RecordStatus.Done;
     }
 
-    /// <summary>Reads a record that <see cref="TryRead"/> has found to be one.</summary>
-    /// <param name="bytes">All of its bytes, and no others.</param>
+    /// <summary>Parses exactly one record that <see cref="TryRead"/> has validated.</summary>
     internal static LogRecord Parse(ReadOnlySpan<byte> bytes)
     {
         var keyLength = BinaryPrimitives.ReadUInt16LittleEndian(bytes[RecordLayout.KeyLength..]);
@@ -64,21 +63,21 @@ public static class RecordReader
     }
 }
 
-/// <summary>What a reader of bytes found.</summary>
+/// <summary>The result of reading a record.</summary>
 public enum RecordStatus
 {
-    /// <summary>A whole one, and it was taken from the input.</summary>
+    /// <summary>A whole record was consumed from the input.</summary>
     Done,
 
-    /// <summary>The beginning of one; the input is as it was.</summary>
+    /// <summary>The record is incomplete. The input is unchanged.</summary>
     NeedMore,
 
-    /// <summary>What can be no record, whatever follows; the input is as it was.</summary>
+    /// <summary>The bytes are not a valid record. The input is unchanged.</summary>
     Violation,
 }
 
 /// <summary>
-/// Where the fields of a record are, little-endian:
+/// The fields of a record, little-endian:
 /// <code>
 ///  0  u32  length      of the whole record, this field included; 44 or more
 ///  4  u32  crc32c      of bytes 0-3 and 8 to the end
@@ -91,7 +90,7 @@ public enum RecordStatus
 /// 42  u16  key length  1 to 1024; 0 in a term record
 /// 44       key, then the value: up to 1 MiB, only in a put
 /// </code>
-/// A length of 0 is where nothing is written yet.
+/// A length of 0 marks unwritten space.
 /// </summary>
 internal static class RecordLayout
 {
@@ -109,9 +108,9 @@ internal static class RecordLayout
 public static class RecordWriter
 {
     /// <summary>Writes one record.</summary>
-    /// <param name="output">Where to.</param>
-    /// <param name="record">What.</param>
-    /// <exception cref="ArgumentException">It says what no record may say, or is larger than <see cref="RecordLimits"/>; the message says what.</exception>
+    /// <param name="output">The destination.</param>
+    /// <param name="record">The record.</param>
+    /// <exception cref="ArgumentException">The record is invalid or exceeds <see cref="RecordLimits"/>.</exception>
     public static void Write(IBufferWriter<byte> output, in LogRecord record)
     {
         ArgumentNullException.ThrowIfNull(output);
@@ -134,16 +133,15 @@ public static class RecordWriter
     }
 }
 
-/// <summary>CRC-32C (Castagnoli, RFC 3720 section 12.1), by the processor where it can.</summary>
+/// <summary>CRC-32C (Castagnoli, RFC 3720 section 12.1), hardware-accelerated where possible.</summary>
 internal static class Crc32C
 {
     private const uint Initial = uint.MaxValue;
 
-    /// <summary>The checksum of a framed item: of its first four bytes and of all from the eighth on, since it stands between them itself.</summary>
+    /// <summary>Returns the checksum of a record or mark, without bytes 4-7, which hold the checksum itself.</summary>
     /// <param name="item">The item, at least 8 bytes.</param>
     public static uint OfItem(ReadOnlySpan<byte> item) => ~Add(Add(Initial, item[..4]), item[8..]);
 
-    /// <summary>The checksum of some bytes.</summary>
     public static uint Of(ReadOnlySpan<byte> bytes) => ~Add(Initial, bytes);
 
     private static uint Add(uint crc, ReadOnlySpan<byte> bytes)

@@ -5,7 +5,7 @@ using System.Globalization;
 
 namespace ClusterActors.Store.Log;
 
-/// <summary>Reads what stands in a segment, one item after the other, through a window that grows with the largest record.</summary>
+/// <summary>Reads the items of a segment in order, through a buffer that grows to fit the largest record.</summary>
 /// <param name="file">The file; the caller disposes of it.</param>
 /// <param name="id">The id of the segment.</param>
 /// <param name="offset">Where to begin: at an item.</param>
@@ -25,13 +25,13 @@ internal sealed class SegmentReader(ILogFile file, UInt128 id, long offset) : ID
     /// <summary>Where it ends.</summary>
     public long Next => Offset + _length;
 
-    /// <summary>The bytes of the item that was read last; until the next is.</summary>
+    /// <summary>The bytes of the last item, valid until the next read.</summary>
     public ReadOnlySpan<byte> Bytes => _window.AsSpan(_start, _length);
 
     /// <summary>Reads the next item.</summary>
-    /// <param name="record">The record, until the next item is read.</param>
-    /// <param name="durable">What a mark says.</param>
-    /// <param name="reason">What is wrong with it.</param>
+    /// <param name="record">The record, valid until the next read.</param>
+    /// <param name="durable">The sequence in a mark.</param>
+    /// <param name="reason">Why the item is invalid.</param>
     public SegmentItem Read(out LogRecord record, out long durable, out string? reason)
     {
         _start += _length;
@@ -104,7 +104,7 @@ internal sealed class SegmentReader(ILogFile file, UInt128 id, long offset) : ID
     }
 }
 
-/// <summary>What stands at a place of a segment.</summary>
+/// <summary>The kinds of item in a segment.</summary>
 internal enum SegmentItem
 {
     /// <summary>Nothing: zeros, or the end of the file.</summary>
@@ -116,20 +116,20 @@ internal enum SegmentItem
     /// <summary>A durable mark.</summary>
     Mark,
 
-    /// <summary>Neither.</summary>
+    /// <summary>Invalid data.</summary>
     Wrong,
 }
 
 /// <summary>
-/// The durable mark, which is written behind the records of a group as soon as they are synced. A record that cannot be read was durable
-/// when a mark at or above it is found anywhere: then it is damage, and no torn tail. Little-endian:
+/// The durable mark, written after a batch once it is synced. If a mark at or above an unreadable record exists anywhere,
+/// that record was durable, so it is damage and not a torn tail. Little-endian:
 /// <code>
 ///  0  u32       length     32, which no record has
 ///  4  u32       crc32c     of bytes 0-3 and 8-31
 ///  8  i64       durable    sequence through which all was synced when this was written
 /// 16  16 bytes  the id of its segment
 /// </code>
-/// Marks belong to their file; a stream to a copy has none.
+/// Marks belong to their file and are not sent to replicas.
 /// </summary>
 internal static class SegmentMark
 {
@@ -147,14 +147,14 @@ internal static class SegmentMark
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumAt..], Crc32C.OfItem(bytes[..Bytes]));
     }
 
-    /// <summary>Reads one from the start of the bytes; otherwise says what is wrong.</summary>
+    /// <summary>Reads a mark from the start of the bytes, or returns the error.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, UInt128 id, out long durable, out string? reason)
     {
         durable = 0;
         if (bytes.Length < Bytes || BinaryPrimitives.ReadInt32LittleEndian(bytes) != Bytes)
-            reason = "it is no mark";
+            reason = "it is not a mark";
         else if (Crc32C.OfItem(bytes[..Bytes]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumAt..]))
-            reason = "the checksum of a mark does not belong to what it says";
+            reason = "the checksum of a mark does not match its content";
         else if (BinaryPrimitives.ReadUInt128LittleEndian(bytes[IdAt..]) != id)
             reason = "a mark of another segment";
         else
@@ -165,7 +165,7 @@ internal static class SegmentMark
         return true;
     }
 
-    /// <summary>The highest mark that stands anywhere in the bytes, however damaged they are around it; -1 when there is none.</summary>
+    /// <summary>Returns the highest valid mark anywhere in the bytes, even amid damage; -1 if there is none.</summary>
     public static long Highest(ReadOnlySpan<byte> bytes, UInt128 id)
     {
         Span<byte> wanted = stackalloc byte[Bytes - IdAt];
@@ -186,7 +186,7 @@ internal static class SegmentMark
 }
 
 /// <summary>
-/// The beginning of a segment file, little-endian:
+/// The header of a segment file, little-endian:
 /// <code>
 ///  0  8 bytes  "CAlog", 0, and the format: u16, 1
 ///  8  u32      0
@@ -196,12 +196,12 @@ internal static class SegmentMark
 /// 40  i64      0
 /// 48  16 bytes the segment's random id
 /// </code>
-/// Behind it stand records (<see cref="RecordLayout"/>) and marks (<see cref="SegmentMark"/>), then zeros to the end of the file. A segment
-/// is created only when all before it is synced.
+/// Records (<see cref="RecordLayout"/>) and marks (<see cref="SegmentMark"/>) follow, then zeros to the end of the file. A
+/// segment is created only after all earlier ones are synced.
 /// </summary>
 /// <param name="First">Sequence of the first record.</param>
 /// <param name="Previous">Term of the record before it.</param>
-/// <param name="Id">Random, so that no client can write what would be taken for a mark of this segment.</param>
+/// <param name="Id">Random, so that a client cannot write a value that passes for a mark of this segment.</param>
 internal readonly record struct SegmentHeader(long First, LogTerm Previous, UInt128 Id)
 {
     public const int Bytes = 64;
@@ -239,13 +239,15 @@ internal readonly record struct SegmentHeader(long First, LogTerm Previous, UInt
         return bytes;
     }
 
-    /// <summary>Why this version cannot read a header that is whole; <see langword="null"/> when it can, or the header is damaged.</summary>
+    /// <summary>
+    /// Returns why this version cannot read an intact header; <see langword="null"/> if it can, or the header is damaged.
+    /// </summary>
     public static string? WhyTooNew(ReadOnlySpan<byte> bytes) =>
         WhyNot(bytes) is null && BinaryPrimitives.ReadUInt16LittleEndian(bytes[FormatAt..]) is var format && format != Format
-            ? $"its format is {format}, and this version knows {Format}"
+            ? $"its format is {format}, but this version supports {Format}"
             : null;
 
-    /// <summary>Reads it; otherwise says what is wrong.</summary>
+    /// <summary>Reads a header, or returns the error.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out SegmentHeader header, out string? reason)
     {
         header = default;
@@ -264,9 +266,9 @@ internal readonly record struct SegmentHeader(long First, LogTerm Previous, UInt
         if (bytes.Length < Bytes)
             return $"it has {bytes.Length} bytes; a segment has at least {Bytes}";
         if (!bytes.StartsWith(Magic))
-            return "it does not begin as a segment does";
+            return "it does not start with a segment header";
         return Checksum(bytes[..Bytes]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumAt..])
-            ? "the checksum of its header does not belong to what it says"
+            ? "the checksum of its header does not match its content"
             : null;
     }
 
@@ -274,11 +276,11 @@ internal readonly record struct SegmentHeader(long First, LogTerm Previous, UInt
         Crc32C.Of([.. bytes[..ChecksumAt], .. bytes[(ChecksumAt + sizeof(uint))..Bytes]]);
 }
 
-/// <summary>What was found in a segment file, read from its beginning to the first place where nothing or nothing valid stands.</summary>
-/// <param name="Segment">The segment up to there.</param>
-/// <param name="Terms">Each record of another term than the one before it.</param>
-/// <param name="Durable">The highest mark; what is before the segment is always durable.</param>
-/// <param name="Wrong">What is wrong behind it; <see langword="null"/> when nothing stands there.</param>
+/// <summary>The result of reading a segment up to the first empty or invalid item.</summary>
+/// <param name="Segment">The valid part of the segment.</param>
+/// <param name="Terms">Each record that starts a new term.</param>
+/// <param name="Durable">The highest mark. Records before the segment are always durable.</param>
+/// <param name="Wrong">Why the next item is invalid; <see langword="null"/> if it is empty.</param>
 internal sealed record SegmentScan(Segment Segment, ImmutableArray<LogPoint> Terms, long Durable, string? Wrong)
 {
     /// <summary>Reads a segment; changes nothing.</summary>
@@ -297,7 +299,7 @@ internal sealed record SegmentScan(Segment Segment, ImmutableArray<LogPoint> Ter
             if (item == SegmentItem.Mark)
             {
                 wrong = mark < durable || mark > segment.Last.Sequence
-                    ? $"a mark says that all through {mark} is durable, between {durable} and {segment.Last.Sequence}"
+                    ? $"a durable mark has sequence {mark}, which is not between {durable} and {segment.Last.Sequence}"
                     : null;
                 if (wrong is not null)
                     break;
@@ -316,17 +318,17 @@ internal sealed record SegmentScan(Segment Segment, ImmutableArray<LogPoint> Ter
     }
 }
 
-/// <summary>What stands behind the last valid item of a segment.</summary>
-/// <param name="End">Behind the last byte that is not 0; where it began to look when there is none.</param>
-/// <param name="Durable">The highest mark in it; -1 when there is none.</param>
+/// <summary>The bytes after the last valid item of a segment.</summary>
+/// <param name="End">The offset after the last non-zero byte; the start offset if there is none.</param>
+/// <param name="Durable">The highest mark among them; -1 if there is none.</param>
 internal readonly record struct SegmentTail(long End, long Durable)
 {
     private const int Window = 1024 * 1024;
 
-    // As much of a mark as can be in one window without its rest.
+    // Windows overlap, so that a mark on a boundary is found.
     private const int Overlap = SegmentMark.Bytes - 1;
 
-    /// <summary>Looks at all bytes from an offset on.</summary>
+    /// <summary>Scans all bytes from an offset on.</summary>
     public static SegmentTail Look(ILogFile file, UInt128 id, long from)
     {
         var window = new byte[(int)Math.Clamp(file.Length - from + 1, SegmentMark.Bytes, Window)];

@@ -5,15 +5,16 @@ using Microsoft.Win32.SafeHandles;
 namespace ClusterActors.Store.Log;
 
 /// <summary>
-/// Writes the growing end of a log file. What is appended is gathered in memory, and written with one call in whole blocks, past the cache of the system where
-/// that can be done: a sync then has nothing to look for and to write back, which takes a quarter of its time and a third of its processor time.
+/// Writes the end of a log file. Appends are buffered and written with one call in whole blocks, with direct I/O where
+/// possible. A sync then has no dirty pages to find and write back, which takes a quarter of its time and a third of its CPU
+/// time.
 /// </summary>
 /// <remarks>
-/// Where space was only reserved the file system has to note that it is written now, and a sync waits for that; zeros that are written ahead pay for many
-/// groups at once.
+/// The first write to preallocated space updates file system metadata, and a sync waits for that. Writing zeros ahead
+/// spreads this cost over many batches.
 /// </remarks>
-/// <param name="file">The file, as it is used for everything else. Behind its end stand zeros.</param>
-/// <param name="size">Its length.</param>
+/// <param name="file">The regular handle of the file, which has only zeros after its data.</param>
+/// <param name="size">The length of the file.</param>
 internal sealed partial class TailWriter(SafeFileHandle file, long size) : IDisposable
 {
     private const int Block = 4096;
@@ -40,7 +41,7 @@ internal sealed partial class TailWriter(SafeFileHandle file, long size) : IDisp
     private SafeFileHandle _target = OpenDirect(file) ?? file;
     private Memory<byte> _bytes = Blocks(FirstBytes);
 
-    // Where the bytes begin in the file, at a block; how many there are, and how many of them are in the file.
+    // The block-aligned file offset of the buffer, the bytes in the buffer, and how many of them are written.
     private long _start;
     private int _count;
     private int _written;
@@ -48,8 +49,8 @@ internal sealed partial class TailWriter(SafeFileHandle file, long size) : IDisp
     private bool _writesDurably = OperatingSystem.IsLinux() && NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "pwritev2", out _);
     private bool _isBroken;
 
-    /// <summary>Takes bytes that follow each other; others begin a new end.</summary>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <summary>Buffers bytes. An offset that does not continue the previous append starts a new tail.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public void Append(ReadOnlySpan<byte> bytes, long offset)
     {
         if (offset != _start + _count)
@@ -60,14 +61,14 @@ internal sealed partial class TailWriter(SafeFileHandle file, long size) : IDisp
         _count += bytes.Length;
     }
 
-    /// <summary>Gives the system what it does not have yet.</summary>
-    /// <returns>Whether there was something.</returns>
-    /// <exception cref="IOException">The disk refused; nothing more is written.</exception>
+    /// <summary>Passes buffered bytes to the operating system. Returns whether there were any.</summary>
+    /// <exception cref="IOException">The write failed. Nothing more is written.</exception>
     public bool Flush() => Flush(durably: false);
 
-    /// <summary>Brings what the system does not have yet to the disk, with one call.</summary>
-    /// <returns>Whether it is there; where the system cannot do that a sync is still needed.</returns>
-    /// <exception cref="IOException">The disk refused; nothing more is written.</exception>
+    /// <summary>
+    /// Writes and syncs buffered bytes with one call. Returns false if that is unsupported and a sync is still needed.
+    /// </summary>
+    /// <exception cref="IOException">The write failed. Nothing more is written.</exception>
     public bool TryFlushDurably()
     {
         if (!_writesDurably || _target == file || _isBroken || _start + RoundUp(_count) > size)
@@ -102,7 +103,7 @@ internal sealed partial class TailWriter(SafeFileHandle file, long size) : IDisp
         return true;
     }
 
-    /// <summary>Closes it, and leaves the file open.</summary>
+    /// <summary>Closes the direct handle and leaves the file open.</summary>
     public void Dispose()
     {
         if (_target != file)
@@ -126,7 +127,7 @@ internal sealed partial class TailWriter(SafeFileHandle file, long size) : IDisp
         const int CloseOnExec = 0x80000;
         var direct = RuntimeInformation.ProcessArchitecture is Architecture.Arm64 or Architecture.Arm ? 0x10000 : 0x4000;
 
-        // By its descriptor, since the file has another name by now than it was created under.
+        // Reopen by descriptor, because the file has been renamed since it was created.
         var handle = OpenFile($"/proc/self/fd/{file.DangerousGetHandle()}", ReadWrite | CloseOnExec | direct);
         return handle < 0 ? null : new SafeFileHandle(handle, ownsHandle: true);
     }
@@ -167,7 +168,7 @@ internal sealed partial class TailWriter(SafeFileHandle file, long size) : IDisp
         }
         catch (IOException refused) when (_target != file && refused.HResult == InvalidArgument)
         {
-            // A file system that opens files so and does not write them so.
+            // Some file systems accept O_DIRECT on open but reject the writes.
             _target.Dispose();
             _target = file;
             RandomAccess.Write(file, blocks, offset);
@@ -190,7 +191,7 @@ internal sealed partial class TailWriter(SafeFileHandle file, long size) : IDisp
             if (error == Interrupted)
                 continue;
             if (error is not (InvalidArgument or NotSupported or NoSuchCall))
-                throw new IOException(result == 0 ? "the disk takes nothing" : new Win32Exception(error).Message);
+                throw new IOException(result == 0 ? "the disk accepted no bytes" : new Win32Exception(error).Message);
             _writesDurably = false;
             Write(rest, offset + written);
             return;

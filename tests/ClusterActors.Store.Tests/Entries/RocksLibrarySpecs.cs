@@ -20,7 +20,7 @@ public sealed class RocksLibrarySpecs : IDisposable
     {
         var file = _files.Write("librocksdb.so", "no library");
 
-        Assert.StartsWith($"RocksDB, which keeps business data, cannot be loaded from {file}: ", Refusal(file), StringComparison.Ordinal);
+        Assert.StartsWith($"RocksDB, which the local store needs, cannot be loaded from {file}: ", Refusal(file), StringComparison.Ordinal);
     }
 
     [SkippableFact]
@@ -35,6 +35,6 @@ public sealed class RocksLibrarySpecs : IDisposable
         var file = _files.Write("librocksdb.so", "");
         File.WriteAllBytes(file, bytes);
 
-        Assert.Contains("needs glibc 2.34 or newer, and this system has an older one", Refusal(file), StringComparison.Ordinal);
+        Assert.Contains("requires glibc 2.34 or newer, but this system has an older one", Refusal(file), StringComparison.Ordinal);
     }
 }

@@ -52,7 +52,7 @@ public sealed class DurableFileSpecs : IDisposable
         Assert.Equal(10, _file.Read()!.Length);
 
         _file.Write("0123456789x"u8);
-        Assert.Equal("it has 11 bytes; allowed are 10", Assert.Throws<InvalidDataException>(_file.Read).Message);
+        Assert.Equal("it has 11 bytes; the maximum is 10", Assert.Throws<InvalidDataException>(_file.Read).Message);
     }
 
     [Fact]

@@ -90,8 +90,8 @@ public sealed class SealedJsonSpecs : IDisposable
     [InlineData("\"flag\": true", "\"flag\": 1", "flag must be true or false")]
     [InlineData("\"maybe\": null,", "", "maybe is missing")]
     [InlineData("\"list\": [", "\"list\": 1, \"other\": [", "list must be a Array")]
-    [InlineData("\"text\": \"seven\"", "\"text\": \"eight\"", "its sha256 does not belong to what it says: it was changed, or the disk has damaged it")]
-    [InlineData("\"format\": 1", "\"format\": 2", "its format is 2, which this version does not know; it knows 1")]
+    [InlineData("\"text\": \"seven\"", "\"text\": \"eight\"", "its sha256 does not match its content: the file was edited or is corrupt")]
+    [InlineData("\"format\": 1", "\"format\": 2", "its format is 2, but this version supports 1")]
     public void What_is_wrong_is_named(string good, string bad, string reason)
     {
         var text = Encoding.UTF8.GetString(Write(Example));

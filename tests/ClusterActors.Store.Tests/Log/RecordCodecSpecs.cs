@@ -123,17 +123,17 @@ public class RecordCodecSpecs
 
     public static TheoryData<int, byte, string> Wrong => new()
     {
-        { 40, 0, "its operation is 0; known are 1 (put), 2 (remove) and 3 (term)" },
-        { 40, 4, "its operation is 4; known are 1 (put), 2 (remove) and 3 (term)" },
+        { 40, 0, "its operation is 0; valid values are 1 (put), 2 (remove) and 3 (term)" },
+        { 40, 4, "its operation is 4; valid values are 1 (put), 2 (remove) and 3 (term)" },
         { 40, 2, "only a put has a value" },
         { 40, 3, "a term record has no key" },
         { 41, 1, "its byte 41 is not 0" },
-        { 42, 0, "a key of 0 bytes; allowed are 1 to 1024" },
+        { 42, 0, "a key of 0 bytes; the valid range is 1 to 1024" },
         { 42, 5, "a key of 5 bytes is longer than its record" },
         { 8, 0, "its sequence is 0; the first is 1" },
         { 15, 0x80, "its sequence is -9223372036854775801; the first is 1" },
-        { 23, 0x80, "its term is -9223372036854775806.1; both numbers are 0 or more" },
-        { 39, 0x80, "its expiry is -9223372036854775807; allowed are 0 and later" },
+        { 23, 0x80, "its term is -9223372036854775806.1; both numbers must be 0 or more" },
+        { 39, 0x80, "its expiry is -9223372036854775807; it must not be negative" },
     };
 
     [Theory]
@@ -147,7 +147,7 @@ public class RecordCodecSpecs
     [InlineData(1024u * 1024 + 1024 + 44 + 1)]
     [InlineData(uint.MaxValue)]
     public void A_length_that_no_record_has_is_refused_before_anything_is_waited_for(uint length) =>
-        Assert.Equal($"a record of {length} bytes; allowed are 44 to 1049644", Reason(BitConverter.GetBytes(length)));
+        Assert.Equal($"a record of {length} bytes; the valid range is 44 to 1049644", Reason(BitConverter.GetBytes(length)));
 
     [Fact]
     public void What_could_not_be_read_is_not_written()

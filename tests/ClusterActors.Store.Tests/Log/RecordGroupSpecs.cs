@@ -41,7 +41,7 @@ public class RecordGroupSpecs
     [Fact]
     public void Nothing_is_no_group()
     {
-        Assert.Equal("byte 0: the record is not whole", Reason([]));
+        Assert.Equal("byte 0: the record is incomplete", Reason([]));
         Assert.Throws<InvalidOperationException>(new GroupWriter(LogExamples.Term, 1).Finish);
     }
 
@@ -55,7 +55,7 @@ public class RecordGroupSpecs
         Assert.Equal($"byte {length}: record 2.1.7 does not follow 2.1.7", Reason([.. one, .. one]));
         Assert.Equal(
             $"byte {length}: record 1.9.8 is of an older term than 2.1.7 before it", Reason([.. one, .. LogExamples.Group(new LogTerm(1, 9), 8, 1).Bytes.Span]));
-        Assert.Equal($"byte {length}: the record is not whole", Reason([.. one, 50, 0, 0, 0]));
-        Assert.Equal("byte 0: its checksum does not belong to what it says", Reason([.. one[..^1], (byte)~one[^1]]));
+        Assert.Equal($"byte {length}: the record is incomplete", Reason([.. one, 50, 0, 0, 0]));
+        Assert.Equal("byte 0: its checksum does not match its content", Reason([.. one[..^1], (byte)~one[^1]]));
     }
 }

@@ -73,7 +73,7 @@ public class TornTailSpecs
         var opened = Assert.IsType<LogOpening.Opened>(Open(_disk, Durable));
 
         var length = RecordLimits.HeaderBytes + "key-14".Length + 60;
-        Assert.Equal(new TornTail(_name, end - length, length, "its checksum does not belong to what it says"), opened.Cut);
+        Assert.Equal(new TornTail(_name, end - length, length, "its checksum does not match its content"), opened.Cut);
         Assert.Equal(Durable + 1, opened.Log.Index.Last.Sequence);
         Assert.Equal(-1, _newest.Content.AsSpan((int)end - length + SegmentMark.Bytes).IndexOfAnyExcept((byte)0));
         Assert.Null(Assert.IsType<LogOpening.Opened>(Open(_disk)).Cut);
@@ -137,7 +137,7 @@ public class TornTailSpecs
 
         var damage = Damage(Open(_disk));
 
-        Assert.StartsWith("its checksum does not belong to what it says; records through 12 were durable, and it reads up to 3.1.11", damage.Reason, StringComparison.Ordinal);
+        Assert.StartsWith("its checksum does not match its content; records through 12 were durable, but the file is readable only up to 3.1.11", damage.Reason, StringComparison.Ordinal);
         Assert.InRange(damage.Offset, 1, at);
     }
 
@@ -147,14 +147,14 @@ public class TornTailSpecs
         var end = Append(records: 2, valueBytes: 60);
         _newest.Content[end - 1] ^= 1;
 
-        Assert.Contains("records through 14 are committed, and it reads up to 3.1.13", Damage(Open(_disk, 14)).Reason, StringComparison.Ordinal);
+        Assert.Contains("records through 14 are committed, but the file is readable only up to 3.1.13", Damage(Open(_disk, 14)).Reason, StringComparison.Ordinal);
         Assert.IsType<LogOpening.Opened>(Open(_disk, 13));
     }
 
     [Fact]
     public void A_log_that_ends_before_what_the_copies_have_committed_is_damaged_although_it_looks_whole()
     {
-        Assert.Contains("nothing stands there; records through 13 are committed", Damage(Open(_disk, 13)).Reason, StringComparison.Ordinal);
+        Assert.Contains("data is missing; records through 13 are committed", Damage(Open(_disk, 13)).Reason, StringComparison.Ordinal);
         Assert.IsType<LogOpening.Opened>(Open(_disk, 12));
     }
 
@@ -181,7 +181,7 @@ public class TornTailSpecs
 
         var without = _disk.Copy();
         without.Delete(names[1]);
-        Assert.Contains("the next file begins behind 3.1.", Damage(Open(without)).Reason, StringComparison.Ordinal);
+        Assert.Contains("the next file starts after 3.1.", Damage(Open(without)).Reason, StringComparison.Ordinal);
         var renamed = _disk.Copy();
         renamed.Rename(names[1], names[1].Replace('0', '1'));
         Assert.Equal($"its header is that of {names[1]}", Damage(Open(renamed)).Reason);
@@ -236,6 +236,6 @@ public class TornTailSpecs
         header[6] = 2;
         BinaryPrimitives.WriteUInt32LittleEndian(header[12..], Crc32C.Of([.. header[..12], .. header[16..]]));
 
-        Assert.Contains("its format is 2, and this version knows 1", Assert.Throws<NewerFormatException>(() => Open(_disk)).Message, StringComparison.Ordinal);
+        Assert.Contains("its format is 2, but this version supports 1", Assert.Throws<NewerFormatException>(() => Open(_disk)).Message, StringComparison.Ordinal);
     }
 }
