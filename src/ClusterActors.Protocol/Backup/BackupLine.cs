@@ -7,33 +7,33 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Protocol.Backup;
 
 /// <summary>
-/// Takes the parameters of a backup message one after the other, in the order they must have (PROTOCOL.md section 4.10). The first that is missing or
-/// wrong is remembered; everything after it comes out empty.
+/// Reads the parameters of a backup message in their required order (PROTOCOL.md section 4.10). It records the first error,
+/// and later reads return empty values.
 /// </summary>
 /// <param name="line">The parameters without <c>check</c>.</param>
-/// <param name="body">What follows the line.</param>
+/// <param name="body">The bytes after the line.</param>
 internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
 {
     private ReadOnlySpan<byte> _rest = line;
     private ReadOnlySpan<byte> _body = body;
     private bool _begun;
 
-    /// <summary>What is wrong with the message, as far as it has been read.</summary>
+    /// <summary>The first error so far; null if there is none.</summary>
     public string? Wrong { get; private set; }
 
-    /// <summary>Whether every parameter has been taken.</summary>
+    /// <summary>Whether every parameter has been read.</summary>
     public readonly bool IsAtEnd => _rest.IsEmpty;
 
-    /// <summary>Says what is wrong with the whole, once everything that it may hold has been taken.</summary>
+    /// <summary>Records an error if parameters or records remain unread.</summary>
     public void End()
     {
         if (!_rest.IsEmpty)
-            Fail($"there is {Wording.Quote(_rest)} where nothing more or another parameter must come");
+            Fail($"unexpected {Wording.Quote(_rest)}; expected another parameter or the end of the line");
         else if (!_body.IsEmpty)
-            Fail($"this message has no records, and {_body.Length} bytes came with it");
+            Fail($"this message must have no records, but {_body.Length} bytes came with it");
     }
 
-    /// <summary>Remembers what is wrong, unless something was before.</summary>
+    /// <summary>Records an error, unless there is an earlier one.</summary>
     public void Fail(string reason) => Wrong ??= reason;
 
     /// <summary>Whether the next parameter has this name.</summary>
@@ -82,7 +82,7 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
     }
 
     /// <param name="name">Name of the parameter.</param>
-    /// <param name="known">The store that was read last: the same one costs no new text.</param>
+    /// <param name="known">The previous store id, reused to avoid an allocation.</param>
     public string Store(ReadOnlySpan<byte> name, ref string known)
     {
         var value = Value(name);
@@ -112,7 +112,7 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
         return [];
     }
 
-    /// <summary>A sentence, which may be missing.</summary>
+    /// <summary>Reads an optional human-readable text.</summary>
     public string? Words(ReadOnlySpan<byte> name)
     {
         if (!IsNext(name))
@@ -124,14 +124,14 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
         return words;
     }
 
-    /// <summary>The value as it came; empty when another parameter comes, or none.</summary>
+    /// <summary>Reads a raw value. Fails and returns an empty value if the next parameter has another name.</summary>
     public ReadOnlySpan<byte> Value(ReadOnlySpan<byte> name)
     {
         if (Wrong is not null)
             return default;
         if (!IsNext(name))
         {
-            Fail($"{System.Text.Encoding.ASCII.GetString(name)} must come where {(_rest.IsEmpty ? "the line ends" : Wording.Quote(_rest))}");
+            Fail($"expected {System.Text.Encoding.ASCII.GetString(name)} but found {(_rest.IsEmpty ? "the end of the line" : Wording.Quote(_rest))}");
             return default;
         }
 
@@ -142,7 +142,7 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
         return end < 0 ? value : value[..end];
     }
 
-    /// <summary>A copy of the records, unless something is wrong.</summary>
+    /// <summary>Returns a copy of the body; empty after an error.</summary>
     public ReadOnlyMemory<byte> Records()
     {
         var records = _body;
@@ -157,10 +157,10 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
     }
 }
 
-/// <summary>CRC-32C (Castagnoli, RFC 3720 section 12.1), by the processor where it can.</summary>
+/// <summary>CRC-32C (Castagnoli, RFC 3720 section 12.1), hardware-accelerated where possible.</summary>
 internal static class Crc32C
 {
-    /// <summary>The checksum of two pieces, as if they stood one behind the other.</summary>
+    /// <summary>Returns the checksum of two concatenated spans.</summary>
     public static uint Of(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second) => ~Add(Add(uint.MaxValue, first), second);
 
     private static uint Add(uint crc, ReadOnlySpan<byte> bytes)
@@ -173,15 +173,15 @@ internal static class Crc32C
     }
 }
 
-/// <summary>Action 40: from its reply on, this link carries backup messages of one origin and nothing else (PROTOCOL.md section 4.10).</summary>
-/// <param name="Origin">Node id of the worker at which the data began.</param>
-/// <param name="Node">Node id of the worker that asks.</param>
-/// <param name="Use">What for.</param>
+/// <summary>Action 40. After its reply, the link carries only backup messages of one origin (PROTOCOL.md section 4.10).</summary>
+/// <param name="Origin">The store's name, which is the node id of the worker that created it.</param>
+/// <param name="Node">Node id of the requesting worker.</param>
+/// <param name="Use">The purpose of the link.</param>
 public sealed record BackupStreamRequest(string Origin, string Node, StreamUse Use) : Message
 {
     internal const int Action = 40;
 
-    /// <summary>Reads it out of a message whose form has been checked, or says in words what is wrong with it.</summary>
+    /// <summary>Parses a well-formed payload. Returns the message or a human-readable error.</summary>
     internal static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload)
     {
         string? origin = null, node = null;
@@ -211,7 +211,7 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
             : (null, "action 40 needs origin, node and use");
     }
 
-    /// <summary>Writes what follows action and seq.</summary>
+    /// <summary>Writes the parameters after action and seq.</summary>
     internal void Write(ParameterWriter parameters)
     {
         parameters.Add("origin"u8, Origin);

@@ -6,132 +6,135 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Protocol.Backup;
 
 /// <summary>
-/// What two workers say to each other about one origin, on a link that <see cref="BackupStreamRequest"/> has opened (PROTOCOL.md section 4.10).
-/// Records are passed on as the bytes that they are in the log; keys are bytes too. Numbers are 0 or more.
+/// A message between two workers about one origin, on a link opened by <see cref="BackupStreamRequest"/> (PROTOCOL.md
+/// section 4.10). Records have the same bytes as in the log. Keys are bytes, and numbers are non-negative.
 /// </summary>
 public abstract record BackupMessage
 {
-    /// <summary>Most bytes of a message: 16 MiB.</summary>
+    /// <summary>Maximum size of a message: 16 MiB.</summary>
     public const int MaxBytes = 16 * 1024 * 1024;
 
-    /// <summary>Most bytes of the line of parameters in front of the body, its line end included.</summary>
+    /// <summary>Maximum size of the parameter line before the body, including its line end.</summary>
     public const int MaxLineBytes = 16 * 1024;
 
-    /// <summary>Most bytes of the records in one message.</summary>
+    /// <summary>Maximum size of the records in one message.</summary>
     public const int MaxBodyBytes = MaxBytes - MaxLineBytes;
 
-    /// <summary>Most characters of a sentence that are sent; the rest is cut off.</summary>
+    /// <summary>Maximum characters of a human-readable text. Longer texts are truncated.</summary>
     public const int MaxWords = 500;
 
     private BackupMessage()
     {
     }
 
-    /// <summary>What follows the line of parameters.</summary>
+    /// <summary>The bytes after the parameter line.</summary>
     internal virtual ReadOnlyMemory<byte> Body => default;
 
-    /// <summary>Action 41, owner to copy: records that follow each other.</summary>
-    /// <param name="Term">The owner's term.</param>
-    /// <param name="After">The record in front of the first one here.</param>
-    /// <param name="Commit">Sequence through which everything is committed.</param>
-    /// <param name="Sent">A number that the copy gives back.</param>
-    /// <param name="Records">The records; none is a sign of life, and tells the commit.</param>
+    /// <summary>Action 41, primary to replica: consecutive records.</summary>
+    /// <param name="Term">The primary's term.</param>
+    /// <param name="After">The record before the first one in this message.</param>
+    /// <param name="Commit">The last committed sequence.</param>
+    /// <param name="Sent">A number that the replica echoes.</param>
+    /// <param name="Records">The records. An empty append is a heartbeat that carries the commit point.</param>
     public sealed record Append(PeerTerm Term, EntryVersion After, long Commit, long Sent, ReadOnlyMemory<byte> Records) : BackupMessage
     {
         internal override ReadOnlyMemory<byte> Body => Records;
     }
 
-    /// <summary>Action 42, copy to owner: how far it has come.</summary>
-    /// <param name="Term">The term of what is answered.</param>
-    /// <param name="Store">Id of the copy's store.</param>
-    /// <param name="Through">Sequence through which it has, synced, what this owner has.</param>
-    /// <param name="Sent">The number of what is answered.</param>
+    /// <summary>Action 42, replica to primary: the replica's progress.</summary>
+    /// <param name="Term">The term of the request.</param>
+    /// <param name="Store">The replica's store id.</param>
+    /// <param name="Through">The last synced sequence that matches the primary's log.</param>
+    /// <param name="Sent">The number from the request.</param>
     public sealed record Ack(PeerTerm Term, string Store, long Through, long Sent) : BackupMessage
     {
-        /// <summary>Why it was not taken; <see langword="null"/> when it was.</summary>
+        /// <summary>Why the request was refused; <see langword="null"/> if it was accepted.</summary>
         public AckRefusal? Refused { get; init; }
 
-        /// <summary>The highest term the copy has promised itself to, where that matters.</summary>
+        /// <summary>The highest term that the replica has accepted, if it is relevant to the refusal.</summary>
         public PeerTerm? Promised { get; init; }
 
-        /// <summary>The record from which to go on, when it is <see cref="AckRefusal.Behind"/>.</summary>
+        /// <summary>The record to continue from, for <see cref="AckRefusal.Behind"/>.</summary>
         public EntryVersion? Last { get; init; }
 
-        /// <summary>The reason in words, for the operator.</summary>
+        /// <summary>A human-readable reason for the operator.</summary>
         public string? Why { get; init; }
     }
 
-    /// <summary>Action 43, owner to copy: a part of all entries, which takes the place of what the copy has.</summary>
-    /// <param name="Term">The owner's term.</param>
-    /// <param name="Point">The last record that the snapshot holds.</param>
-    /// <param name="Part">Which part, from 0.</param>
-    /// <param name="IsLast">Whether no further part follows.</param>
-    /// <param name="Sent">A number that the copy gives back.</param>
+    /// <summary>Action 43, primary to replica: one part of a snapshot that replaces the replica's data.</summary>
+    /// <param name="Term">The primary's term.</param>
+    /// <param name="Point">The last record that the snapshot includes.</param>
+    /// <param name="Part">The part number, from 0.</param>
+    /// <param name="IsLast">Whether this is the final part.</param>
+    /// <param name="Sent">A number that the replica echoes.</param>
     /// <param name="Records">Put records.</param>
     public sealed record Snapshot(PeerTerm Term, EntryVersion Point, long Part, bool IsLast, long Sent, ReadOnlyMemory<byte> Records) : BackupMessage
     {
         internal override ReadOnlyMemory<byte> Body => Records;
     }
 
-    /// <summary>Action 44, owner to copy: it is a copy no longer.</summary>
-    /// <param name="Term">The owner's term.</param>
-    /// <param name="Store">Id of the store that is meant.</param>
+    /// <summary>Action 44, primary to replica: the replica is no longer needed.</summary>
+    /// <param name="Term">The primary's term.</param>
+    /// <param name="Store">The id of the store to release.</param>
     public sealed record Release(PeerTerm Term, string Store) : BackupMessage;
 
-    /// <summary>Action 45, owner to copy: compare a range of entries.</summary>
-    /// <param name="Term">The owner's term.</param>
-    /// <param name="Point">The last record that the compared entries hold.</param>
-    /// <param name="After">Key in front of the range; empty: from the beginning.</param>
+    /// <summary>Action 45, primary to replica: compare a range of entries.</summary>
+    /// <param name="Term">The primary's term.</param>
+    /// <param name="Point">The last record that the compared entries include.</param>
+    /// <param name="After">The key before the range; empty to start with the first.</param>
     /// <param name="Through">Last key of the range; empty: to the end.</param>
     /// <param name="Count">Entries in the range.</param>
     /// <param name="Hash">Their hash.</param>
     public sealed record Scrub(
         PeerTerm Term, EntryVersion Point, ReadOnlyMemory<byte> After, ReadOnlyMemory<byte> Through, long Count, UInt128 Hash) : BackupMessage;
 
-    /// <summary>Action 45, copy to owner: the answer to <see cref="Scrub"/>.</summary>
-    /// <param name="Store">Id of the copy's store.</param>
-    /// <param name="Point">As asked.</param>
-    /// <param name="After">As asked.</param>
-    /// <param name="IsSame">Whether the copy has the same.</param>
-    /// <param name="Why">What differs or why it could not be compared, in words.</param>
+    /// <summary>Action 45, replica to primary: the reply to <see cref="Scrub"/>.</summary>
+    /// <param name="Store">The replica's store id.</param>
+    /// <param name="Point">The point from the request, or the replica's own if it is at another point.</param>
+    /// <param name="After">The key from the request.</param>
+    /// <param name="IsSame">Whether the range matches.</param>
+    /// <param name="Why">What differs, or why the range could not be compared.</param>
     public sealed record Scrubbed(string Store, EntryVersion Point, ReadOnlyMemory<byte> After, bool IsSame, string? Why = null) : BackupMessage;
 
-    /// <summary>Action 46, to a copy or the old owner: take nothing more from an older ownership.</summary>
-    /// <param name="Ownership">The new one.</param>
+    /// <summary>Action 46, to a replica or the old primary: refuse older ownerships from now on.</summary>
+    /// <param name="Ownership">The new ownership number.</param>
     public sealed record Fence(long Ownership) : BackupMessage
     {
-        /// <summary>The term of the owner who passes it on to his copies and has stopped for ever in that term; <see langword="null"/> from who takes the data over.</summary>
+        /// <summary>
+        /// The term of a fenced primary that forwards the fence to its replicas and will not serve in that term again;
+        /// <see langword="null"/> if the sender is taking over.
+        /// </summary>
         public PeerTerm? By { get; init; }
     }
 
-    /// <summary>Action 46, the answer to <see cref="Fence"/>.</summary>
-    /// <param name="Store">Id of the store that answers.</param>
-    /// <param name="Promised">The highest term it has promised itself to.</param>
+    /// <summary>Action 46, the reply to <see cref="Fence"/>.</summary>
+    /// <param name="Store">The id of the replying store.</param>
+    /// <param name="Promised">The highest term that it has accepted.</param>
     /// <param name="Last">Its last record.</param>
-    /// <param name="Commit">Sequence through which it knows everything to be committed.</param>
+    /// <param name="Commit">The last sequence that it knows to be committed.</param>
     public sealed record Fenced(string Store, PeerTerm Promised, EntryVersion Last, long Commit) : BackupMessage
     {
-        /// <summary>Milliseconds after which it can be fenced; <see langword="null"/> when nothing is to be waited for.</summary>
+        /// <summary>Milliseconds until the store can be fenced; <see langword="null"/> if no wait is needed.</summary>
         public long? WaitMs { get; init; }
 
-        /// <summary>Why it does not take the fence, in words; <see langword="null"/> when it does.</summary>
+        /// <summary>Why the store refuses the fence; <see langword="null"/> if it does not.</summary>
         public string? Refused { get; init; }
     }
 
-    /// <summary>Action 47, <see cref="FetchKind.Entries"/>: send entries.</summary>
-    /// <param name="After">The key behind which they begin; empty: from the first on.</param>
-    /// <param name="Most">Most bytes of records to send at once.</param>
+    /// <summary>Action 47, <see cref="FetchKind.Entries"/>: requests entries.</summary>
+    /// <param name="After">The key to start after; empty to start with the first.</param>
+    /// <param name="Most">Maximum bytes of records in the reply.</param>
     public sealed record FetchEntries(ReadOnlyMemory<byte> After, int Most) : BackupMessage;
 
-    /// <summary>Action 47, <see cref="FetchKind.Log"/>: send records of the log.</summary>
-    /// <param name="After">The sequence behind which they begin.</param>
-    /// <param name="Most">Most bytes of records to send at once.</param>
+    /// <summary>Action 47, <see cref="FetchKind.Log"/>: requests log records.</summary>
+    /// <param name="After">The sequence to start after.</param>
+    /// <param name="Most">Maximum bytes of records in the reply.</param>
     public sealed record FetchLog(long After, int Most) : BackupMessage;
 
-    /// <summary>Action 47, the answer to <see cref="FetchEntries"/> and <see cref="FetchLog"/>.</summary>
-    /// <param name="What">What was asked for.</param>
-    /// <param name="Point">The last record that the entries hold, or that there is in the log.</param>
-    /// <param name="HasMore">Whether there is more behind these.</param>
+    /// <summary>Action 47, the reply to <see cref="FetchEntries"/> and <see cref="FetchLog"/>.</summary>
+    /// <param name="What">What was requested.</param>
+    /// <param name="Point">The last record that the entries include, or the last record of the log.</param>
+    /// <param name="HasMore">Whether more records follow.</param>
     /// <param name="Records">The records.</param>
     public sealed record Fetched(FetchKind What, EntryVersion Point, bool HasMore, ReadOnlyMemory<byte> Records) : BackupMessage
     {
@@ -139,50 +142,53 @@ public abstract record BackupMessage
     }
 }
 
-/// <summary>Why a copy did not take what it was sent (PROTOCOL.md section 4.10).</summary>
+/// <summary>Why a replica refused a message (PROTOCOL.md section 4.10).</summary>
 public enum AckRefusal
 {
-    /// <summary>It has promised itself to a newer term: the sender does not own the data any more.</summary>
+    /// <summary>It has accepted a newer term, so the sender is no longer the primary.</summary>
     Fenced,
 
-    /// <summary>It lacks records in front of these, or has others: it says from where to go on.</summary>
+    /// <summary>It lacks the preceding records or has conflicting ones. The reply names the point to continue from.</summary>
     Behind,
 
-    /// <summary>It cannot take anything at this moment.</summary>
+    /// <summary>It cannot accept records yet.</summary>
     Waits,
 
     /// <summary>Its store is damaged or cannot be written.</summary>
     Broken,
 }
 
-/// <summary>What is fetched from a copy (PROTOCOL.md section 4.10).</summary>
+/// <summary>What to fetch from a store (PROTOCOL.md section 4.10).</summary>
 public enum FetchKind
 {
-    /// <summary>Its entries, in the order of their keys.</summary>
+    /// <summary>The entries, in key order.</summary>
     Entries,
 
-    /// <summary>The records of its log, in the order of their sequence.</summary>
+    /// <summary>The log records, in sequence order.</summary>
     Log,
 }
 
-/// <summary>Whose turn it is to write an origin: <c>ownership.start</c> on the wire (PROTOCOL.md section 4.10). The greater one counts, the first number deciding.</summary>
-/// <param name="Ownership">Which owner of the data, counted by the authority.</param>
-/// <param name="Start">Which start of that owner.</param>
+/// <summary>
+/// A primary's term, <c>ownership.start</c> on the wire (PROTOCOL.md section 4.10). Terms compare by ownership first, and
+/// the greater term wins.
+/// </summary>
+/// <param name="Ownership">The ownership number from the origin's register.</param>
+/// <param name="Start">Counts the primary's starts within that ownership.</param>
 public readonly record struct PeerTerm(long Ownership, long Start) : IComparable<PeerTerm>
 {
-    /// <summary>Whether one is older.</summary>
+    /// <summary>Whether the first term is older.</summary>
     public static bool operator <(PeerTerm one, PeerTerm other) => one.CompareTo(other) < 0;
 
-    /// <summary>Whether one is newer.</summary>
+    /// <summary>Whether the first term is newer.</summary>
     public static bool operator >(PeerTerm one, PeerTerm other) => one.CompareTo(other) > 0;
 
-    /// <summary>Whether one is no newer.</summary>
+    /// <summary>Whether the first term is older or equal.</summary>
     public static bool operator <=(PeerTerm one, PeerTerm other) => one.CompareTo(other) <= 0;
 
-    /// <summary>Whether one is no older.</summary>
+    /// <summary>Whether the first term is newer or equal.</summary>
     public static bool operator >=(PeerTerm one, PeerTerm other) => one.CompareTo(other) >= 0;
 
-    /// <summary>Reads a term: two whole numbers from 0 to 2^63-1, digits alone, with a dot between them.</summary>
+    /// <summary>Parses a term: two integers from 0 to 2^63-1, digits only, separated by a dot.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out PeerTerm term)
     {
         term = default;
@@ -195,7 +201,7 @@ public readonly record struct PeerTerm(long Ownership, long Start) : IComparable
         return true;
     }
 
-    /// <summary>Writes it as on the wire.</summary>
+    /// <summary>Writes the term in its wire format.</summary>
     public void Write(IBufferWriter<byte> writer)
     {
         ArgumentNullException.ThrowIfNull(writer);
@@ -208,16 +214,16 @@ public readonly record struct PeerTerm(long Ownership, long Start) : IComparable
     public int CompareTo(PeerTerm other) =>
         Ownership != other.Ownership ? Ownership.CompareTo(other.Ownership) : Start.CompareTo(other.Start);
 
-    /// <summary>As on the wire.</summary>
+    /// <summary>Returns the term in its wire format.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Ownership}.{Start}");
 }
 
-/// <summary>What a link between workers is opened for (PROTOCOL.md section 4.10).</summary>
+/// <summary>The purpose of a link between workers (PROTOCOL.md section 4.10).</summary>
 public enum StreamUse
 {
-    /// <summary>The owner of an origin brings its records to a copy.</summary>
+    /// <summary>A primary sends its records to a replica.</summary>
     Copy,
 
-    /// <summary>Somebody takes the data of an origin over, and reads it from a copy or from its old owner.</summary>
+    /// <summary>A worker that is taking over reads from a replica or the old primary.</summary>
     Read,
 }

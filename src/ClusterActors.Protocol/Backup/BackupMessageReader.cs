@@ -4,8 +4,8 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Protocol.Backup;
 
 /// <summary>
-/// Reads backup messages (PROTOCOL.md section 4.10): <c>action=N&amp;name=value...&amp;check=xxxxxxxx</c>, LF, body. One for each link, since it remembers
-/// the store at the far end.
+/// Reads backup messages (PROTOCOL.md section 4.10): <c>action=N&amp;name=value...&amp;check=xxxxxxxx</c>, LF, body. Use one
+/// reader per link, because it caches the peer's store id.
 /// </summary>
 public sealed class BackupMessageReader
 {
@@ -16,9 +16,9 @@ public sealed class BackupMessageReader
     private static ReadOnlySpan<byte> Check => "&check="u8;
 
     /// <summary>Reads the payload of one binary message.</summary>
-    /// <param name="payload">All of it; the records are copied out of it.</param>
-    /// <param name="message">The message, when it is good.</param>
-    /// <param name="reason">Otherwise what is wrong with it: the link is to be closed with <see cref="Frames.CloseCode.ProtocolError"/>.</param>
+    /// <param name="payload">The whole payload. The records are copied out of it.</param>
+    /// <param name="message">The message, if it is valid.</param>
+    /// <param name="reason">The error otherwise. Close the link with <see cref="Frames.CloseCode.ProtocolError"/>.</param>
     /// <returns><see cref="ReadStatus.Done"/> or <see cref="ReadStatus.Violation"/>.</returns>
     public ReadStatus Read(ReadOnlySpan<byte> payload, out BackupMessage? message, out string? reason)
     {
@@ -37,13 +37,13 @@ public sealed class BackupMessageReader
         return ReadStatus.Done;
     }
 
-    /// <summary>Finds the end of the line, and checks that every byte is as it was sent.</summary>
+    /// <summary>Splits the parameter line from the body and verifies the checksum.</summary>
     private static string? Split(ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> parameters, out ReadOnlySpan<byte> body)
     {
         parameters = body = default;
         var end = payload[..Math.Min(payload.Length, BackupMessage.MaxLineBytes)].IndexOf((byte)'\n');
         if (end < CheckBytes || !payload[(end - CheckBytes)..end].StartsWith(Check))
-            return $"a backup message begins with a line of parameters that ends in {System.Text.Encoding.ASCII.GetString(Check)[1..]}, not with {Wording.Quote(payload)}";
+            return $"a backup message must begin with a line of parameters that ends in {System.Text.Encoding.ASCII.GetString(Check)[1..]}, not with {Wording.Quote(payload)}";
         parameters = payload[..(end - CheckBytes)];
         body = payload[(end + 1)..];
         var sum = Crc32C.Of(parameters, body);
@@ -51,7 +51,7 @@ public sealed class BackupMessageReader
         _ = sum.TryFormat(digits, out _, "x8", CultureInfo.InvariantCulture);
         return digits.SequenceEqual(payload[(end - digits.Length)..end])
             ? null
-            : $"check {Wording.Quote(payload[(end - digits.Length)..end])} must be {sum:x8}: a part of the message was changed on the way";
+            : $"check {Wording.Quote(payload[(end - digits.Length)..end])} must be {sum:x8}: the message was corrupted in transit";
     }
 
     private BackupMessage? ReadMessage(ref BackupLine line)
@@ -86,7 +86,7 @@ public sealed class BackupMessageReader
             case 47:
                 return ReadFetch(ref line);
             default:
-                line.Fail($"action {action} is none of a backup stream, which has 41 to 47");
+                line.Fail($"action {action} is not valid on a backup stream; expected 41 to 47");
                 return null;
         }
     }
@@ -133,7 +133,7 @@ public sealed class BackupMessageReader
     }
 }
 
-/// <summary>The words of the wire for what backup streams know (PROTOCOL.md section 4.10).</summary>
+/// <summary>Converts backup enums to and from their wire names (PROTOCOL.md section 4.10).</summary>
 internal static class BackupWords
 {
     public static ReadOnlySpan<byte> Of(StreamUse use) => use == StreamUse.Copy ? "copy"u8 : "read"u8;
@@ -171,7 +171,7 @@ internal static class BackupWords
         _ => null,
     };
 
-    /// <summary>A node id or store id; <see langword="null"/> when it cannot be one.</summary>
+    /// <summary>Decodes a node id or store id; <see langword="null"/> if it is invalid.</summary>
     public static string? ToName(ReadOnlySpan<byte> value) =>
         value.Length <= CommandRequest.MaxNameBytes * 3
         && PercentCoding.IsWellFormed(value)

@@ -7,15 +7,15 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Protocol.Backup;
 
 /// <summary>
-/// Writes backup messages as whole frames (PROTOCOL.md section 4.10): <c>action=N&amp;name=value...&amp;check=xxxxxxxx</c>, LF, body. One for each
-/// link, since it keeps the memory for the line.
+/// Writes backup messages as whole frames (PROTOCOL.md section 4.10): <c>action=N&amp;name=value...&amp;check=xxxxxxxx</c>,
+/// LF, body. Use one writer per link, because it reuses its line buffer.
 /// </summary>
 public sealed class BackupMessageWriter
 {
     private readonly ArrayBufferWriter<byte> _line = new();
 
-    /// <summary>Writes one message. The records go to the output with one copy.</summary>
-    /// <exception cref="ArgumentException">It is larger than a message may be.</exception>
+    /// <summary>Writes one message. The records are copied once.</summary>
+    /// <exception cref="ArgumentException">The message exceeds the size limit.</exception>
     public void Write(IBufferWriter<byte> output, BackupMessage message)
     {
         ArgumentNullException.ThrowIfNull(output);
@@ -31,7 +31,7 @@ public sealed class BackupMessageWriter
         if (_line.WrittenCount > BackupMessage.MaxLineBytes || body.Length > BackupMessage.MaxBodyBytes)
         {
             throw new ArgumentException(
-                $"A backup message has at most {BackupMessage.MaxLineBytes} bytes of parameters and {BackupMessage.MaxBodyBytes} of records, not {_line.WrittenCount} and {body.Length}.",
+                $"A backup message may have at most {BackupMessage.MaxLineBytes} bytes of parameters and {BackupMessage.MaxBodyBytes} of records, not {_line.WrittenCount} and {body.Length}.",
                 nameof(message));
         }
 
@@ -165,7 +165,7 @@ public sealed class BackupMessageWriter
             return;
         var end = Math.Min(words.Length, BackupMessage.MaxWords);
 
-        // Half of a character that takes two is none.
+        // Do not split a surrogate pair.
         if (end < words.Length && char.IsHighSurrogate(words[end - 1]))
             end--;
         line.Add(name, words.AsSpan(0, end));

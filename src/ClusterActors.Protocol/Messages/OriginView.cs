@@ -5,88 +5,90 @@ using ClusterActors.Protocol.Data;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>
-/// What a worker tells of one body of business data that it owns, or that began at it: an element of <c>origins</c> in a report
-/// (PROTOCOL.md section 4.1). What is not known is <see langword="null"/>.
+/// The status of a store that a worker serves or created: an element of <c>origins</c> in a report (PROTOCOL.md section
+/// 4.1). Unknown values are <see langword="null"/>.
 /// </summary>
-/// <param name="Origin">Node id of the worker where the data began; its name for good.</param>
-/// <param name="State">How it is served.</param>
+/// <param name="Origin">The store's permanent name, which is the node id of the worker that created it.</param>
+/// <param name="State">The state of the store.</param>
 public sealed record OriginView(string Origin, OriginState State)
 {
-    /// <summary>Most origins of one report; of more than that the worst are told.</summary>
+    /// <summary>Maximum origins in one report. If there are more, those in the worst state are reported.</summary>
     public const int MaxOrigins = 32;
 
-    /// <summary>Most copies of one origin, chosen likewise.</summary>
+    /// <summary>Maximum replicas reported per origin, chosen in the same way.</summary>
     public const int MaxCopies = 8;
 
-    /// <summary>Most characters of <see cref="Why"/>; what is longer is cut when it is written.</summary>
+    /// <summary>Maximum characters of <see cref="Why"/>. Longer text is truncated when it is written.</summary>
     public const int MaxWhyLength = 300;
 
-    /// <summary>Why it is not served, or with fewer copies than are wanted, in words without a full stop at their end.</summary>
+    /// <summary>Why the store is unavailable or degraded: human-readable, without a final period.</summary>
     public string? Why { get; init; }
 
-    /// <summary>Node id of the worker that owns it, where that is another one than the worker that tells this.</summary>
+    /// <summary>Node id of the primary. It may be omitted if the reporting worker is the primary.</summary>
     public string? Owner { get; init; }
 
-    /// <summary>Where a write is durable that is acknowledged now; <see langword="null"/> while none is.</summary>
+    /// <summary>The durability of a write that is acknowledged now; <see langword="null"/> while writes are rejected.</summary>
     public AckLevel? Acks { get; init; }
 
-    /// <summary>How many copies are wanted beside the owner's own data.</summary>
+    /// <summary>The configured number of replicas.</summary>
     public int Wanted { get; init; }
 
     /// <summary>Sequence of the last record that was written.</summary>
     public long? Sequence { get; init; }
 
-    /// <summary>Sequence through which all is committed: what clients can read.</summary>
+    /// <summary>The last committed sequence. Clients can read up to it.</summary>
     public long? Committed { get; init; }
 
-    /// <summary>The copies there are, also those that do not count yet.</summary>
+    /// <summary>All replicas, including those that are not in sync yet.</summary>
     public IReadOnlyList<CopyView> Copies { get; init; } = [];
 
-    /// <summary>How many milliseconds ago the last comparison with the copies ended; <see langword="null"/> before the first.</summary>
+    /// <summary>Milliseconds since the last scrub ended; <see langword="null"/> before the first.</summary>
     public long? ScrubbedMs { get; init; }
 
-    /// <summary>How many copies that comparison found damaged and mended.</summary>
+    /// <summary>The number of damaged replicas that the last scrub found and had rebuilt.</summary>
     public int? Repaired { get; init; }
 
-    /// <summary>How many entries are done of a restore, an adoption, a scrub or the first filling of a copy; <see langword="null"/> when none is under way.</summary>
+    /// <summary>
+    /// Entries processed by a running restore, adoption, scrub or initial replication; otherwise <see langword="null"/>.
+    /// </summary>
     public long? ProgressDone { get; init; }
 
-    /// <summary>How many entries there are to do for it, as far as that is known.</summary>
+    /// <summary>The total number of entries for that operation, if known.</summary>
     public long? ProgressAll { get; init; }
 
-    /// <summary>The same as a JSON object with the members it has on the wire.</summary>
+    /// <summary>Serializes the status as the JSON object used on the wire.</summary>
     public string ToJson() => JsonArrays.WriteObject(this, OriginViewJson.Write);
 }
 
-/// <summary>How business data is served by the worker that tells of it (PROTOCOL.md section 4.1), from the best to the worst.</summary>
+/// <summary>The state of a store on the reporting worker, from best to worst (PROTOCOL.md section 4.1).</summary>
 public enum OriginState
 {
-    /// <summary>Served, with as many copies as are wanted.</summary>
+    /// <summary>Served with the configured number of replicas.</summary>
     Serving,
 
-    /// <summary>Another worker owns the data that began at this one, and serves it.</summary>
+    /// <summary>Created by this worker, but another worker is now its primary.</summary>
     Elsewhere,
 
-    /// <summary>Served, with fewer copies than are wanted.</summary>
+    /// <summary>Served with fewer replicas than configured.</summary>
     Degraded,
 
-    /// <summary>Being fetched from copies or from the worker that owned it; not served yet.</summary>
+    /// <summary>Being fetched from replicas or the previous primary, and not served yet.</summary>
     Restoring,
 
-    /// <summary>No writes are taken, not yet or not any more; <see cref="OriginView.Why"/> says why.</summary>
+    /// <summary>Writes are rejected. <see cref="OriginView.Why"/> gives the reason.</summary>
     Waiting,
 
     /// <summary>Damaged, and not served.</summary>
     Broken,
 
-    /// <summary>A word of a newer server.</summary>
+    /// <summary>A state from a newer server that this version does not know.</summary>
     Unknown,
 }
 
-/// <summary>The words an <see cref="OriginState"/> has on the wire and on the console (PROTOCOL.md section 4.1).</summary>
+/// <summary>The names of <see cref="OriginState"/> values on the wire and the console (PROTOCOL.md section 4.1).</summary>
 public static class OriginStateWords
 {
-    /// <summary>The word of a state.</summary>
+    /// <summary>Returns the name of a state.</summary>
     public static string ToWord(this OriginState state) => state switch
     {
         OriginState.Serving => "serving",
@@ -98,7 +100,7 @@ public static class OriginStateWords
         _ => "unknown",
     };
 
-    /// <summary>The state of a word; <see cref="OriginState.Unknown"/> for one that is not known here.</summary>
+    /// <summary>Parses a name. Returns <see cref="OriginState.Unknown"/> for an unknown one.</summary>
     internal static OriginState FromWord(string word) => word switch
     {
         "serving" => OriginState.Serving,
@@ -114,7 +116,7 @@ public static class OriginStateWords
 /// <summary>An <see cref="OriginView"/> as an element of <c>origins</c> (PROTOCOL.md section 4.1).</summary>
 internal static class OriginViewJson
 {
-    /// <summary>Those that a report has room for: the worst, in the order in which they stand.</summary>
+    /// <summary>Returns the origins that fit in a report: the worst ones, in their original order.</summary>
     public static IReadOnlyList<OriginView> Fitting(IReadOnlyList<OriginView> origins) =>
         Worst(origins, OriginView.MaxOrigins, origin => (int)origin.State);
 
@@ -208,7 +210,7 @@ internal static class OriginViewJson
         if (why.Length <= OriginView.MaxWhyLength)
             return why;
 
-        // Half of a character that takes two is none.
+        // Do not split a surrogate pair.
         return why[..(char.IsHighSurrogate(why[OriginView.MaxWhyLength - 1]) ? OriginView.MaxWhyLength - 1 : OriginView.MaxWhyLength)];
     }
 
@@ -219,10 +221,10 @@ internal static class OriginViewJson
     }
 }
 
-/// <summary>A copy of business data as the owner of the data knows it: an element of <c>copies</c> (PROTOCOL.md section 4.1).</summary>
+/// <summary>A replica as its primary sees it: an element of <c>copies</c> (PROTOCOL.md section 4.1).</summary>
 /// <param name="Node">Node id of the worker that holds it.</param>
-/// <param name="Counts">Whether writes are acknowledged on its word, and a restore can rest on it.</param>
-/// <param name="BehindEntries">How many records it lacks; 0 when it has them all.</param>
-/// <param name="BehindMs">For how many milliseconds it has lacked some; 0 when it has them all.</param>
-/// <param name="IsThere">Whether it answers.</param>
+/// <param name="Counts">Whether it is in sync, so that it can confirm writes and be used for a restore.</param>
+/// <param name="BehindEntries">How many records it lacks; 0 if it is caught up.</param>
+/// <param name="BehindMs">How long it has been lagging, in milliseconds; 0 if it is caught up.</param>
+/// <param name="IsThere">Whether it responds.</param>
 public sealed record CopyView(string Node, bool Counts, long BehindEntries, long BehindMs, bool IsThere);

@@ -74,16 +74,16 @@ public class BackupMessageSpecs
     }
 
     [Theory]
-    [InlineData("", "action must come where the line ends")]
-    [InlineData("term=3.1", "action must come where 'term=3.1'")]
-    [InlineData("action=40", "action 40 is none of a backup stream, which has 41 to 47")]
-    [InlineData("action=1000", "action 1000 is none of a backup stream")]
+    [InlineData("", "expected action but found the end of the line")]
+    [InlineData("term=3.1", "expected action but found 'term=3.1'")]
+    [InlineData("action=40", "action 40 is not valid on a backup stream; expected 41 to 47")]
+    [InlineData("action=1000", "action 1000 is not valid on a backup stream")]
     [InlineData("action=-41", "action '-41' must be a whole number from 0 to 9223372036854775807")]
-    [InlineData("action=41", "term must come where the line ends")]
-    [InlineData("action=41&after=3.1.17&term=3.1&commit=16&sent=5", "term must come where '&after=3.1.17&term=3.1&commit=16&sent=5'")]
-    [InlineData(Good + "&", "there is '&' where nothing more or another parameter must come")]
-    [InlineData(Good + "&sent=5", "there is '&sent=5' where nothing more or another parameter must come")]
-    [InlineData("&" + Good, "action must come where")]
+    [InlineData("action=41", "expected term but found the end of the line")]
+    [InlineData("action=41&after=3.1.17&term=3.1&commit=16&sent=5", "expected term but found '&after=3.1.17&term=3.1&commit=16&sent=5'")]
+    [InlineData(Good + "&", "unexpected '&'; expected another parameter or the end of the line")]
+    [InlineData(Good + "&sent=5", "unexpected '&sent=5'; expected another parameter or the end of the line")]
+    [InlineData("&" + Good, "expected action but found")]
     [InlineData("action=41&term=3&after=3.1.17&commit=16&sent=5", "term '3' must be a term like 3.1")]
     [InlineData("action=41&term=3.1.1&after=3.1.17&commit=16&sent=5", "term '3.1.1' must be a term like 3.1")]
     [InlineData("action=41&term=3.9223372036854775808&after=3.1.17&commit=16&sent=5", "must be a term like 3.1")]
@@ -106,7 +106,7 @@ public class BackupMessageSpecs
 
     [Fact]
     public void Records_come_only_with_messages_that_have_them() =>
-        Assert.Equal("this message has no records, and 2 bytes came with it", Read(Payload("action=46&ownership=4", [1, 2])).Reason);
+        Assert.Equal("this message must have no records, but 2 bytes came with it", Read(Payload("action=46&ownership=4", [1, 2])).Reason);
 
     [Fact]
     public void A_key_of_the_greatest_length_passes_and_a_longer_one_does_not()
