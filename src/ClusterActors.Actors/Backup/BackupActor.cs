@@ -16,9 +16,9 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// Supervises everything that keeps business data on this worker: its own origin, adopted ones, and copies of others'; knows the other workers, and brings links
-/// to whom they concern. What fails of the worker's own data without having said so itself ends the node: it cannot promise what it acknowledged.
-/// States: Waiting (left when the way to other workers is there) and Keeping.
+/// Supervises the stores on this worker: its local store, adopted stores, and replicas. It tracks the other workers and
+/// routes incoming links to their store. An unexpected failure of the local store stops the node, because acknowledged
+/// writes are no longer guaranteed. It stashes messages until the gateway is available, then becomes <see cref="Keeping"/>.
 /// </summary>
 internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedStash
 {
@@ -33,9 +33,9 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     private const string AdoptedFolder = "adopted";
     private const string CopiesFolder = "copies";
-    private const string Failed = "what keeps the business data has failed, see the log";
+    private const string Failed = "the local store has failed; see the log";
 
-    // Copies are read by nobody as long as they are copies.
+    // Replicas serve no reads, so they need less memory.
     private const int CopyMemoryShare = 4;
     private const long MinMemory = 8 << 20;
 
@@ -75,7 +75,8 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     public static Props Props(BackupPlan plan) => Akka.Actor.Props.Create(() => new BackupActor(plan));
 
-    // An owner that fails may have promised what is not there. A copy has promised only what is on its disk, and begins again with that when its owner comes back.
+    // A failed primary may have acknowledged writes that it lacks. A replica acknowledges only what is on its disk, and
+    // reopens when its primary reconnects.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(failure =>
     {
         if (failure.GetBaseException() is NewerFormatException newer)
@@ -141,12 +142,12 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 HandleWorkers(answered);
                 break;
             case PrimaryEvents.Owned owned:
-                // Whoever owns the data has no copy of it beside it.
+                // A primary does not also keep a replica of the same origin.
                 _demoted.Remove(owned.Origin);
                 _owned.Add(owned.Origin);
                 Release(owned.Origin);
 
-                // It serves nobody before it has copies, and would hear of the others a moment later.
+                // The primary cannot serve before it has replicas, so do not let it wait for the next peer list.
                 _origins[owned.Origin].Tell(_known);
                 break;
             case PrimaryEvents.Fenced fenced:
@@ -175,7 +176,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 Forget(ended.Origin);
                 break;
             case PrimaryEnded ended when ended.Origin == _plan.Node:
-                _log.Error("What keeps the business data of this server has failed; the server stops");
+                _log.Error("The local store has failed. The server is stopping");
                 _plan.Startup.StoreBroken(Failed);
                 CoordinatedShutdown.Get(Context.System).Run(new StoreBrokenReason(Failed));
                 break;
@@ -192,7 +193,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         }
     }
 
-    /// <summary>A copy here is from the future of this program: it stays as it is, and the server that can read it is the newer one.</summary>
+    /// <summary>Stops the node because a newer version wrote a replica here. The files stay untouched for that version.</summary>
     private void Leave(string reason)
     {
         _plan.Startup.Failed(reason);
@@ -226,7 +227,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         if (!Directory.Exists(directory))
             return [];
 
-        // What is set aside, or was never completed, stands beside them.
+        // Skip directories that were set aside or never completed.
         return Directory.GetDirectories(directory).Select(path => NodeFolder.NodeOf(Path.GetFileName(path))).Where(NodeFolder.IsNode).Order(StringComparer.Ordinal);
     }
 
@@ -288,7 +289,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         return _copies[origin] = Context.WatchWith(copy, new ReplicaEnded(origin));
     }
 
-    /// <summary>Brings a link to the store that it is about; one that wants to write to a copy makes it, if there is none.</summary>
+    /// <summary>Routes a link to its store. A replication link creates the replica if there is none.</summary>
     private void HandleOffer(PeerLinkEvents.Offered offered, bool maySeed = true)
     {
         var owner = _origins.GetValueOrDefault(offered.Origin);
@@ -296,13 +297,13 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         if (!NodeFolder.IsNode(offered.Origin))
             Refuse(FailureCode.BadRequest, $"origin must be a node id: {NodeFolder.Allowed}");
         else if (_released.Contains(offered.Origin))
-            Refuse(FailureCode.Unreachable, "the copy that was here is being deleted; ask again in a moment");
+            Refuse(FailureCode.Unreachable, "the previous replica is being deleted; try again in a moment");
         else if (offered.Use == StreamUse.Read && (_owned.Contains(offered.Origin) ? owner : copy) is { } store)
             offered.Link.Tell(new PeerLinkCommands.Accept(store, _plan.Node));
         else if (offered.Use == StreamUse.Read)
-            Refuse(FailureCode.UnknownNode, $"{_plan.Node} has nothing of the data of {offered.Origin}");
+            Refuse(FailureCode.UnknownNode, $"{_plan.Node} has no data of {offered.Origin}");
         else if (owner is not null && !_demoted.Contains(offered.Origin))
-            Refuse(FailureCode.Unreachable, $"{_plan.Node} owns the data of {offered.Origin} itself, or did until now");
+            Refuse(FailureCode.Unreachable, $"{_plan.Node} is the primary of {offered.Origin}, or was until now");
         else if (_seeding.ContainsKey(offered.Origin))
             Refuse(FailureCode.Unreachable, "the replica is being created; try again in a moment");
         else if (maySeed && copy is null && owner is not null && _owned.Contains(offered.Origin))
@@ -331,20 +332,20 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             HandleOffer(offered, maySeed: false);
     }
 
-    /// <summary>Begins what an operator orders; how it goes on is in the reports.</summary>
+    /// <summary>Starts an operator's command. Its progress appears in the reports.</summary>
     private CommandOutcome Execute(ServerCommand.Backup order)
     {
         var origin = order.Origin ?? _plan.Node;
         var owner = _origins.GetValueOrDefault(origin);
         var isServed = _plan.Origins.IsPrimary(_plan.Node, origin);
         if (_plan.Rules.IsAlone)
-            return new CommandOutcome.Refused(FailureCode.UnknownAction, "this server is alone: there is no copy of its data to scrub, restore or adopt");
+            return new CommandOutcome.Refused(FailureCode.UnknownAction, "this server is standalone and has no replica to scrub, restore or adopt");
         if (!NodeFolder.IsNode(origin))
             return new CommandOutcome.Refused(FailureCode.BadRequest, $"origin must be a node id: {NodeFolder.Allowed}");
         if (order.What == BackupOrder.Scrub && !isServed)
-            return new CommandOutcome.Refused(FailureCode.BadRequest, $"{_plan.Node} does not own the data of {origin}; 'backup status' shows who does");
+            return new CommandOutcome.Refused(FailureCode.BadRequest, $"{_plan.Node} is not the primary of {origin}; 'backup status' shows which worker is");
         if (order.What != BackupOrder.Scrub && isServed)
-            return new CommandOutcome.Refused(FailureCode.BadRequest, $"{_plan.Node} owns the data of {origin} already");
+            return new CommandOutcome.Refused(FailureCode.BadRequest, $"{_plan.Node} is already the primary of {origin}");
         if (order.What == BackupOrder.Scrub)
             owner.Tell(PrimaryCommands.Scrub.Instance);
         else if (owner is not null)
@@ -354,12 +355,15 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         return new CommandOutcome.Done("", "begun");
     }
 
-    /// <summary>Takes over what its owner has left for too long. Where several workers have a copy, whoever asks for a number last goes on.</summary>
+    /// <summary>
+    /// Adopts an origin whose primary has been away too long. If several replicas try, the last to request an ownership
+    /// number wins.
+    /// </summary>
     private void HandleOrphan(ReplicaEvents.Orphaned lost)
     {
         if (!_known.IsSettled || _origins.ContainsKey(lost.Origin) || _known.Peers.Any(peer => peer.Node == lost.Owner))
             return;
-        _log.Warning("{Owner} has been away for {Time}: the data of {Origin} is adopted (backup.adoptAfter)", lost.Owner, _plan.AdoptAfter, lost.Origin);
+        _log.Warning("{Owner} has been unreachable for {Time}. Adopting the data of {Origin} (backup.adoptAfter)", lost.Owner, _plan.AdoptAfter, lost.Origin);
         Adopt(lost.Origin, new PrimaryCommands.TakeOver(IsForced: false)).Tell(_known);
     }
 
@@ -384,7 +388,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _log.Warning("Where the other workers are is not kept over a restart: {Reason}", failure.Message);
+            _log.Warning("Cannot save the addresses of the other workers for the next start: {Reason}", failure.Message);
         }
     }
 
@@ -404,7 +408,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         Context.Stop(copy);
     }
 
-    /// <summary>A copy has ended: one that is not needed any more is deleted.</summary>
+    /// <summary>Handles a stopped replica, and deletes its files if it was released.</summary>
     private void Forget(string origin)
     {
         _copies.Remove(origin);
@@ -415,93 +419,88 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     }
 }
 
-/// <summary>What keeps business data on a worker: its own, what it adopted, and the copies it holds.</summary>
+/// <summary>Configures a <see cref="BackupActor"/>.</summary>
 internal sealed record BackupPlan
 {
     /// <summary>Node id of this worker.</summary>
     public required string Node { get; init; }
 
-    /// <summary>Host of this worker, as others are told it.</summary>
+    /// <summary>The host that this worker advertises.</summary>
     public required string Host { get; init; }
 
-    /// <summary>The directory of this worker.</summary>
+    /// <summary>The data directory of this worker.</summary>
     public required string Directory { get; init; }
 
-    /// <summary>Bytes of each file of a log.</summary>
+    /// <summary>Size of each log segment.</summary>
     public required long SegmentBytes { get; init; }
 
-    /// <summary>Bytes of memory for the entries of the worker's own data.</summary>
+    /// <summary>Memory for the entries of the local store.</summary>
     public required long MemoryBytes { get; init; }
 
-    /// <summary>Free bytes on the disk below which no write is taken.</summary>
+    /// <summary>Puts are rejected when fewer bytes are free on the disk.</summary>
     public required long ReserveBytes { get; init; }
 
     /// <summary>How long a disk operation may take before the disk counts as stalled; null turns the watchdog off.</summary>
     public TimeSpan? StallTimeout { get; init; }
 
-    /// <summary>Bytes of log that are kept at most for a copy that is away.</summary>
+    /// <summary>Maximum bytes of log to retain for an unreachable replica.</summary>
     public required long KeepBytes { get; init; }
 
-    /// <summary>Time between two comparisons of the data with its copies; null: only on command.</summary>
+    /// <summary>Interval between scrubs; null to scrub only on command.</summary>
     public required TimeSpan? ScrubEvery { get; init; }
 
-    /// <summary>How data is backed up.</summary>
     public required BackupRules Rules { get; init; }
 
-    /// <summary>Time after which the data of a worker that stays away is adopted; null: only on command.</summary>
+    /// <summary>How long a primary may be away before its store is adopted; null to adopt only on command.</summary>
     public required TimeSpan? AdoptAfter { get; init; }
 
-    /// <summary>Where business code reads and writes.</summary>
+    /// <summary>The stores that handlers read and write.</summary>
     public required OriginStores Stores { get; init; }
 
-    /// <summary>Where to say how the data stands.</summary>
+    /// <summary>Receives the status of each origin.</summary>
     public required OriginStatusTable Origins { get; init; }
 
-    /// <summary>Where the worker's own data is served; null: on a thread of its own.</summary>
+    /// <summary>The event loop that runs the local store; null for a dedicated thread.</summary>
     public IStoreLoop? Loop { get; init; }
 
-    /// <summary>Hears when this server cannot start because of its store.</summary>
+    /// <summary>Notified when the store prevents the server from starting.</summary>
     public required Startup Startup { get; init; }
 
-    /// <summary>Tells how many bytes are free on the disk of a directory.</summary>
+    /// <summary>Returns the free bytes on the disk of a directory.</summary>
     public required Func<string, long> FreeBytes { get; init; }
 
-    /// <summary>Clock of the day, by which entries expire for those who did not write them.</summary>
+    /// <summary>Wall clock, for the expiry of entries that an earlier primary wrote.</summary>
     public required TimeProvider Time { get; init; }
 
-    /// <summary>Clock of leases and lives: it does not jump, and counts through suspend.</summary>
+    /// <summary>Monotonic clock for leases and lifetimes. It counts through suspend.</summary>
     public required TimeProvider Clock { get; init; }
 }
 
-/// <summary>What the backup duty can be told to do.</summary>
+/// <summary>Commands for the <see cref="BackupActor"/>.</summary>
 internal static class BackupCommands
 {
-    /// <summary>The way to other workers is there: begin.</summary>
-    /// <param name="Gateway">Opens links, and asks the holder of management authority.</param>
+    /// <summary>Starts the stores once the gateway is available.</summary>
+    /// <param name="Gateway">Opens links and sends requests to the leader.</param>
     public sealed record Begin(IActorRef Gateway) : INoSerializationVerificationNeeded;
 
-    /// <summary>The <see cref="IStoreLoop"/> runs actors.</summary>
+    /// <summary>The <see cref="IStoreLoop"/> is ready to run actors.</summary>
     public sealed record StoreLoopReady : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
         public static StoreLoopReady Instance { get; } = new();
     }
 
-    /// <summary>
-    /// All the managers that this server knows are existing CshBBrain servers: nobody will ever hold management authority over it, nor say who owns its data.
-    /// </summary>
+    /// <summary>All known managers are CshBBrain (Java) servers, so there will be no leader to confirm the primary.</summary>
     public sealed record ServeAlone : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
         public static ServeAlone Instance { get; } = new();
     }
 }
 
-/// <summary>What the backup duty tells the owners that it supervises.</summary>
+/// <summary>Events that the <see cref="BackupActor"/> sends to its primaries.</summary>
 internal static class BackupEvents
 {
-    /// <summary>The other workers, as far as they are known.</summary>
-    /// <param name="Peers">Those that live.</param>
-    /// <param name="IsSettled">Whether everybody has had the time to be known.</param>
+    /// <summary>The other workers that are currently known.</summary>
+    /// <param name="Peers">The live workers.</param>
+    /// <param name="IsSettled">Whether all workers have had time to register.</param>
     public sealed record BackupPeersKnown(ImmutableArray<BackupPeer> Peers, bool IsSettled) : INoSerializationVerificationNeeded;
 }

@@ -7,8 +7,8 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// Where other workers were last, in <c>peers.json</c>: after a restart the copies are found without management authority. It may be lost; then they are
-/// found with it.
+/// Stores the last known addresses of the other workers in <c>neighbours.json</c>, so that a restarted primary finds its
+/// replicas without a leader. If the file is lost, the leader supplies the addresses.
 /// </summary>
 internal sealed class BackupPeersFile(string directory)
 {
@@ -19,12 +19,11 @@ internal sealed class BackupPeersFile(string directory)
 
     private readonly DurableFile _file = new(Path.Combine(directory, Name), MaxBytes);
 
-    /// <summary>Reads it; none when it is not there or cannot be believed.</summary>
+    /// <summary>Returns no peers if the file is missing or damaged.</summary>
     public IReadOnlyList<BackupPeer> Load() => SealedJson.Load(_file, Read, Write) is Stored<Kept>.Found found ? found.Value.Peers : [];
 
-    /// <summary>Writes it.</summary>
-    /// <exception cref="IOException">It could not be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be written.</exception>
+    /// <exception cref="IOException">The write failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public void Save(IReadOnlyList<BackupPeer> peers) => _file.Write(Write(new Kept(peers)));
 
     private static byte[] Write(Kept kept) => SealedJson.Write(json =>
@@ -46,20 +45,20 @@ internal sealed class BackupPeersFile(string directory)
         HostAndPort.TryParse(worker.Text("address"), out var address) ? address : throw new FormatException("address must be host:port")))]);
 }
 
-/// <summary>Another worker, which could hold a copy.</summary>
+/// <summary>Another worker that could hold a replica.</summary>
 /// <param name="Node">Its node id.</param>
-/// <param name="Address">Its cluster port.</param>
+/// <param name="Address">Its cluster address.</param>
 internal sealed record BackupPeer(string Node, HostAndPort Address);
 
-/// <summary>In which order workers are chosen for the copies of an origin.</summary>
+/// <summary>Ranks workers as replicas of an origin.</summary>
 internal static class BackupPeerOrder
 {
     /// <summary>
-    /// By rendezvous hashing, so that the origins of a fleet are spread over it and few copies move when a worker comes or goes; those on other machines first,
-    /// since two processes of one machine die together.
+    /// Uses rendezvous hashing, so that replicas spread over the fleet and few move when a worker joins or leaves. Workers
+    /// on other machines come first, because processes on one machine fail together.
     /// </summary>
     /// <param name="origin">The origin.</param>
-    /// <param name="host">The host of its owner.</param>
+    /// <param name="host">The host of its primary.</param>
     /// <param name="peers">The workers.</param>
     /// <param name="holders">Workers that already have the data, best first. They come before other workers, but not before other machines.</param>
     public static ImmutableArray<string> Of(string origin, string host, IEnumerable<BackupPeer> peers, ImmutableArray<string> holders)

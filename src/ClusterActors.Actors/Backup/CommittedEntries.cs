@@ -10,17 +10,16 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// What an owner has: the entries that were applied to its store, and in front of them the newest writes, which follow some hundred at a time on a thread of their
-/// own. One thread commits, and waits for that only when much has come meanwhile; any thread reads, and waits for neither.
+/// The committed entries of a primary: RocksDB, overlaid by the newest writes in memory. Those are applied a few hundred at
+/// a time on another thread. One thread commits, and blocks only if the backlog is large. Any thread can read without
+/// waiting for either.
 /// </summary>
-/// <param name="disk">The store.</param>
-/// <param name="lives">When entries are over.</param>
 internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
 {
     private const int ManyWrites = 1024;
     private const int ManyBytes = 512 * 1024;
 
-    // So many times as much may come while others are applied.
+    // The backlog may grow to this multiple while earlier writes are being applied.
     private const int MostTimes = 8;
 
     private readonly EntryApplier _applier = disk.Applier;
@@ -30,17 +29,14 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
     private long _committed;
     private int _bytes;
 
-    /// <summary>When entries are over.</summary>
     public EntryLives Lives => lives;
 
-    /// <summary>Takes a group that is committed: whoever reads from now on finds it.</summary>
-    /// <param name="writes">The group.</param>
-    /// <param name="records">The same as it stands in the log.</param>
-    /// <exception cref="IOException">The disk refused.</exception>
-    /// <exception cref="LogDamagedException">A record that was whole is not any more.</exception>
+    /// <summary>Makes a committed batch visible to readers.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    /// <exception cref="LogDamagedException">A log record is corrupt.</exception>
     public void Commit(WriteGroup writes, RecordGroup records)
     {
-        // Committed with it at the latest, and in no group that came here: what was found at the start, for one.
+        // Earlier records that never passed through here, such as those found at startup, are now committed too.
         if (records.First.Sequence != _committed + 1)
         {
             Apply();
@@ -53,7 +49,7 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
         _bytes += records.Bytes.Length;
     }
 
-    /// <summary>Has what was committed applied, once that is much.</summary>
+    /// <summary>Starts to apply the committed writes if enough have accumulated.</summary>
     /// <inheritdoc cref="Apply"/>
     public void ApplyMany()
     {
@@ -65,9 +61,9 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
             BeginToApply();
     }
 
-    /// <summary>Returns when all that was committed is applied to the store, which nobody else changes then.</summary>
-    /// <exception cref="IOException">The disk refused.</exception>
-    /// <exception cref="LogDamagedException">A record that was whole is not any more.</exception>
+    /// <summary>Blocks until all committed writes are applied and the applier is idle.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    /// <exception cref="LogDamagedException">A log record is corrupt.</exception>
     public void Apply()
     {
         _applier.Wait();
@@ -83,7 +79,7 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
 
     private void BeginToApply()
     {
-        // In this order: whoever looks for a write meanwhile finds it in one or the other.
+        // In this order, a concurrent reader finds each write in one table or the other.
         Volatile.Write(ref _applying, _newest);
         Volatile.Write(ref _newest, _newest.Next());
         _applier.Begin(_groups);
@@ -91,20 +87,18 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
         _bytes = 0;
     }
 
-    /// <summary>What a key has, dead or alive; <see langword="null"/> when there is nothing.</summary>
-    /// <exception cref="EntriesDamagedException">It cannot be read as it was written.</exception>
+    /// <summary>Returns an entry even if it has expired; <see langword="null"/> if the key does not exist.</summary>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     /// <exception cref="ObjectDisposedException">The store is closed.</exception>
     public DataEntry? Get(ReadOnlySpan<byte> key)
     {
-        // In this order: what is applied in between is found in the store.
+        // In this order, a write that is applied meanwhile is found in RocksDB.
         if ((Volatile.Read(ref _newest).Find(key) ?? Volatile.Read(ref _applying).Find(key)) is { } change)
             return change.Entry;
         return disk.Entries.Get(key) is { } entry ? new DataEntry(entry.Value, entry.Version.ToPeer()) { ExpiresAt = entry.Expiry } : null;
     }
 
-    /// <summary>Lists keys, in the order of their bytes.</summary>
-    /// <param name="range">Which.</param>
-    /// <param name="now">Entries that are over by then are left out.</param>
+    /// <summary>Lists keys in byte order, without the entries that have expired at <paramref name="now"/>.</summary>
     /// <inheritdoc cref="Get"/>
     public DataListing List(in DataRange range, ExpiryMoment now)
     {
@@ -112,7 +106,7 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
         foreach (var (key, change) in Volatile.Read(ref _applying).Within(range.Prefix, range.After))
             newest.TryAdd(key, change);
 
-        // So many that some are left, should the newest writes have removed that many of them.
+        // Read extra keys, because each of the newest writes may have removed one.
         var page = disk.Entries.List(
             range.Prefix, range.After, range.Limit + newest.Count, range.MaxBytes + (newest.Count * DataLimits.MaxKeyBytes), (point, expiry) => now.IsOver(point.ToPeer(), expiry));
         var stored = page.Names.Select(name => name.Key);
@@ -136,8 +130,7 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
     }
 }
 
-/// <summary>Some hundred committed writes, found by their keys. One thread adds; any thread searches, and waits for nobody.</summary>
-/// <param name="expected">How many there will likely be.</param>
+/// <summary>A few hundred committed writes, searchable by key. One thread adds; any thread searches without locks.</summary>
 internal sealed class NewestWrites(int expected = 0)
 {
     private const int FirstCapacity = 64;
@@ -147,7 +140,7 @@ internal sealed class NewestWrites(int expected = 0)
         public GroupChange Change => Group.Changes[At];
     }
 
-    // Nothing in it is changed once it is counted. Hashes stand by themselves, since many are compared with one instruction.
+    // Slots below Count never change. Hashes have their own array so that the search is vectorized.
     private sealed class Table(int capacity)
     {
         private int _count;
@@ -165,10 +158,9 @@ internal sealed class NewestWrites(int expected = 0)
 
     private Table _table = new(Math.Max(FirstCapacity, (int)BitOperations.RoundUpToPowerOf2((uint)expected)));
 
-    /// <summary>How many there are.</summary>
     public int Count => Volatile.Read(ref _table).Count;
 
-    /// <summary>Adds the writes of a group, which can be found once this returns.</summary>
+    /// <summary>Adds the writes of a batch. They are visible when this returns.</summary>
     public void Add(WriteGroup group)
     {
         var table = _table;
@@ -190,10 +182,10 @@ internal sealed class NewestWrites(int expected = 0)
         Volatile.Write(ref _table, table);
     }
 
-    /// <summary>An empty one for those that come behind these. There will likely be as many.</summary>
+    /// <summary>Creates an empty table, sized for as many writes as this one.</summary>
     public NewestWrites Next() => new(Count);
 
-    /// <summary>What the newest write of a key did; <see langword="null"/> when none of them was about it.</summary>
+    /// <summary>Returns the newest change to a key, or <see langword="null"/>.</summary>
     public GroupChange? Find(ReadOnlySpan<byte> key)
     {
         var table = Volatile.Read(ref _table);
@@ -209,9 +201,7 @@ internal sealed class NewestWrites(int expected = 0)
         return null;
     }
 
-    /// <summary>What the newest write of each key did, for keys that begin with a prefix and stand behind another one.</summary>
-    /// <param name="prefix">What they begin with.</param>
-    /// <param name="after">The other one; nothing for all.</param>
+    /// <summary>Returns the newest change to each key that has the prefix and sorts after <paramref name="after"/>.</summary>
     public Dictionary<ReadOnlyMemory<byte>, GroupChange> Within(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after)
     {
         var found = new Dictionary<ReadOnlyMemory<byte>, GroupChange>(ByteKeys.Instance);
@@ -229,14 +219,14 @@ internal sealed class NewestWrites(int expected = 0)
     private static int HashOf(ReadOnlySpan<byte> key) => (int)XxHash3.HashToUInt64(key);
 }
 
-/// <summary>What a condition is judged by: an entry, without its value.</summary>
-/// <param name="Version">Which write made it.</param>
-/// <param name="Expiry">When it ends, in milliseconds since 1970 (UTC); 0 when it does not.</param>
+/// <summary>The part of an entry that a condition is checked against.</summary>
+/// <param name="Version">The write that stored it.</param>
+/// <param name="Expiry">Expiry time in Unix milliseconds; 0 for none.</param>
 internal readonly record struct PresentEntry(EntryVersion Version, long Expiry);
 
-/// <summary>What a write that is not committed yet leaves behind.</summary>
-/// <param name="Sequence">Its sequence.</param>
-/// <param name="Entry">The entry; <see langword="null"/> when it removes it.</param>
+/// <summary>The result of a write that is not committed yet.</summary>
+/// <param name="Sequence">The sequence of the write.</param>
+/// <param name="Entry">The entry; <see langword="null"/> for a removal.</param>
 internal readonly record struct UncommittedEntry(long Sequence, PresentEntry? Entry);
 
 /// <summary>Compares keys by their bytes.</summary>
@@ -246,7 +236,6 @@ internal sealed class ByteKeys : IEqualityComparer<ReadOnlyMemory<byte>>
     {
     }
 
-    /// <summary>The only one.</summary>
     public static ByteKeys Instance { get; } = new();
 
     /// <inheritdoc/>
@@ -256,9 +245,7 @@ internal sealed class ByteKeys : IEqualityComparer<ReadOnlyMemory<byte>>
     public int GetHashCode([DisallowNull] ReadOnlyMemory<byte> obj) => (int)XxHash3.HashToUInt64(obj.Span);
 }
 
-/// <summary>A moment, and which entries are over at it.</summary>
-/// <param name="Clock">What is known of the clocks.</param>
-/// <param name="Now">What they show.</param>
+/// <summary>A point in time at which expiry is evaluated.</summary>
 internal readonly record struct ExpiryMoment(ExpiryClock Clock, ClockReading Now)
 {
     /// <inheritdoc cref="ExpiryClock.IsOver"/>
@@ -267,7 +254,7 @@ internal readonly record struct ExpiryMoment(ExpiryClock Clock, ClockReading Now
     /// <inheritdoc cref="ExpiryClock.EndOf"/>
     public long EndOf(TimeSpan? life) => life is { } time ? Clock.EndOf(time, Now) : 0;
 
-    /// <summary>An entry as somebody sees it at this moment; <see langword="null"/> when it is over.</summary>
+    /// <summary>Returns an entry as a reader sees it now; <see langword="null"/> if it has expired.</summary>
     public DataEntry? See(DataEntry? entry)
     {
         if (entry is null or { ExpiresAt: 0 })
@@ -279,18 +266,17 @@ internal readonly record struct ExpiryMoment(ExpiryClock Clock, ClockReading Now
     }
 }
 
-/// <summary>The lives of the entries of an owner. Its own thread observes the clocks; any thread asks.</summary>
-/// <param name="time">Clock of the day.</param>
-/// <param name="clock">The clock that does not jump, and counts through suspend.</param>
-/// <param name="term">The term of what the owner writes.</param>
+/// <summary>Tracks the clocks that expire a primary's entries. The primary's thread updates it; any thread reads.</summary>
+/// <param name="time">The wall clock.</param>
+/// <param name="clock">The monotonic clock, which counts through suspend.</param>
+/// <param name="term">The primary's term.</param>
 internal sealed class EntryLives(TimeProvider time, TimeProvider clock, LogTerm term)
 {
     private ExpiryClock _state = ExpiryClock.Begin(term, Read(time, clock));
 
-    /// <summary>This moment.</summary>
     public ExpiryMoment Now => new(Volatile.Read(ref _state), Read(time, clock));
 
-    /// <summary>This moment, of which notice is taken.</summary>
+    /// <summary>Reads the clocks and records any jump of the wall clock.</summary>
     /// <param name="next">Sequence of the next record.</param>
     public ExpiryMoment Observe(long next)
     {

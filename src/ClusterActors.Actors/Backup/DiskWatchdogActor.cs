@@ -135,7 +135,6 @@ internal sealed class DiskProbeActor : UntypedActor
     /// <summary>Requests one test write.</summary>
     public sealed record Run : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        /// <summary>The only instance.</summary>
         public static Run Instance { get; } = new();
     }
 

@@ -6,8 +6,8 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// Applies committed groups to the entries of a store, and flushes these, on a thread of its own, since RocksDB may have to wait for the disk. For one user, who does not change the
-/// entries meanwhile.
+/// Applies committed batches to the entries and flushes them on a dedicated thread, because RocksDB may block on the disk.
+/// It has one caller, which must not change the entries while it is busy.
 /// </summary>
 internal sealed class EntryApplier(EntryStore entries) : IDisposable
 {
@@ -18,26 +18,25 @@ internal sealed class EntryApplier(EntryStore entries) : IDisposable
     private Thread? _thread;
     private volatile bool _isOver;
 
-    /// <summary>Whether it is at it.</summary>
     public bool IsBusy => Volatile.Read(ref _work) is not null;
 
-    /// <summary>Begins with groups that follow those before them. It must not be busy.</summary>
-    /// <exception cref="IOException">The disk refused what came before.</exception>
+    /// <summary>Starts to apply the next batches. The applier must be idle.</summary>
+    /// <exception cref="IOException">Earlier work failed.</exception>
     public void Begin(List<RecordGroup> groups) => Begin(() => entries.Apply(groups));
 
-    /// <summary>Begins to bring what was applied to the disk. It must not be busy.</summary>
-    /// <exception cref="IOException">The disk refused what came before.</exception>
+    /// <summary>Starts to flush the entries to disk. The applier must be idle.</summary>
+    /// <exception cref="IOException">Earlier work failed.</exception>
     public void BeginFlush() => Begin(() => entries.Flush());
 
-    /// <summary>Returns when it is not busy.</summary>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <summary>Blocks until the applier is idle.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public void Wait()
     {
         WaitUntilDone();
         ThrowFailure();
     }
 
-    /// <summary>Ends it once it is not busy, so that the entries can be closed.</summary>
+    /// <summary>Waits for the current work and stops the thread, so that the entries can be closed.</summary>
     public void Dispose()
     {
         WaitUntilDone();

@@ -11,8 +11,9 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// Takes the data of an origin over for its parent: at the first start, after the disk was lost, or because an operator says so. What is done is decided by
-/// <see cref="FailoverRules"/>. It has a thread of its own, since it writes what it fetches, and ends with its one answer.
+/// Takes over an origin for its parent: at the first start, after a lost disk, or on an operator's command.
+/// <see cref="FailoverRules"/> makes the decisions. The actor has its own thread because it writes what it fetches, and it
+/// stops after sending its result.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of them.")]
 internal sealed class FailoverActor : UntypedActor, IWithTimers
@@ -50,9 +51,6 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 
     private TimeSpan Now => _plan.Clock.GetElapsedTime(0);
 
-    /// <param name="plan">What the owner is to be made of.</param>
-    /// <param name="state">What is to be taken over, and how.</param>
-    /// <param name="peers">Where the other workers are, as far as that is known.</param>
     public static Props Props(PrimaryPlan plan, FailoverState state, ImmutableDictionary<string, BackupPeer> peers) =>
         Akka.Actor.Props.Create(() => new FailoverActor(plan, state, peers)).WithDispatcher("cluster-actors.store-dispatcher");
 
@@ -65,7 +63,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         foreach (var line in _lines.Values)
-            line.Link.Tell(new PeerLinkCommands.Close("the data is taken over"));
+            line.Link.Tell(new PeerLinkCommands.Close("the takeover has ended"));
         _incoming?.Dispose();
     }
 
@@ -126,18 +124,18 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         switch (effect)
         {
             case FailoverEffect.Read when _state.Phase == FailoverPhase.Fencing:
-                // Whether somebody else has begun meanwhile.
+                // Checks whether another worker has started a takeover meanwhile.
                 _register.Read();
                 break;
             case FailoverEffect.Read:
                 _register.Read();
-                Say("asks the managers who owns it", null);
+                Say("asking the managers for the primary", null);
                 break;
             case FailoverEffect.Change change:
                 _register.Change(change.Revision, change.Value);
                 break;
             case FailoverEffect.Fence fence:
-                Say($"waits for {string.Join(", ", fence.Copies.Select(copy => copy.Node).Distinct())}", null);
+                Say($"waiting for {string.Join(", ", fence.Copies.Select(copy => copy.Node).Distinct())}", null);
                 foreach (var node in fence.Copies.Select(copy => copy.Node).Union(fence.AndOthers ? _peers.Keys : []))
                 {
                     if (!_lines.TryGetValue(node, out var line))
@@ -185,12 +183,12 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         var line = _lines[node];
         line.Clear();
         line.DialAt = Now + _plan.Rules.HeartbeatEvery;
-        _log.Debug("{Node} cannot be asked for the data of {Origin}: {Reason}", node, _plan.Origin, reason);
+        _log.Debug("Cannot reach {Node} for the data of {Origin}: {Reason}", node, _plan.Origin, reason);
         if (node == _from.Node)
             Reject($"the link to {node} ended: {reason}");
     }
 
-    // What was fetched is worth something only as a whole.
+    // A partial fetch is useless.
     private void Drop()
     {
         _incoming?.Dispose();
@@ -208,7 +206,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         switch (came.Message)
         {
             case BackupMessage.Fenced { WaitMs: { } wait }:
-                Say($"waits until {node} listens to no older owner", null);
+                Say($"waiting for the old primary's lease at {node} to expire", null);
                 Timers.StartSingleTimer(came.Link, new AskFence(came.Link), TimeSpan.FromMilliseconds(Math.Min(wait, _plan.Rules.Lease.TotalMilliseconds)));
                 break;
             case BackupMessage.Fenced { Refused: not null } refused:
@@ -229,12 +227,12 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         var line = _lines[from.Node] = new ReplicaConnection();
         Dial(from.Node, line);
         if (!line.IsDialing)
-            Reject($"it is not known where {from.Node} is");
+            Reject($"the address of {from.Node} is unknown");
     }
 
     private void Fetch(ReplicaId from)
     {
-        // On the same link it is the same store, and what was fetched before is the beginning of what it has now.
+        // The same link leads to the same store, so the data fetched earlier is a prefix of its current data.
         if (_from == from && _incoming?.Last is { } last)
         {
             FetchLog(last);
@@ -249,7 +247,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private void FetchEntries()
     {
         _incoming = new IncomingStore(_plan.Disk);
-        _log.Info("The data of {Origin} is fetched from {Node}", _plan.Origin, _from.Node);
+        _log.Info("Fetching the data of {Origin} from {Node}", _plan.Origin, _from.Node);
         Ask(new BackupMessage.FetchEntries(default, FetchBytes));
     }
 
@@ -279,7 +277,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         {
             var (key, count) = _incoming!.Load(fetched.Records);
             _entries += count;
-            Say($"fetches entries from {_from.Node}", _entries);
+            Say($"fetching entries from {_from.Node}", _entries);
             Ask(new BackupMessage.FetchEntries(key, FetchBytes));
             return;
         }
@@ -294,7 +292,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         else if (fetched.Point.ToLog() == last)
             Give(FailoverInput.Fetched.Instance);
         else
-            Reject($"the records from {_from.Node} end at {last}, and not at {fetched.Point}");
+            Reject($"the records from {_from.Node} end at {last} instead of {fetched.Point}");
     }
 
     private bool TryAppend(BackupMessage.Fetched fetched)
@@ -305,7 +303,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             return true;
         }
 
-        Reject($"the records from {_from.Node} are not as they were written: {reason}");
+        Reject($"the records from {_from.Node} are corrupt: {reason}");
         return false;
     }
 
@@ -316,25 +314,25 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     }
 }
 
-/// <summary>What whoever takes the data of an origin over tells the one for whom it does.</summary>
+/// <summary>Events that a <see cref="FailoverActor"/> sends to its parent.</summary>
 internal static class FailoverEvents
 {
-    /// <summary>How it goes.</summary>
-    /// <param name="What">What is being done, in words for people.</param>
-    /// <param name="Entries">Entries that have come; null before the first.</param>
+    /// <summary>Reports progress.</summary>
+    /// <param name="What">The current step, human-readable.</param>
+    /// <param name="Entries">Entries received so far; null before the first.</param>
     public sealed record Progress(string What, long? Entries) : INoSerializationVerificationNeeded;
 
-    /// <summary>The data can be owned with a number of its own.</summary>
-    /// <param name="Ownership">The number.</param>
+    /// <summary>This worker can become the primary.</summary>
+    /// <param name="Ownership">The ownership number issued to it.</param>
     /// <param name="Source">Where the data comes from.</param>
-    /// <param name="Fetched">What was fetched, to be completed by the receiver; null when nothing was.</param>
-    /// <param name="MayLack">Whether something that was acknowledged may not be in it.</param>
+    /// <param name="Fetched">The fetched store, which the receiver completes; null if nothing was fetched.</param>
+    /// <param name="MayLack">Whether acknowledged writes may be missing.</param>
     /// <param name="Holders">Workers that already have the data, best first.</param>
     public sealed record Taken(long Ownership, FailoverSource Source, IncomingStore? Fetched, bool MayLack, ImmutableArray<string> Holders)
         : INoSerializationVerificationNeeded;
 
-    /// <summary>It cannot be taken over.</summary>
-    /// <param name="Reason">Why, and what would help, in words.</param>
-    /// <param name="Owner">Who owns it; null when nobody does.</param>
+    /// <summary>The takeover is not possible.</summary>
+    /// <param name="Reason">A human-readable reason and remedy.</param>
+    /// <param name="Owner">The current primary; null if there is none.</param>
     public sealed record GivenUp(string Reason, Ownership? Owner) : INoSerializationVerificationNeeded;
 }

@@ -3,22 +3,22 @@ using Akka.Actor;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// The loop that serves a worker's own data: on its one thread are the clients of that data, its owner and the links to its copies. Whoever runs there may wait for
-/// the disk, since everybody else there does.
+/// The reserved event loop that runs the local store's primary, its clients and its replica links. Code on this loop may
+/// block on the disk, because everything on it waits for that disk anyway.
 /// </summary>
 internal interface IStoreLoop
 {
-    /// <summary>Runs actors there, once it is ready.</summary>
+    /// <summary>The dispatcher that runs actors on the loop once it is ready.</summary>
     string Dispatcher { get; }
 
-    /// <summary>Tells an actor <see cref="BackupCommands.StoreLoopReady"/> as soon as actors can run there.</summary>
+    /// <summary>Sends <see cref="BackupCommands.StoreLoopReady"/> to an actor as soon as the loop can run actors.</summary>
     void TellWhenReady(IActorRef actor);
 
-    /// <summary>Calls at the end of the next round, which begins when something comes, or after a time. Only on its thread.</summary>
-    /// <returns>False when the loop is about to end, and calls nobody any more.</returns>
+    /// <summary>Calls back after the next round, which starts on input or after a timeout. Call it on the loop only.</summary>
+    /// <returns>False if the loop is stopping and will not call back.</returns>
     bool CallAfterNextRound(Action call, TimeSpan atMost);
 
-    /// <summary>Calls once what has been written to connections so far is sent. Only on its thread.</summary>
-    /// <returns>As above.</returns>
+    /// <summary>Calls back once the pending output of the connections is sent. Call it on the loop only.</summary>
+    /// <returns>False if the loop is stopping and will not call back.</returns>
     bool CallAfterSending(Action call);
 }

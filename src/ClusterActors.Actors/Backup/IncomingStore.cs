@@ -11,8 +11,8 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// A store that is being put together from what another one sends: first its entries, then the records behind them. It takes its place when it is
-/// complete and on the disk; half a one means nothing. One thread at a time; every method waits for the disk.
+/// Builds a store from another store's entries and the log records after them. It moves into place only when it is complete
+/// and durable. Not thread-safe; every method blocks on the disk.
 /// </summary>
 internal sealed class IncomingStore : IDisposable
 {
@@ -21,9 +21,9 @@ internal sealed class IncomingStore : IDisposable
     private readonly EntryStore _entries;
     private OriginLog? _log;
 
-    /// <summary>Begins; what was left over from an earlier one is removed.</summary>
-    /// <exception cref="IOException">The disk refused.</exception>
-    /// <exception cref="UnauthorizedAccessException">The directory may not be used.</exception>
+    /// <summary>Starts an empty store and deletes leftovers of an earlier attempt.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public IncomingStore(DiskPlan plan)
     {
         _plan = plan;
@@ -32,14 +32,14 @@ internal sealed class IncomingStore : IDisposable
         _entries = EntryStore.Create(DiskPlan.EntriesIn(_unfinished), plan.Entries);
     }
 
-    /// <summary>The last record that is here; null before the entries are complete.</summary>
+    /// <summary>The last record received; null until the entries are complete.</summary>
     public LogPoint? Last => _log?.Index.Last;
 
-    /// <summary>Takes in a part of the entries.</summary>
+    /// <summary>Loads one chunk of entries.</summary>
     /// <param name="records">Put records.</param>
-    /// <returns>The last key, and how many entries they are.</returns>
-    /// <exception cref="ArgumentException">They are none.</exception>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <returns>The last key and the number of entries.</returns>
+    /// <exception cref="ArgumentException">The bytes are not put records.</exception>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public (ReadOnlyMemory<byte> Last, int Count) Load(ReadOnlyMemory<byte> records)
     {
         if (records.IsEmpty)
@@ -57,9 +57,9 @@ internal sealed class IncomingStore : IDisposable
         return (last.ToArray(), count);
     }
 
-    /// <summary>The entries are complete.</summary>
-    /// <param name="point">The last record that they hold.</param>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <summary>Marks the entries as complete.</summary>
+    /// <param name="point">The last record that they include.</param>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public void EndEntries(LogPoint point)
     {
         if (point != LogPoint.Beginning)
@@ -67,14 +67,13 @@ internal sealed class IncomingStore : IDisposable
         _log = OriginLog.Create(DiskPlan.LogIn(_unfinished), _plan.Log, point);
     }
 
-    /// <summary>Takes in records behind those that are here.</summary>
-    /// <exception cref="ArgumentException">They do not follow.</exception>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <summary>Appends log records.</summary>
+    /// <exception cref="ArgumentException">They do not follow the last record.</exception>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public void Append(RecordGroup group) => _log!.Append(group);
 
-    /// <summary>Puts it in its place, instead of whatever stands there, and opens it.</summary>
-    /// <param name="file">What it keeps about itself.</param>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <summary>Saves the metadata, moves the store into place over any existing one, and opens it.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public PrimaryDisk Complete(PrimaryFile file)
     {
         _log!.Sync();
@@ -92,7 +91,7 @@ internal sealed class IncomingStore : IDisposable
     }
 }
 
-/// <summary>Sends all entries, as they were when it began, to a copy that the log does not reach any more. Used by one actor alone.</summary>
+/// <summary>Sends a snapshot of all entries to a replica that is too far behind for the log. Not thread-safe.</summary>
 internal sealed class SnapshotSending(EntriesView view, LogTerm term) : IDisposable
 {
     private const int PartBytes = 1024 * 1024;
@@ -100,15 +99,15 @@ internal sealed class SnapshotSending(EntriesView view, LogTerm term) : IDisposa
     private ReadOnlyMemory<byte> _after;
     private long _part;
 
-    /// <summary>The last record that the entries hold.</summary>
+    /// <summary>The last record that the snapshot includes.</summary>
     public LogPoint Point => view.Applied;
 
-    /// <summary>When the last part was sent, on the owner's clock; null before.</summary>
+    /// <summary>When the final part was sent, on the primary's clock; null until then.</summary>
     public TimeSpan? EndedAt { get; private set; }
 
     /// <summary>Sends the next part.</summary>
     /// <returns>Its length.</returns>
-    /// <exception cref="EntriesDamagedException">The entries cannot be read as they were written.</exception>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     public int SendNext(IActorRef link, TimeSpan at)
     {
         var chunk = view.Read(_after.Span, PartBytes);
@@ -124,24 +123,23 @@ internal sealed class SnapshotSending(EntriesView view, LogTerm term) : IDisposa
     public void Dispose() => view.Dispose();
 }
 
-/// <summary>Puts together the entries that an owner sends in parts; the counterpart of <see cref="SnapshotSending"/>. Used by one actor alone.</summary>
-/// <param name="plan">Where the store is that they are to replace.</param>
+/// <summary>Builds a store from the parts that <see cref="SnapshotSending"/> sends. Not thread-safe.</summary>
 internal sealed class SnapshotTaking(DiskPlan plan) : IDisposable
 {
     private IncomingStore? _store;
     private long _next;
 
-    /// <summary>The first part comes next, and the entries are to be taken.</summary>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <summary>Accepts the snapshot whose first part comes next.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public void Begin()
     {
         Dispose();
         _store = new IncomingStore(plan);
     }
 
-    /// <summary>Takes in a part, unless it belongs to entries that are not wanted.</summary>
-    /// <returns>The store, to be completed by the caller, when that was the last one; otherwise null.</returns>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <summary>Loads a part, unless its snapshot was not accepted.</summary>
+    /// <returns>After the final part, the store, which the caller completes; otherwise null.</returns>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public IncomingStore? Append(BackupMessage.Snapshot part)
     {
         if (_store is not { } store || part.Part != _next)
@@ -155,7 +153,7 @@ internal sealed class SnapshotTaking(DiskPlan plan) : IDisposable
         return store;
     }
 
-    /// <summary>Nothing is wanted of what comes.</summary>
+    /// <summary>Abandons the current snapshot. Its remaining parts are ignored.</summary>
     public void Dispose()
     {
         _store?.Dispose();
@@ -164,29 +162,28 @@ internal sealed class SnapshotTaking(DiskPlan plan) : IDisposable
 }
 
 /// <summary>
-/// What a store keeps about itself beside its log, in <c>origin.json</c>: its random id, so that a wiped disk is not taken for the old one, the newest
-/// term it has begun (at a copy: let in), and which copies count (rules B1, B3, B6 and B10). Every method blocks on the disk.
+/// Reads and writes a store's metadata in <c>origin.json</c>: its random id, which tells a wiped disk from the old one; the
+/// newest term that it started or, as a replica, accepted; and the in-sync replicas (rules B1, B3, B6 and B10). Every method
+/// blocks on the disk.
 /// </summary>
 internal static class StoreFile
 {
     private const string Name = "origin.json";
     private const int MaxBytes = 16 * 1024;
 
-    /// <summary>The file of a store.</summary>
     public static DurableFile In(string directory) => new(Path.Combine(directory, Name), MaxBytes);
 
-    /// <summary>What a store says that has never been used.</summary>
+    /// <summary>Creates the metadata of a new store.</summary>
     public static PrimaryFile New() => new(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)), default, 0, null, null);
 
-    /// <summary>Reads it.</summary>
     public static Stored<PrimaryFile> Load(DurableFile file) => SealedJson.Load(file, Read, Write);
 
-    /// <summary>Writes it, and returns when it is on the disk.</summary>
-    /// <exception cref="IOException">It could not be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be written.</exception>
+    /// <summary>Writes the file durably.</summary>
+    /// <exception cref="IOException">The write failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static void Save(DurableFile file, PrimaryFile said) => file.Write(Write(said));
 
-    // What a lone server does not have is left out, so that its file is the one it always was.
+    // Unused members are omitted, so that the file of a standalone server keeps its original format.
     private static byte[] Write(PrimaryFile said) => SealedJson.Write(json =>
     {
         json.WriteString("store", said.Store);
@@ -213,22 +210,21 @@ internal static class StoreFile
 }
 
 /// <summary>
-/// Gives what a store has to those who read it over a link: the entries as they were at one moment, however long that takes, and then the records
-/// behind them. Used by one actor alone.
+/// Serves a store to readers on links: first a consistent snapshot of the entries, however long that takes, then the records
+/// after it. Not thread-safe.
 /// </summary>
-/// <param name="disk">The store.</param>
 internal sealed class StoreReading(PrimaryDisk disk) : IDisposable
 {
     private readonly Dictionary<IActorRef, EntriesView> _views = [];
 
-    /// <summary>The first record of the log that a reader may still ask for.</summary>
+    /// <summary>The first log record that a reader may still request.</summary>
     public long NeededFrom => _views.Count == 0 ? long.MaxValue : _views.Values.Min(view => view.Applied.Sequence) + 1;
 
-    /// <summary>Answers a question of a link.</summary>
-    /// <returns>The answer; <see langword="null"/> when it was none.</returns>
-    /// <exception cref="IOException">The disk refused.</exception>
-    /// <exception cref="EntriesDamagedException">The entries are not as they were written.</exception>
-    /// <exception cref="LogDamagedException">The log is not as it was written.</exception>
+    /// <summary>Handles a fetch request.</summary>
+    /// <returns>The reply; <see langword="null"/> if the message is not a fetch request.</returns>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
+    /// <exception cref="LogDamagedException">The log is corrupt.</exception>
     public BackupMessage.Fetched? Answer(IActorRef link, BackupMessage question) => question switch
     {
         BackupMessage.FetchEntries entries => Read(link, entries),
@@ -236,7 +232,7 @@ internal sealed class StoreReading(PrimaryDisk disk) : IDisposable
         _ => null,
     };
 
-    /// <summary>The entries as they are for a link: as they were when it began.</summary>
+    /// <summary>Returns the snapshot that a link is reading, or opens a new one.</summary>
     public EntriesView ViewOf(IActorRef link, bool anew)
     {
         if (anew)
@@ -246,19 +242,19 @@ internal sealed class StoreReading(PrimaryDisk disk) : IDisposable
         return view;
     }
 
-    /// <summary>A link reads no more.</summary>
+    /// <summary>Releases the snapshot of a link.</summary>
     public void End(IActorRef link)
     {
         if (_views.Remove(link, out var view))
             view.Dispose();
     }
 
-    /// <summary>The store is closed: who has read a part of it must not go on with another one.</summary>
+    /// <summary>Closes the readers' links, so that none continues a partial read on another store.</summary>
     public void Dispose()
     {
         foreach (var (link, view) in _views)
         {
-            link.Tell(new PeerLinkCommands.Close("the store that was read is closed"));
+            link.Tell(new PeerLinkCommands.Close("the store was closed during the read"));
             view.Dispose();
         }
 

@@ -4,12 +4,11 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// How the business data stands that this node owns or that began at it: written by whoever keeps it, read for each report without a detour
-/// through an actor. Safe to share.
+/// The status of the stores that this node serves or created. Primaries write it, and reports read it directly. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Ages do not grow here: an origin is to be published again at least as often as a report is sent, and before the answer to a command
-/// about it, so that no report behind that answer shows what was before.
+/// Ages in the table do not advance. Publish an origin at least once per report, and before replying to a command about it,
+/// so that no later report shows the earlier state.
 /// </remarks>
 public sealed class OriginStatusTable
 {
@@ -38,7 +37,7 @@ public sealed class OriginStatusTable
         set => Volatile.Write(ref _disk, value);
     }
 
-    /// <summary>Puts an origin in the place of what was said of it before.</summary>
+    /// <summary>Adds or replaces the status of an origin.</summary>
     public void Publish(OriginView origin)
     {
         ArgumentNullException.ThrowIfNull(origin);
@@ -48,7 +47,7 @@ public sealed class OriginStatusTable
             origin);
     }
 
-    /// <summary>This node has nothing to do with an origin any more.</summary>
+    /// <summary>Removes an origin from the table.</summary>
     public void Remove(string origin)
     {
         ArgumentNullException.ThrowIfNull(origin);
@@ -64,7 +63,7 @@ public sealed class OriginStatusTable
         where row.View.Owner == node && row.View.State != OriginState.Elsewhere
         select (row.View.Origin, row.PublishCount);
 
-    // No owner is named: managers of every version send the clients of a waiting origin to its owner, for reads.
+    // Names no primary, because managers of every version send the clients of a waiting origin to its primary for reads.
     private static OriginView Stalled(OriginView origin, string stall) => origin.State is OriginState.Elsewhere or OriginState.Broken
         ? origin
         : origin with { State = OriginState.Waiting, Why = stall, Owner = null, Acks = null };

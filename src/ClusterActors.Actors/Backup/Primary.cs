@@ -13,8 +13,8 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// An origin while this worker owns it: its store, its writes, its copies, and those who read it over links. Used by one actor alone, on whose thread it
-/// waits for the disk. What the disk refuses, or has damaged, comes out as an exception; nothing may be used after that but <see cref="End"/>.
+/// One term of a primary: its store, writes, replicas and remote readers. Used by one actor, whose thread it blocks on the
+/// disk. Disk failures and corruption throw; after that only <see cref="End"/> may be called.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "End disposes of them.")]
 internal sealed class Primary
@@ -30,14 +30,11 @@ internal sealed class Primary
     private ScrubRound? _scrub;
     private TimeSpan _scrubAt;
 
-    /// <summary>Begins to own it.</summary>
-    /// <param name="plan">What the owner is made of.</param>
-    /// <param name="disk">The store.</param>
-    /// <param name="taken">The result of the failover; null when the store continues with its ownership number.</param>
-    /// <param name="peers">Where the other workers are, as far as that is known.</param>
-    /// <param name="self">Whose thread this runs on.</param>
-    /// <param name="log">The log of the server.</param>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <summary>
+    /// Starts a term. <paramref name="taken"/> is the result of the failover, or null if the store keeps its ownership
+    /// number.
+    /// </summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public Primary(
         PrimaryPlan plan,
         PrimaryDisk disk,
@@ -57,31 +54,31 @@ internal sealed class Primary
         Follow();
     }
 
-    /// <summary>Why this owner is over: <see cref="PrimaryEffect.End"/> or <see cref="PrimaryEffect.OwnAnew"/>; null while it is not.</summary>
+    /// <summary>
+    /// Why the term ended: <see cref="PrimaryEffect.End"/> or <see cref="PrimaryEffect.OwnAnew"/>; null until then.
+    /// </summary>
     public PrimaryEffect? Over => _copies.End;
 
-    /// <summary>How its copies are.</summary>
     public PrimaryState State => _copies.State;
 
     /// <summary>Whether entries can be read now.</summary>
     public bool Serves => Now < State.ServesUntil;
 
-    /// <summary>What can be read of it, by anybody.</summary>
+    /// <summary>The committed entries, readable on any thread.</summary>
     public CommittedEntries Entries => _origin.Entries;
 
-    /// <summary>Why nothing is written; null while writes are taken.</summary>
+    /// <summary>Why writes are rejected; null while they are accepted.</summary>
     public string? Refusal => _writing.Refusal;
 
-    /// <summary>What came of the last comparison with the copies; null before the first.</summary>
+    /// <summary>The result of the last scrub; null before the first.</summary>
     public ScrubResult? Scrubbed { get; private set; }
 
-    /// <summary>Entries that are compared so far, while that goes on.</summary>
+    /// <summary>Entries compared so far; null unless a scrub is running.</summary>
     public long? Scrubbing => _scrub?.Entries;
 
     private TimeSpan Now => _plan.Clock.GetElapsedTime(0);
 
-    /// <summary>Takes a message that concerns the data.</summary>
-    /// <returns>Whether it did.</returns>
+    /// <summary>Handles a message. Returns false if it does not concern this primary.</summary>
     public bool TryTake(object message)
     {
         _writing.Settle();
@@ -121,7 +118,7 @@ internal sealed class Primary
         }
     }
 
-    /// <summary>Looks after the copies.</summary>
+    /// <summary>Drives replication and its timeouts.</summary>
     public void Tick()
     {
         _writing.Settle();
@@ -136,7 +133,7 @@ internal sealed class Primary
         EndScrub();
     }
 
-    /// <summary>Looks after the disk, and after what has expired.</summary>
+    /// <summary>Runs periodic maintenance: free space, expiry, log trimming and scrubs.</summary>
     public void Look()
     {
         _writing.Settle();
@@ -153,7 +150,7 @@ internal sealed class Primary
             Scrub();
     }
 
-    /// <summary>Compares the data with its copies, as soon as all that is written is committed.</summary>
+    /// <summary>Starts a scrub as soon as all writes are committed.</summary>
     public void Scrub()
     {
         _scrubAt = Now;
@@ -185,8 +182,8 @@ internal sealed class Primary
         }
     }
 
-    /// <summary>Ends it; the store stays open.</summary>
-    /// <param name="refusal">What is told of writes that were not begun.</param>
+    /// <summary>Ends the term. The store stays open.</summary>
+    /// <param name="refusal">The outcome for writes that are not in the log yet.</param>
     public void End(DataRefusal refusal)
     {
         _writing.End(refusal);
@@ -200,7 +197,7 @@ internal sealed class Primary
             reader.Tell(new PeerLinkCommands.Close("this worker is no longer the primary"));
     }
 
-    /// <summary>What was found at the start is applied once it counts again; then whoever waits for a write is told.</summary>
+    /// <summary>Applies the records found at startup once they are committed, then completes committed writes.</summary>
     private void Follow()
     {
         _origin.Disk.ApplyThrough(Math.Min(State.Committed, State.TermSequence));
@@ -208,7 +205,10 @@ internal sealed class Primary
         _plan.Store.ServeUntil(State.ServesUntil);
     }
 
-    /// <summary>What is not applied would pass for never acknowledged, should the store be given up. A disk that refuses it ends the owner anyway.</summary>
+    /// <summary>
+    /// Unapplied records would look unacknowledged if the store is given up. A disk failure here is only logged, because the
+    /// primary is ending anyway.
+    /// </summary>
     private void TryApply()
     {
         try
@@ -217,7 +217,7 @@ internal sealed class Primary
         }
         catch (Exception failure) when (failure is IOException or EntriesDamagedException or LogDamagedException)
         {
-            _log.Warning("The newest entries of {Origin} are not applied, and will be at the next start: {Reason}", _plan.Origin, failure.Message);
+            _log.Warning("Cannot apply the newest entries of {Origin}. They will be applied at the next start: {Reason}", _plan.Origin, failure.Message);
         }
     }
 
@@ -229,9 +229,9 @@ internal sealed class Primary
         scrub.Dispose();
         _scrub = null;
         if (Scrubbed.Mended.IsEmpty)
-            _log.Info("All {Entries} entries of {Origin} were read and are the same at {Copies}", Scrubbed.Entries, _plan.Origin, string.Join(", ", Scrubbed.Same));
+            _log.Info("Scrubbed all {Entries} entries of {Origin}. Matching replicas: {Copies}", Scrubbed.Entries, _plan.Origin, string.Join(", ", Scrubbed.Same));
         else
-            _log.Error("The copies of {Origin} at {Copies} were damaged, and are made anew", _plan.Origin, string.Join(", ", Scrubbed.Mended));
+            _log.Error("The replicas of {Origin} at {Copies} were damaged and are being rebuilt", _plan.Origin, string.Join(", ", Scrubbed.Mended));
     }
 
     private BackupMessage.Fetched? Answer(PeerLinkEvents.Came question)
@@ -256,7 +256,7 @@ internal sealed class Primary
         link.Tell(new PeerLinkCommands.Send(new BackupMessage.Fenced(
             State.Self.Store, new LogTerm(Math.Max(State.Promised, State.Term.Ownership), 0).ToPeer(), State.Log.Last.ToPeer(), State.Committed)
         {
-            Refused = isIn ? null : $"ownership {Math.Max(State.Promised, State.Term.Ownership)} was let in",
+            Refused = isIn ? null : $"ownership {Math.Max(State.Promised, State.Term.Ownership)} was already accepted",
         }));
     }
 
@@ -265,36 +265,35 @@ internal sealed class Primary
     private string? WhyShort()
     {
         if (State.IsFenced)
-            return "another server takes this data over";
+            return "another server is taking over this data";
         foreach (var set in new[] { State.Set, State.Next })
         {
             if (set is null || set.Needed == 0)
                 continue;
             var there = set.Copies.Count(copy => State.IsThere(copy, State.Rules.Validity, Now));
             if (there < set.Needed)
-                return $"{set.Needed} copies must have a write before it is acknowledged, and {there} answer";
+                return $"{set.Needed} replicas must confirm each write, but {there} respond";
         }
 
         return null;
     }
 }
 
-/// <summary>Asks the register of one origin, one question at a time, and knows the answer to the last one. Used by one actor alone.</summary>
-/// <param name="gateway">Brings the questions to the holder of management authority.</param>
-/// <param name="origin">Whose register.</param>
-/// <param name="asker">Gets the answers.</param>
+/// <summary>Queries the register of one origin. Only the reply to the latest query counts. Not thread-safe.</summary>
+/// <param name="gateway">Forwards queries to the leader.</param>
+/// <param name="origin">The origin.</param>
+/// <param name="asker">Receives the replies.</param>
 internal sealed class PrimaryQuestions(IActorRef gateway, string origin, IActorRef asker)
 {
     private readonly string _name = OriginRegister.NameOf(origin);
     private long _ticket;
 
-    /// <summary>Asks what it says.</summary>
     public void Read() => Ask(new RegisterQuery.Read(++_ticket, _name));
 
-    /// <summary>Has it changed, if it still has that revision.</summary>
+    /// <summary>Sets the register if it still has the given revision.</summary>
     public void Change(long revision, OriginRegister value) => Ask(new RegisterQuery.CompareAndSet(++_ticket, _name, revision, value.Write()));
 
-    /// <summary>What a message says about the register; null when it says nothing, or answers an older question.</summary>
+    /// <summary>Parses the reply to the latest query; null for any other message.</summary>
     public RegisterAnswer? AnswerIn(object message)
     {
         if (message is not GatewayEvents.RegisterAnswered answered || answered.Ticket != _ticket)
@@ -309,25 +308,23 @@ internal sealed class PrimaryQuestions(IActorRef gateway, string origin, IActorR
                 _ => null,
             };
         }
-        catch (FormatException mistake)
+        catch (FormatException error)
         {
-            return new RegisterAnswer.Unavailable($"the register {_name} says what this version does not understand: {mistake.Message}");
+            return new RegisterAnswer.Unavailable($"this version cannot parse the register {_name}: {error.Message}");
         }
     }
 
     private void Ask(RegisterQuery query) => gateway.Tell(new GatewayCommands.AskRegister(query), asker);
 }
 
-/// <summary>Tells how an origin stands that this worker owns, for reports. Used by one actor alone.</summary>
-/// <param name="plan">What the owner is made of.</param>
+/// <summary>Builds the status of a primary for reports. Not thread-safe.</summary>
 internal sealed class PrimaryViews(PrimaryPlan plan)
 {
-    // When a copy last had everything.
+    // When each replica was last fully caught up.
     private readonly Dictionary<string, TimeSpan> _complete = [];
 
     private TimeSpan Now => plan.Clock.GetElapsedTime(0);
 
-    /// <summary>While it is owned.</summary>
     public OriginView Of(Primary owned)
     {
         var (state, now) = (owned.State, Now);
@@ -336,8 +333,8 @@ internal sealed class PrimaryViews(PrimaryPlan plan)
         {
             ({ } refusal, _, _) => (OriginState.Waiting, refusal),
             (_, true, _) => (isDegraded ? OriginState.Degraded : OriginState.Serving, null),
-            (_, _, null) => (OriginState.Restoring, "it has the data, and brings the copies up to it"),
-            _ => (OriginState.Waiting, "too few copies answer to tell whether this server still owns the data"),
+            (_, _, null) => (OriginState.Restoring, "waiting for the replicas to catch up"),
+            _ => (OriginState.Waiting, "too few replicas respond to confirm that this server is still the primary"),
         };
         return new OriginView(plan.Origin, kind)
         {

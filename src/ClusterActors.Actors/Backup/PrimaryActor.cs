@@ -10,9 +10,9 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// Owns an origin: the only one that writes it. It has a thread of its own, since it waits for the disk. States: Opening (left when it is known what is on the
-/// disk), FailingOver (this worker finds out whether the data is its own, and fetches it; left when that is done or cannot be), Serving (left when somebody else
-/// owns the data, or the store breaks), Idle (nothing is served; left when an operator orders the data here) and Broken (the server ends).
+/// The primary of an origin, and its only writer. It blocks on the disk, so it has its own thread or the reserved loop.
+/// States: Opening (reads the disk), FailingOver (finds the primary and fetches the data), Serving (until it is replaced or
+/// the store breaks), Idle (until an operator orders a takeover) and Broken (the server stops).
 /// </summary>
 internal sealed class PrimaryActor : UntypedActor, IWithTimers
 {
@@ -21,7 +21,6 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         public static Open Instance { get; } = new();
     }
 
-    /// <summary>Copies are looked after.</summary>
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static Tick Instance { get; } = new();
@@ -32,13 +31,13 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         public static LookAround Instance { get; } = new();
     }
 
-    /// <summary>It takes long to get the data: whoever reads the log learns why this server has no clients.</summary>
+    /// <summary>The failover is slow, so log why this server has no clients.</summary>
     private sealed record NoteDelay : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static NoteDelay Instance { get; } = new();
     }
 
-    /// <summary>Gives it a thread of its own.</summary>
+    /// <summary>The dispatcher that gives the actor its own thread.</summary>
     public const string Dispatcher = "cluster-actors.store-dispatcher";
 
     private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(100);
@@ -54,7 +53,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     private Primary? _owned;
     private bool _hasReportedFence;
     private IActorRef _failover = ActorRefs.Nobody;
-    private PrimaryEvents.Standing _standing = new(false, "this server opens its store");
+    private PrimaryEvents.Standing _standing = new(false, "this server is opening its store");
 
     public PrimaryActor(PrimaryPlan plan)
     {
@@ -67,7 +66,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 
     public static Props Props(PrimaryPlan plan) => Akka.Actor.Props.Create(() => new PrimaryActor(plan)).WithDispatcher(Dispatcher);
 
-    // A failover that fails has written nothing that counts: it begins again.
+    // A failed failover has written nothing that counts, so it can restart.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Restart));
 
     protected override void PreStart() => Self.Tell(Open.Instance);
@@ -94,11 +93,11 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         {
             case FailoverEvents.Progress progress:
                 Refuse(
-                    DataRefusal.NotReady($"this server gets the data of {_plan.Origin}: it {progress.What}"),
-                    new OriginView(_plan.Origin, OriginState.Restoring) { Why = $"it {progress.What}", Wanted = _plan.Rules.Copies, ProgressDone = progress.Entries });
+                    DataRefusal.NotReady($"this server is loading the data of {_plan.Origin}: {progress.What}"),
+                    new OriginView(_plan.Origin, OriginState.Restoring) { Why = progress.What, Wanted = _plan.Rules.Copies, ProgressDone = progress.Entries });
                 break;
             case NoteDelay:
-                _log.Warning("{Reason}; it takes no clients before that", _standing.Refusal);
+                _log.Warning("{Reason}; it accepts no clients until then", _standing.Refusal);
                 break;
             case BackupCommands.ServeAlone:
                 Try(ServeAlone);
@@ -164,13 +163,13 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             TakeCommon(message);
     }
 
-    /// <summary>What may come in every state and is answered in the same way; the whole of the state Broken.</summary>
+    /// <summary>Handles the messages common to all states. This is also the whole of the Broken state.</summary>
     private void TakeCommon(object message)
     {
         switch (message)
         {
             case PrimaryCommands.TakeWrites:
-                // What came in the moment in which the state changed.
+                // Writes that were queued during a state change.
                 _plan.Store.RefuseWrites(DataRefusal.Unavailable(_standing.Refusal ?? "this server is leaving"));
                 break;
             case PrimaryCommands.Subscribe:
@@ -184,7 +183,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
                 _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
                 break;
             case BackupCommands.ServeAlone or FailoverEvents.Taken or FailoverEvents.GivenUp:
-                // It serves already, is broken, or has been told that nobody is to be asked.
+                // Already serving, broken, or switched to standalone mode.
                 break;
             case Tick or LookAround or NoteDelay or PrimaryCommands.Scrub or PrimaryCommands.Break or PrimaryCommands.TakeOver or FailoverEvents.Progress or PeerLinkEvents.Ended or PeerLinkEvents.Failed or Gateway.GatewayEvents.RegisterAnswered:
                 break;
@@ -213,7 +212,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _plan.Startup?.Failed($"{_plan.Disk.Directory}, where the business data is kept (dataDirectory), cannot be used: {failure.Message}");
+            _plan.Startup?.Failed($"the store directory {_plan.Disk.Directory} (dataDirectory) cannot be used: {failure.Message}");
             StayClosed(failure.Message);
             return;
         }
@@ -224,18 +223,20 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             HandleTakeOver(_plan.Order);
     }
 
-    /// <summary>Serves what is here without asking anybody, like a lone server. Data that ever had copies, or another owner, may be newer somewhere else.</summary>
+    /// <summary>
+    /// Serves the store in standalone mode, unless it has replicas or was fenced: then newer data may exist elsewhere.
+    /// </summary>
     private void ServeAlone()
     {
         if (_plan.Rules.IsAlone || _owned is { Serves: true })
             return;
         if (_home.Disk?.File is { } file && (file.Promised > file.Term.Ownership || file.Set is { Copies.IsEmpty: false } || file.Next is { Copies.IsEmpty: false }))
         {
-            _log.Warning("The managers of this server are existing CshBBrain (Java) servers, which cannot say who owns its data; it has copies on other workers, so it is not served before a manager of ours is there (clustersServer)");
+            _log.Warning("The managers of this server are CshBBrain (Java) servers, which cannot confirm a primary. The local store has replicas on other workers, so it is not served until a ClusterActors manager is available (clustersServer)");
             return;
         }
 
-        _log.Info("The managers of this server are existing CshBBrain (Java) servers: it serves its own data, without copies. Once there are managers of ours, restart it");
+        _log.Info("The managers of this server are CshBBrain (Java) servers, so it serves its local store without replicas. Restart it once ClusterActors managers are available");
         Context.Stop(_failover);
         _failover = ActorRefs.Nobody;
         _owned?.End(PrimaryWriting.Unknown);
@@ -254,7 +255,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         Become(TakeCommon);
     }
 
-    /// <summary>Finds out who owns the data, and gets it here if this worker is to own it.</summary>
+    /// <summary>Starts a failover, which finds the primary and fetches the data if this worker is to take over.</summary>
     private void HandleTakeOver(PrimaryCommands.TakeOver? order)
     {
         _failover = Context.ActorOf(FailoverActor.Props(_plan, _home.Taker(order), _peers));
@@ -272,7 +273,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         Follow();
     }
 
-    /// <summary>Says how the store is now, and goes on if this owner is over.</summary>
+    /// <summary>Publishes the current status, and changes state if the term has ended.</summary>
     private void Follow()
     {
         if (_owned is not { } owned)
@@ -299,13 +300,13 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             HandleTakeOver(new PrimaryCommands.TakeOver(IsForced: false));
     }
 
-    /// <summary>Somebody else owns the data: what was never acknowledged is set aside, and the rest is where it belongs.</summary>
+    /// <summary>Another worker is the primary. Sets aside records that may be unacknowledged, and deletes the rest.</summary>
     private void LetGo(Ownership owner)
     {
         _home.Clear();
-        _log.Warning("The data of {Origin} is owned by {Node} now; 'backup restore {Origin}' brings it back", _plan.Origin, owner.Owner.Node, _plan.Origin);
+        _log.Warning("The primary of {Origin} is now {Node}. Run 'backup restore {Origin}' to move the data back", _plan.Origin, owner.Owner.Node, _plan.Origin);
         Refuse(
-            DataRefusal.NotOwner($"the data of {_plan.Origin} is owned by {owner.Owner.Node} now"),
+            DataRefusal.NotOwner($"the primary of {_plan.Origin} is now {owner.Owner.Node}"),
             new OriginView(_plan.Origin, OriginState.Elsewhere) { Owner = owner.Owner.Node, Wanted = _plan.Rules.Copies },
             isSettled: true);
         Become(Idle);
@@ -348,7 +349,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 
     private void Break(string reason)
     {
-        _log.Error("The store in {Directory} is broken, this server stops: {Reason}", _plan.Disk.Directory, reason);
+        _log.Error("The store in {Directory} is broken, so this server is stopping: {Reason}", _plan.Disk.Directory, reason);
         var refusal = DataRefusal.Unavailable($"the store of this server is broken: {reason}");
         _owned?.End(refusal);
         _owned = null;
@@ -376,127 +377,117 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     }
 }
 
-/// <summary>What the owner of an origin is made of.</summary>
+/// <summary>Configures a <see cref="PrimaryActor"/>.</summary>
 internal sealed record PrimaryPlan
 {
-    /// <summary>The origin: the node id of the worker at which the data began.</summary>
+    /// <summary>The origin: the node id of the worker that created the store.</summary>
     public required string Origin { get; init; }
 
     /// <summary>Node id of this worker.</summary>
     public required string Node { get; init; }
 
-    /// <summary>Host of this worker, as others are told it: copies are better on other ones.</summary>
+    /// <summary>The host that this worker advertises. Replicas on other hosts are preferred.</summary>
     public required string Host { get; init; }
 
-    /// <summary>Where everything is kept.</summary>
     public required DiskPlan Disk { get; init; }
 
-    /// <summary>Free bytes on the disk below which no write is taken.</summary>
+    /// <summary>Puts are rejected when fewer bytes are free on the disk.</summary>
     public required long ReserveBytes { get; init; }
 
-    /// <summary>Bytes of log that are kept at most for a copy that is away; one that lacks more gets all entries.</summary>
+    /// <summary>Maximum bytes of log to retain for an unreachable replica. A replica that lags more gets a snapshot.</summary>
     public required long KeepBytes { get; init; }
 
-    /// <summary>Time between two comparisons of the data with its copies; null: only on command.</summary>
+    /// <summary>Interval between scrubs; null to scrub only on command.</summary>
     public required TimeSpan? ScrubEvery { get; init; }
 
-    /// <summary>How the data is backed up.</summary>
     public required BackupRules Rules { get; init; }
 
-    /// <summary>The way to other workers and to the holder of management authority; nobody at a lone server.</summary>
+    /// <summary>Connects to other workers and the leader. Not set on a standalone server.</summary>
     public IActorRef Gateway { get; init; } = ActorRefs.Nobody;
 
-    /// <summary>Where business code reads.</summary>
+    /// <summary>The store that handlers use.</summary>
     public required OriginStore Store { get; init; }
 
-    /// <summary>Where to say how the data stands.</summary>
+    /// <summary>Receives the status of the origin.</summary>
     public required OriginStatusTable Origins { get; init; }
 
-    /// <summary>Where it runs, and with it its links to copies; null: on a thread of its own.</summary>
+    /// <summary>The event loop that runs the primary and its replica links; null for a dedicated thread.</summary>
     public IStoreLoop? Loop { get; init; }
 
-    /// <summary>Whether an operator ordered the data here; null: it is this worker's own, or was here before.</summary>
+    /// <summary>The command that started an adoption; null for the local store or one that was adopted earlier.</summary>
     public PrimaryCommands.TakeOver? Order { get; init; }
 
-    /// <summary>Hears when this server cannot start because of its store; null where it starts without.</summary>
+    /// <summary>Notified when the store prevents the server from starting; null if the server can start without it.</summary>
     public Startup? Startup { get; init; }
 
-    /// <summary>Tells how many bytes are free on the disk of a directory.</summary>
+    /// <summary>Returns the free bytes on the disk of a directory.</summary>
     public required Func<string, long> FreeBytes { get; init; }
 
-    /// <summary>Hears how long the disk took for each group of writes.</summary>
+    /// <summary>Receives the sync duration of each batch.</summary>
     public Action<TimeSpan> Synced { get; init; } = static _ => { };
 
-    /// <summary>Clock of the day, by which entries expire for those who did not write them.</summary>
+    /// <summary>Wall clock, for the expiry of entries that an earlier primary wrote.</summary>
     public required TimeProvider Time { get; init; }
 
-    /// <summary>Clock of leases and lives: it does not jump, and counts through suspend.</summary>
+    /// <summary>Monotonic clock for leases and lifetimes. It counts through suspend.</summary>
     public required TimeProvider Clock { get; init; }
 }
 
-/// <summary>What the owner of business data is told to do.</summary>
+/// <summary>Commands for a <see cref="PrimaryActor"/>.</summary>
 internal static class PrimaryCommands
 {
-    /// <summary>Writes wait in the <see cref="OriginStore"/>.</summary>
+    /// <summary>Writes are queued in the <see cref="OriginStore"/>.</summary>
     public sealed record TakeWrites : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        /// <summary>The only one.</summary>
         public static TakeWrites Instance { get; } = new();
     }
 
-    /// <summary>The store was found to be damaged while it was read.</summary>
-    /// <param name="Reason">Where, and what is wrong.</param>
+    /// <summary>A read found corrupt data.</summary>
     public sealed record Break(string Reason) : INoSerializationVerificationNeeded;
 
-    /// <summary>Compare the data with its copies.</summary>
+    /// <summary>Compares the entries with the replicas.</summary>
     public sealed record Scrub : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
         public static Scrub Instance { get; } = new();
     }
 
-    /// <summary>Take the data over, from its copies or from whoever owns it, because an operator says so.</summary>
-    /// <param name="IsForced">Whether also if something that was acknowledged may get lost.</param>
+    /// <summary>An operator's command to take over the origin from its replicas or its current primary.</summary>
+    /// <param name="IsForced">Whether to proceed even if acknowledged writes may be lost.</param>
     public sealed record TakeOver(bool IsForced) : INoSerializationVerificationNeeded;
 
     /// <summary>Creates a replica from the store of a fenced primary. Always answered with <see cref="PrimaryEvents.SeedingEnded"/>.</summary>
     /// <param name="Disk">Where the replica is stored.</param>
     public sealed record SeedReplica(DiskPlan Disk) : INoSerializationVerificationNeeded;
 
-    /// <summary>Tell the sender how the store is, now and whenever that changes: <see cref="PrimaryEvents.Standing"/>.</summary>
+    /// <summary>Sends the sender a <see cref="PrimaryEvents.Standing"/> now and after every change.</summary>
     public sealed record Subscribe : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
         public static Subscribe Instance { get; } = new();
     }
 }
 
-/// <summary>What the owner of business data tells.</summary>
+/// <summary>Events from a <see cref="PrimaryActor"/>.</summary>
 internal static class PrimaryEvents
 {
-    /// <summary>How the store is.</summary>
+    /// <summary>The status of the store.</summary>
     /// <param name="Serves">Whether entries can be read.</param>
-    /// <param name="Refusal">Why nothing is written; <see langword="null"/> while writes are taken.</param>
-    /// <param name="IsSettled">Whether nothing is served until an operator says so: the data is somewhere else, or only he can tell what is to be done.</param>
+    /// <param name="Refusal">Why writes are rejected; <see langword="null"/> while they are accepted.</param>
+    /// <param name="IsSettled">Whether the store stays unavailable until an operator acts, for example because it has
+    /// moved.</param>
     public sealed record Standing(bool Serves, string? Refusal, bool IsSettled = false) : INoSerializationVerificationNeeded;
 
-    /// <summary>This worker owns the data of an origin from now on.</summary>
-    /// <param name="Origin">Which one.</param>
+    /// <summary>This worker has become the primary of an origin.</summary>
     public sealed record Owned(string Origin) : INoSerializationVerificationNeeded;
 
     /// <summary>Another worker is taking over. This primary commits nothing more in its term.</summary>
-    /// <param name="Origin">The origin.</param>
     public sealed record Fenced(string Origin) : INoSerializationVerificationNeeded;
 
     /// <summary>The primary's term has ended, and other workers can no longer read its store.</summary>
-    /// <param name="Origin">The origin.</param>
     public sealed record Closed(string Origin) : INoSerializationVerificationNeeded;
 
     /// <summary>The replica can be opened. It starts empty if it could not be seeded.</summary>
-    /// <param name="Origin">The origin.</param>
     public sealed record SeedingEnded(string Origin) : INoSerializationVerificationNeeded;
 
-    /// <summary>This worker does not own the data of an origin any more, and has nothing of it left.</summary>
-    /// <param name="Origin">Which one.</param>
+    /// <summary>This worker is no longer the primary of an origin, and has deleted its store.</summary>
     public sealed record Lost(string Origin) : INoSerializationVerificationNeeded;
 }

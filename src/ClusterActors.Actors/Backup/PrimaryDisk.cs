@@ -7,8 +7,8 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// The store of an origin while it is open, at its owner or at a copy: the log, which is the truth, and the entries that it builds from what is
-/// committed. One thread at a time but for reads of the entries; every method waits for the disk.
+/// The open store of a primary or a replica: the log, which is the source of truth, and the entries built from its committed
+/// records. Only reads of the entries are thread-safe. Every method blocks on the disk.
 /// </summary>
 internal sealed class PrimaryDisk : IDisposable
 {
@@ -19,7 +19,7 @@ internal sealed class PrimaryDisk : IDisposable
     private readonly DurableFile _file;
     private readonly SpaceReclaimer _reclaimer;
 
-    // Files of the log that were there when the last flush of the entries began, and still are.
+    // Log segments that existed when the last flush of the entries started, and still exist.
     private int _segments;
     private bool _isFlushing;
     private long _unapplied;
@@ -36,32 +36,30 @@ internal sealed class PrimaryDisk : IDisposable
         _reclaimer = new SpaceReclaimer(entries, plan.Directory);
     }
 
-    /// <summary>Where it stands.</summary>
     public DiskPlan Plan { get; }
 
     /// <summary>
-    /// Whether a torn end was cut when it was opened. As a rule nothing of that was ever acknowledged; if the disk has damaged the very last group since, it was, and
-    /// the copies that had to have it still do.
+    /// Whether a torn tail was truncated at opening. Normally it was never acknowledged. If the disk corrupted the last
+    /// batch later, it was acknowledged, and the replicas that confirmed it still have it.
     /// </summary>
     public bool IsTorn { get; }
 
-    /// <summary>What it keeps about itself.</summary>
+    /// <summary>The store's metadata.</summary>
     public PrimaryFile File { get; private set; }
 
-    /// <summary>Every record that was written and is still needed.</summary>
     public OriginLog Log { get; }
 
-    /// <summary>What is committed, as far as it was applied.</summary>
+    /// <summary>The committed records that have been applied.</summary>
     public EntryStore Entries { get; }
 
-    /// <summary>Changes the entries beside the thread that writes the log.</summary>
+    /// <summary>Updates the entries on a background thread.</summary>
     public EntryApplier Applier { get; }
 
-    /// <summary>Opens what is there; everything found in the log is synced, and nothing of it applied.</summary>
-    /// <returns><see langword="null"/> when there is nothing.</returns>
-    /// <exception cref="StoreBrokenException">What is there cannot be believed; the message says what, where, and what can be done.</exception>
-    /// <exception cref="IOException">The disk refused.</exception>
-    /// <exception cref="UnauthorizedAccessException">The directory may not be used.</exception>
+    /// <summary>Opens an existing store. Syncs its log but applies nothing.</summary>
+    /// <returns><see langword="null"/> if there is no store.</returns>
+    /// <exception cref="StoreBrokenException">The store is damaged. The message gives the location and remedy.</exception>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static PrimaryDisk? Open(DiskPlan plan, ILoggingAdapter log)
     {
         DirectoryMove.Discard(plan.Directory);
@@ -84,9 +82,9 @@ internal sealed class PrimaryDisk : IDisposable
         }
     }
 
-    /// <summary>Makes an empty store, which is there as a whole or not at all: one that has lost a part of itself is never taken for a new one.</summary>
-    /// <exception cref="IOException">The disk refused.</exception>
-    /// <exception cref="UnauthorizedAccessException">The directory may not be used.</exception>
+    /// <summary>Creates an empty store atomically, so that a store with missing parts never passes for a new one.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static PrimaryDisk Create(DiskPlan plan, PrimaryFile file)
     {
         using var incoming = new IncomingStore(plan);
@@ -94,7 +92,7 @@ internal sealed class PrimaryDisk : IDisposable
         return incoming.Complete(file);
     }
 
-    /// <summary>A store that was completed a moment ago.</summary>
+    /// <summary>Opens a store that was just completed.</summary>
     internal static PrimaryDisk Reopen(DiskPlan plan, PrimaryFile file) =>
         new(plan, file, ((LogOpening.Opened)OriginLog.Open(DiskPlan.LogIn(plan.Directory), plan.Log, 0)).Log, OpenEntries(plan));
 
@@ -118,18 +116,18 @@ internal sealed class PrimaryDisk : IDisposable
         DirectoryMove.Finish(target.Directory);
     }
 
-    /// <summary>Replaces what it keeps about itself, and returns when that is on the disk.</summary>
-    /// <exception cref="IOException">It could not be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be written.</exception>
+    /// <summary>Replaces the metadata durably.</summary>
+    /// <exception cref="IOException">The write failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public void Save(PrimaryFile file)
     {
         StoreFile.Save(_file, file);
         File = file;
     }
 
-    /// <summary>Applies what the log has up to a committed record, as far as it has not been.</summary>
-    /// <exception cref="IOException">The disk refused.</exception>
-    /// <exception cref="LogDamagedException">A record that was whole is not any more.</exception>
+    /// <summary>Applies the log through a committed record.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    /// <exception cref="LogDamagedException">A log record is corrupt.</exception>
     public void ApplyThrough(long committed)
     {
         if (Entries.Applied.Sequence < committed)
@@ -139,11 +137,11 @@ internal sealed class PrimaryDisk : IDisposable
     }
 
     /// <summary>
-    /// The same for a copy, in which nobody reads: in pieces, and on another thread, so that the owner does not wait. Where that falls behind, the owner waits a
-    /// little at a time; if it waited once for all of it, it would take the copy for lost.
+    /// Applies a replica's log in small pieces on another thread, so that the primary does not wait. If applying lags, this
+    /// blocks briefly and often, because one long pause would look like a lost replica.
     /// </summary>
-    /// <param name="committed">The last record that is committed.</param>
-    /// <param name="written">Bytes that went to the log since the last call.</param>
+    /// <param name="committed">The last committed record.</param>
+    /// <param name="written">Bytes appended to the log since the last call.</param>
     /// <inheritdoc cref="ApplyThrough"/>
     public void KeepUpWith(long committed, long written)
     {
@@ -158,12 +156,14 @@ internal sealed class PrimaryDisk : IDisposable
     }
 
     /// <summary>
-    /// Deletes the files of the log that hold only what the entries have on the disk, and nobody else needs; to be called every now and then, also for the sake
-    /// of <see cref="OriginLog.Flush"/>. One call has the entries flushed on another thread, while writes go on, and the next one deletes.
+    /// Deletes log segments that the entries have flushed and that no replica or reader needs. Call it periodically, also
+    /// because it runs <see cref="OriginLog.Flush"/>. One call starts a background flush of the entries, and the next one
+    /// deletes.
     /// </summary>
-    /// <param name="needed">The first record that somebody else needs.</param>
-    /// <param name="free">Free bytes on the disk. The entries take some to be written; without them the log stays as it is, rather than that the store fails.</param>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <param name="needed">The first record that a replica or reader needs.</param>
+    /// <param name="free">Free bytes on the disk. If they are too few for a flush, the log is kept so that the store does
+    /// not fail.</param>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public void DropBefore(long needed, long free)
     {
         Log.Flush();
@@ -194,12 +194,10 @@ internal sealed class PrimaryDisk : IDisposable
     }
 
     /// <summary>
-    /// Deletes it, since the data is somewhere else. What was not applied to the entries, or not yet on the disk there, is kept beside it: the last of it was perhaps
-    /// never acknowledged, and is nowhere else.
+    /// Deletes the store, because its data is now elsewhere. Records that the entries do not include are saved beside it:
+    /// the last ones may be unacknowledged and exist nowhere else.
     /// </summary>
-    /// <param name="origin">Whose data it is.</param>
-    /// <param name="log">Where that is noted.</param>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public void Remove(string origin, ILoggingAdapter log)
     {
         var (applied, last) = (Entries.Applied.Sequence, Log.Index.Last);
@@ -207,7 +205,7 @@ internal sealed class PrimaryDisk : IDisposable
         {
             var aside = Log.CutAfter(applied, $"{Plan.Directory}~{last.Term}.unacknowledged");
             log.Warning(
-                "What this server has of {Origin} is given up; its last records, {First} to {Last}, of which some were perhaps never acknowledged, are kept in {File}",
+                "Deleting the data of {Origin} on this server. Its last records, {First} to {Last}, may include unacknowledged writes and are saved in {File}",
                 origin, applied + 1, last.Sequence, aside);
         }
 
@@ -232,13 +230,13 @@ internal sealed class PrimaryDisk : IDisposable
             Stored<PrimaryFile>.Found found => found.Value,
             Stored<PrimaryFile>.Damaged { Newer: { } newer } => throw newer,
             Stored<PrimaryFile>.Damaged damaged => throw new StoreBrokenException(
-                $"{file.FilePath} cannot be used: {damaged.Reason}. It counts the starts of this store; without it nothing can be promised"),
+                $"{file.FilePath} cannot be used: {damaged.Reason}. It records the store's term, so the store cannot be opened safely without it"),
             _ => throw new StoreBrokenException(
-                $"{file.FilePath} is missing, and there is data beside it: bring the file back, or move {directory} away to begin with an empty store"),
+                $"{file.FilePath} is missing, but the directory contains data. Restore the file, or move {directory} away to start with an empty store"),
         };
     }
 
-    /// <summary>Entries that are not there at all are made again from the log, if that still reaches back to its beginning.</summary>
+    /// <summary>Missing entries are rebuilt from the log, if it still has all records.</summary>
     private static EntryStore OpenEntries(DiskPlan plan)
     {
         var directory = DiskPlan.EntriesIn(plan.Directory);
@@ -248,7 +246,7 @@ internal sealed class PrimaryDisk : IDisposable
         }
         catch (EntriesDamagedException damage)
         {
-            throw new StoreBrokenException($"{damage.Message}. Nothing is served from it");
+            throw new StoreBrokenException($"{damage.Message}. The store is not served");
         }
     }
 
@@ -259,13 +257,13 @@ internal sealed class PrimaryDisk : IDisposable
         {
             case LogOpening.Opened opened:
                 if (opened.Cut is { } cut)
-                    log.Warning("The end of the log was torn by a crash and is cut: {Tail}", cut);
+                    log.Warning("The end of the log was torn by a crash and has been truncated: {Tail}", cut);
                 return (opened.Log, opened.Cut is not null);
             case LogOpening.Damaged damaged:
-                throw new StoreBrokenException($"{damaged.Damage}. What was acknowledged may be missing from there on; nothing is served from it");
+                throw new StoreBrokenException($"{damaged.Damage}. Acknowledged writes may be missing from there on, so the store is not served");
             default:
                 throw new StoreBrokenException(
-                    $"there is no log in {directory}, and the store beside it had one: bring it back, or move {plan.Directory} away to begin with an empty store");
+                    $"the store's log is missing from {directory}. Restore it, or move {plan.Directory} away to start with an empty store");
         }
     }
 
@@ -274,7 +272,7 @@ internal sealed class PrimaryDisk : IDisposable
         if (applied.Sequence < log.Base.Sequence)
         {
             throw new StoreBrokenException(
-                $"the entries have the records through {applied.Sequence}, and the log begins only behind {log.Base.Sequence}: what is between them is missing");
+                $"the entries include records through {applied.Sequence}, but the log starts after {log.Base.Sequence}; the records in between are missing");
         }
 
         if (applied.Sequence > log.Base.Sequence && log.TermAt(applied.Sequence) != applied.Term)

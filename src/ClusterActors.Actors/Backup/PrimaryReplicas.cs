@@ -11,8 +11,8 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// Carries out what <see cref="PrimaryRules"/> decides for the owner of an origin: links the workers that hold copies, sends them what they lack, and asks the
-/// register. Used by one actor alone, on whose thread it may wait for the disk.
+/// Executes the decisions of <see cref="PrimaryRules"/>: connects to replicas, sends them what they lack, and queries the
+/// register. Used by one actor, whose thread it may block on the disk.
 /// </summary>
 internal sealed class PrimaryReplicas : IDisposable
 {
@@ -28,13 +28,7 @@ internal sealed class PrimaryReplicas : IDisposable
     private ImmutableDictionary<string, BackupPeer> _peers;
     private RecordGroup? _newest;
 
-    /// <summary>Begins with the term that the store says, whose first record is written and synced.</summary>
-    /// <param name="plan">What the owner is made of.</param>
-    /// <param name="disk">Its store.</param>
-    /// <param name="peers">Where the other workers are, as far as that is known.</param>
-    /// <param name="self">Whose thread this runs on; it hears of the links.</param>
-    /// <param name="log">Where changes are written.</param>
-    /// <param name="mayLack">Whether something that was acknowledged may not be in the store.</param>
+    /// <summary>Starts replication in the store's current term. The term's first record must already be synced.</summary>
     public PrimaryReplicas(PrimaryPlan plan, PrimaryDisk disk, ImmutableDictionary<string, BackupPeer> peers, IActorRef self, ILoggingAdapter log, bool mayLack)
     {
         _peers = peers;
@@ -46,35 +40,33 @@ internal sealed class PrimaryReplicas : IDisposable
         Carry(PrimaryRules.Start(plan.Rules, plan.Node, disk.File, disk.Log.Index, Now, mayLack));
     }
 
-    /// <summary>What is committed, until when reads may be served, and how the copies are.</summary>
     public PrimaryState State { get; private set; } = null!;
 
     /// <summary>Workers that had the data when this primary took over. They are preferred as replicas.</summary>
     public ImmutableArray<string> Holders { get; init; } = [];
 
-    /// <summary>Why this owner is over; null while it is not.</summary>
+    /// <summary>Why the term ended; null until then.</summary>
     public PrimaryEffect? End { get; private set; }
 
     private TimeSpan Now => _plan.Clock.GetElapsedTime(0);
 
-    /// <summary>The first record of the log that a copy still needs, unless it lacks more than may be kept for it.</summary>
+    /// <summary>The first log record that a replica still needs. Replicas that receive a snapshot are not counted.</summary>
     public long NeededFrom => State.Streams.Values.Where(stream => stream.Phase != StreamPhase.Snapshot && stream.Store is not null)
         .Select(stream => stream.Through + 1).DefaultIfEmpty(long.MaxValue).Min();
 
-    /// <summary>Whether something that was written may be on its way to a copy.</summary>
+    /// <summary>Whether any replica is connected.</summary>
     public bool HasLinks => _lines.Values.Any(line => !line.Link.IsNobody());
 
-    /// <summary>A group is in the log, and not yet synced: it leaves for the copies before that, so that both disks write at the same time.</summary>
+    /// <summary>Sends a batch to the replicas before the local sync, so that all disks write concurrently.</summary>
     public void Wrote(RecordGroup group)
     {
         _newest = group;
         Give(new PrimaryInput.Wrote(_disk.Log.Index));
     }
 
-    /// <summary>All that is in the log is synced.</summary>
+    /// <summary>Reports that the whole log is synced.</summary>
     public void Synced() => Give(new PrimaryInput.Wrote(_disk.Log.Index));
 
-    /// <summary>Time has passed.</summary>
     public void Tick()
     {
         Give(PrimaryInput.Tick.Instance);
@@ -83,8 +75,8 @@ internal sealed class PrimaryReplicas : IDisposable
     }
 
     /// <summary>
-    /// The links to the copies that have everything up to a point, and have just been told that all of it is committed: what is sent to them next finds them
-    /// at that point.
+    /// Sends a commit point to the replicas that have all records through it, and returns their links. The next message on
+    /// these links finds the replicas at that point.
     /// </summary>
     public Dictionary<IActorRef, string> At(LogPoint point)
     {
@@ -101,18 +93,19 @@ internal sealed class PrimaryReplicas : IDisposable
         return links;
     }
 
-    /// <summary>Somebody takes the data over: this owner stops.</summary>
+    /// <summary>Stops this primary because another worker is taking over.</summary>
     public void Fence(long ownership) => Give(new PrimaryInput.Fenced(ownership));
 
-    /// <summary>The copies hear of it from this owner, who serves nobody any more: so they need not wait until his lease has run out.</summary>
+    /// <summary>
+    /// Tells the replicas that this primary has stopped serving, so that they need not wait for its lease to expire.
+    /// </summary>
     public void PassFenceOn()
     {
         foreach (var line in _lines.Values)
             line.Link.Tell(new PeerLinkCommands.Send(new BackupMessage.Fence(State.Promised) { By = State.Term.ToPeer() }));
     }
 
-    /// <summary>Takes what concerns copies and the register.</summary>
-    /// <returns>Whether the message did.</returns>
+    /// <summary>Handles a message about replicas or the register. Returns false for any other message.</summary>
     public bool TryTake(object message)
     {
         switch (message)
@@ -150,7 +143,7 @@ internal sealed class PrimaryReplicas : IDisposable
     {
         foreach (var line in _lines.Values)
         {
-            line.Link.Tell(new PeerLinkCommands.Close("the owner of the data ends"));
+            line.Link.Tell(new PeerLinkCommands.Close("the primary is stopping"));
             line.Clear();
         }
 
@@ -163,7 +156,7 @@ internal sealed class PrimaryReplicas : IDisposable
 
     private void HandlePeers(BackupEvents.BackupPeersKnown known)
     {
-        // One that is not listed now may still be linked; its address is the one it had.
+        // A worker that is no longer listed may still be connected, so keep its address.
         _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
         var others = known.Peers.Where(peer => peer.Node != _plan.Node);
         Give(new PrimaryInput.WorkersKnown(BackupPeerOrder.Of(_plan.Origin, _plan.Host, others, Holders), known.IsSettled));
@@ -181,7 +174,7 @@ internal sealed class PrimaryReplicas : IDisposable
         };
         var sentAt = TimeSpan.FromTicks(ack.Sent);
         if (verdict == ReplicaVerdict.Broken)
-            _log.Warning("The copy of {Origin} at {Node} takes nothing: {Reason}", _plan.Origin, node, Wording.Quote(ack.Why ?? "", Wording.SentenceCharacters));
+            _log.Warning("The replica of {Origin} at {Node} rejects writes: {Reason}", _plan.Origin, node, Wording.Quote(ack.Why ?? "", Wording.SentenceCharacters));
         var line = _lines[node];
         if (line.Snapshot is { EndedAt: { } endedAt } snapshot && sentAt >= endedAt && verdict == ReplicaVerdict.Has)
         {
@@ -243,13 +236,13 @@ internal sealed class PrimaryReplicas : IDisposable
     {
         var copies = string.Join(", ", changed.Now.Copies.Select(copy => copy.Node));
         if (changed.Now.Copies.Length >= changed.Wanted)
-            _log.Info("The data of {Origin} has copies at {Copies}; {Needed} of them must have a write before it is acknowledged", _plan.Origin, copies, changed.Now.Needed);
+            _log.Info("The data of {Origin} has replicas at {Copies}; {Needed} of them must confirm each write", _plan.Origin, copies, changed.Now.Needed);
         else if (changed.Now.Copies.Length > 0)
-            _log.Warning("The data of {Origin} has copies at {Copies} only; {Wanted} are wanted (backup.copies)", _plan.Origin, copies, changed.Wanted);
+            _log.Warning("The data of {Origin} has replicas only at {Copies}; {Wanted} are configured (backup.copies)", _plan.Origin, copies, changed.Wanted);
         else if (changed.Before is null)
-            _log.Info("The data of {Origin} is on this disk alone until there is another worker to copy it to", _plan.Origin);
+            _log.Info("The data of {Origin} is only on this disk until another worker can hold a replica", _plan.Origin);
         else
-            _log.Warning("The data of {Origin} is on this disk alone: no other worker has a copy", _plan.Origin);
+            _log.Warning("The data of {Origin} is only on this disk: no other worker has a replica", _plan.Origin);
     }
 
     private void Dial(string node, ReplicaConnection line)
@@ -274,11 +267,11 @@ internal sealed class PrimaryReplicas : IDisposable
             return;
         if (release.Copy is { } copy)
             line.Link.Tell(new PeerLinkCommands.Send(new BackupMessage.Release(State.Term.ToPeer(), copy.Store)));
-        line.Link.Tell(new PeerLinkCommands.Close("the copy is not needed any more"));
+        line.Link.Tell(new PeerLinkCommands.Close("the replica is no longer needed"));
         line.Clear();
     }
 
-    /// <summary>Sends a copy everything that it may get now.</summary>
+    /// <summary>Sends a replica as much as its window allows.</summary>
     private void Send(string node)
     {
         while (State.Streams.TryGetValue(node, out var stream) && _lines[node] is { } line && State.NextFor(node, Now) is { } next)
@@ -304,38 +297,34 @@ internal sealed class PrimaryReplicas : IDisposable
         _newest is { } newest && newest.First.Sequence == sent.Sequence + 1 ? newest : _disk.Log.ReadFrom(sent.Sequence + 1, MostAppendBytes)!;
 }
 
-/// <summary>Terms and points as they are in a log, and as they are on the wire.</summary>
+/// <summary>Converts terms and points between their log and wire types.</summary>
 internal static class PeerPoints
 {
-    /// <summary>For the wire.</summary>
     public static PeerTerm ToPeer(this LogTerm term) => new(term.Ownership, term.Start);
 
-    /// <summary>For the wire, and for clients: a version is the point of the record that made it.</summary>
+    /// <summary>The version of an entry is the point of the record that wrote it.</summary>
     public static EntryVersion ToPeer(this LogPoint point) => new(point.Term.Ownership, point.Term.Start, point.Sequence);
 
-    /// <summary>From the wire.</summary>
     public static LogTerm ToLog(this PeerTerm term) => new(term.Ownership, term.Start);
 
-    /// <summary>From the wire.</summary>
     public static LogPoint ToLog(this EntryVersion point) => new(new LogTerm(point.Ownership, point.Start), point.Sequence);
 }
 
-/// <summary>An owner's way to one worker that holds a copy, or is to.</summary>
+/// <summary>The connection to a worker that holds, or will hold, a replica.</summary>
 internal sealed class ReplicaConnection
 {
-    /// <summary>The link; nobody while there is none.</summary>
+    /// <summary>The link; <see cref="ActorRefs.Nobody"/> while disconnected.</summary>
     public IActorRef Link { get; set; } = ActorRefs.Nobody;
 
-    /// <summary>Whether one is being opened.</summary>
     public bool IsDialing { get; set; }
 
-    /// <summary>When it may be dialed again.</summary>
+    /// <summary>The earliest time to dial again.</summary>
     public TimeSpan DialAt { get; set; }
 
-    /// <summary>All entries, while they are sent.</summary>
+    /// <summary>The snapshot that is being sent, if any.</summary>
     public SnapshotSending? Snapshot { get; set; }
 
-    /// <summary>Ends what is under way.</summary>
+    /// <summary>Resets the connection and abandons any snapshot.</summary>
     public void Clear()
     {
         Snapshot?.Dispose();
@@ -346,14 +335,12 @@ internal sealed class ReplicaConnection
 }
 
 /// <summary>
-/// Finds out what is to become of a copy to which no owner has written for long: one that does not count any more is given up, and the data of an owner that
-/// stays away is adopted, where that is configured. Used by one actor alone.
+/// Decides what happens to a replica whose primary has long been silent. A replica that the register no longer names is
+/// deleted. Otherwise the origin is adopted, if that is configured. Not thread-safe.
 /// </summary>
-/// <param name="plan">What the copy is made of.</param>
-/// <param name="self">Who gets the answers of the register.</param>
 internal sealed class SilentReplica(ReplicaPlan plan, IActorRef self)
 {
-    /// <summary>How long an owner may be silent until a copy that does not count is deleted.</summary>
+    /// <summary>How long the primary may be silent before a replica that the register does not name is deleted.</summary>
     public static readonly TimeSpan ForgottenAfter = TimeSpan.FromMinutes(10);
 
     private readonly PrimaryQuestions _register = new(plan.Gateway, plan.Origin, self);
@@ -361,7 +348,7 @@ internal sealed class SilentReplica(ReplicaPlan plan, IActorRef self)
 
     private TimeSpan AskAfter => plan.AdoptAfter is { } after && after < ForgottenAfter ? after : ForgottenAfter;
 
-    /// <summary>Asks the register, if it is time to.</summary>
+    /// <summary>Reads the register when a check is due.</summary>
     public void Look(ReplicaState state, TimeSpan now)
     {
         if (now < _askAt || SilenceOf(state, now) < AskAfter)
@@ -370,8 +357,7 @@ internal sealed class SilentReplica(ReplicaPlan plan, IActorRef self)
         _register.Read();
     }
 
-    /// <summary>The register has answered.</summary>
-    /// <returns>What the copy's supervisor is to be told; null when nothing is to be done.</returns>
+    /// <summary>Handles the register's reply. Returns the event for the replica's supervisor, or null.</summary>
     public object? Judge(object answer, ReplicaState state, TimeSpan now)
     {
         if (_register.AnswerIn(answer) is not RegisterAnswer.Found { Value.Active: { } active })

@@ -8,23 +8,19 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// The writes of an owner: what one round of its loop brings is a group, or that of some rounds more (<see cref="GroupCommitPace"/>). It is written to
-/// the log, leaves for the copies, is synced, and some time later committed: it can be read, and everybody is told. Used by one actor alone, on
-/// whose thread it waits for the disk.
+/// The write path of a primary. The writes of one event loop round, or of a few (<see cref="GroupCommitPace"/>), form a
+/// batch. The batch is appended to the log, sent to the replicas and synced. Once committed, it becomes readable and its
+/// waiters are notified. Used by one actor, whose thread it blocks on the disk.
 /// </summary>
-/// <param name="plan">What the owner is made of.</param>
-/// <param name="origin">Its store.</param>
-/// <param name="copies">Says what is committed.</param>
-/// <param name="log">Where a full disk is noted.</param>
 internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, PrimaryReplicas copies, ILoggingAdapter log)
 {
-    // A group is held in memory and written with one call.
+    // A batch is held in memory and written with one call.
     private const int MostGroupBytes = 4 * 1024 * 1024;
     private const int MostExpired = 1000;
 
-    /// <summary>What is told of writes whose end nobody will know.</summary>
+    /// <summary>The refusal for writes whose outcome is unknown.</summary>
     public static readonly DataRefusal Unknown = DataRefusal.Timeout(
-        "it is not known whether the write was done; read it again when the data is served");
+        "the outcome of the write is unknown; read the key when the store is available again");
 
     private readonly GroupsUnderWay _underWay = new(origin.Entries.Commit, () => plan.Store.Listeners);
     private GroupCommit? _next;
@@ -33,11 +29,11 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
     private bool _hasWaited;
     private bool _isUnsynced;
 
-    // Where the search for what has expired goes on; the second one behind the present time, where a clock that was put back has left some.
+    // Cursors of the expiry scan. The second scans future times, where entries remain after the clock was set back.
     private EntryName? _looked;
     private EntryName? _lookedAhead;
 
-    // More than the reserve after a file of the log found no room, until there is room for one.
+    // Exceeds the reserve after a new log segment did not fit, until one does.
     private long _neededBytes = plan.ReserveBytes;
     private string? _full;
     private long _freeBytes;
@@ -48,7 +44,7 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
     /// <summary>Whether the disk is too full for puts. Removals may still use the reserve.</summary>
     public bool IsFull => _full is not null;
 
-    /// <summary>Why nothing may be written although the disk has space; null when it may.</summary>
+    /// <summary>Why writes are rejected although the disk has space; null otherwise.</summary>
     public string? Short { get; set; }
 
     private string? RemovalRefusal => WhyNoSpaceForRemovals(needsFile: false) ?? Short;
@@ -57,9 +53,9 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
 
     private TimeSpan LeaseNow => plan.Clock.GetElapsedTime(0);
 
-    /// <summary>Takes everything that waits, and writes it; or leaves it until the group before it is committed.</summary>
-    /// <exception cref="EntriesDamagedException">The entries are not as they were written.</exception>
-    /// <exception cref="IOException">The disk refused: it is not known what is there.</exception>
+    /// <summary>Writes all queued writes, or holds them until the previous batch is committed.</summary>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
+    /// <exception cref="IOException">A disk operation failed. The state of the log is unknown.</exception>
     public void TakeWrites()
     {
         Settle();
@@ -68,15 +64,15 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
             TakeAll();
     }
 
-    /// <summary>Brings a group to the disk that has been written and left for the copies; to be called before anything else is done.</summary>
-    /// <exception cref="IOException">The disk refused: it is not known what is there.</exception>
+    /// <summary>Syncs a batch that was appended and sent to the replicas. Call it before any other work.</summary>
+    /// <exception cref="IOException">The sync failed. The state of the log is unknown.</exception>
     public void Settle()
     {
         if (_isUnsynced)
             Sync();
     }
 
-    /// <summary>Writes what was left, if the group before it is still not committed: that takes longer than it did.</summary>
+    /// <summary>Writes the held writes when the previous batch takes unusually long to commit.</summary>
     /// <inheritdoc cref="TakeWrites"/>
     public void TakeHeld()
     {
@@ -84,8 +80,8 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
             TakeAll();
     }
 
-    /// <summary>Tells everybody whose writes are committed by now.</summary>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <summary>Completes the writes that are now committed.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public void Follow()
     {
         var committed = copies.State.Committed;
@@ -98,8 +94,11 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
             TakeWrites();
     }
 
-    /// <summary>Removes what is over for good: some with each call, so that entries which only seem to be over keep nobody waiting.</summary>
-    /// <exception cref="EntriesDamagedException">The entries are not as they were written.</exception>
+    /// <summary>
+    /// Removes expired entries. Each call scans a limited number, so that entries that cannot be deleted yet do not delay
+    /// clients.
+    /// </summary>
+    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     public void Expire()
     {
         if (RemovalRefusal is not null)
@@ -113,21 +112,23 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
         static EntryName From(long time) => new(default, default, time);
     }
 
-    /// <summary>Those who wait are told that nobody knows what becomes of their writes; the writes themselves go on.</summary>
+    /// <summary>Completes all waiters with a refusal. Their writes stay in flight and may still be committed.</summary>
     public void Answer(DataRefusal refusal) => _underWay.Answer(refusal);
 
-    /// <summary>Nothing is written any more.</summary>
-    /// <param name="refusal">What is told of writes that were not begun.</param>
+    /// <summary>Stops writing.</summary>
+    /// <param name="refusal">The outcome for writes that are not in the log yet.</param>
     public void End(DataRefusal refusal)
     {
-        // Nobody else comes for what was left until the group before it is committed.
+        // Nothing else would complete the writes that are held for the previous batch.
         plan.Store.RefuseWrites(refusal);
         _next?.TakeGroup()?.GiveUp(refusal);
         _underWay.GiveUp(Unknown);
     }
 
-    /// <summary>The log has its space already; the entries would not have it, and then nothing could be promised any more.</summary>
-    /// <returns>Whether writes are taken again, or not any more.</returns>
+    /// <summary>
+    /// Checks the free space. The log is preallocated but the entries are not, and a failed flush breaks the store.
+    /// </summary>
+    /// <returns>Whether the disk became full or has space again.</returns>
     public bool LookForSpace()
     {
         var free = _freeBytes = plan.FreeBytes(plan.Disk.Directory);
@@ -138,7 +139,7 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
         if (refusal is not null)
             log.Error("The disk of {Directory} is full: {Free} bytes are free and {Needed} are needed ({Key}); only removals are accepted until there is space", plan.Disk.Directory, free, _neededBytes, key);
         else
-            log.Info("The disk of {Directory} has space again: {Free} bytes are free; writes are taken", plan.Disk.Directory, free);
+            log.Info("The disk of {Directory} has space again: {Free} bytes are free; writes are accepted", plan.Disk.Directory, free);
         if (refusal is null)
             _neededBytes = plan.ReserveBytes;
         _full = refusal;
@@ -180,8 +181,8 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
         WriteGroup();
     }
 
-    /// <summary>Looks at the next entries that end until a time of day.</summary>
-    /// <returns>Where to go on; <see langword="null"/> after the last.</returns>
+    /// <summary>Scans the next entries that expire by the given wall-clock time.</summary>
+    /// <returns>The cursor to continue from; <see langword="null"/> after the last entry.</returns>
     private EntryName? Expire(EntryName after, long until, in ExpiryMoment now)
     {
         var names = origin.Disk.Entries.Expired(until, MostExpired, after);
@@ -209,8 +210,8 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
         {
             _neededBytes = Math.Max(plan.ReserveBytes, plan.Disk.SegmentBytes);
             LookForSpace();
-            log.Error("The disk of {Directory} gives no new file: {Reason}", plan.Disk.Directory, failure.Message);
-            group.GiveUp(DataRefusal.Unavailable(_full ?? $"the disk of this server gives no new file, try again: {failure.Message}"));
+            log.Error("Cannot create a log file on the disk of {Directory}: {Reason}", plan.Disk.Directory, failure.Message);
+            group.GiveUp(DataRefusal.Unavailable(_full ?? $"cannot create a log file on the disk of this server, try again: {failure.Message}"));
             return false;
         }
         catch
@@ -238,7 +239,7 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
         if (Next.TakeGroup() is not { } group)
             return;
 
-        // What is taken from the disk is taken with new files, faster than the clock looks.
+        // New segments can use up the disk faster than the periodic check notices.
         var needsFile = origin.NeedsFile(group.Length);
         if (needsFile)
             LookForSpace();
@@ -251,7 +252,7 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
         if (!TryWrite(group))
             return;
 
-        // It leaves for the copies first, so that all disks write at the same time.
+        // Send to the replicas first, so that all disks write concurrently.
         _isUnsynced = true;
         if (!copies.HasLinks || plan.Loop?.CallAfterSending(plan.Store.Call) != true)
             Sync();
@@ -270,45 +271,42 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
     }
 }
 
-/// <summary>A write on its way to the owner.</summary>
-/// <param name="Asked">What to write.</param>
-/// <param name="Waiter">Who is told what becomes of it.</param>
+/// <summary>A queued write and the waiter that receives its outcome.</summary>
 internal readonly record struct PrimaryWrite(DataWrite Asked, IDataWaiter Waiter)
 {
     /// <summary>A write that changes nothing and completes after all earlier writes.</summary>
     public static DataWrite Barrier { get; } = new(DataWriteKind.Remove, default, default, default, null);
 }
 
-/// <summary>What is to become of a write.</summary>
-/// <param name="Outcome">Why it is not done; null when it is.</param>
-/// <param name="RestsOn">Sequence of the write, not committed yet, that the outcome rests on; 0 when it rests on committed ones alone.</param>
+/// <summary>Whether a write may proceed.</summary>
+/// <param name="Outcome">Why it is not performed; null if it is.</param>
+/// <param name="RestsOn">Sequence of the uncommitted write that the outcome depends on; 0 if there is none.</param>
 internal readonly record struct WriteVerdict(DataOutcome? Outcome, long RestsOn)
 {
-    /// <summary>It is done.</summary>
     public static WriteVerdict Do => default;
 }
 
 /// <summary>
-/// Takes writes and gathers the next group. Whether the condition of a write holds is judged behind all writes before it, those included that
-/// are not committed yet; what rests on one of them is told once that is committed. Used on one thread only.
+/// Collects writes into the next batch. Conditions are evaluated after all earlier writes, including uncommitted ones. An
+/// outcome that depends on an uncommitted write is reported once that write is committed. Not thread-safe.
 /// </summary>
-/// <param name="underWay">Groups that are written and not committed.</param>
-/// <param name="begin">Begins a group.</param>
-/// <param name="committed">Looks an entry up among the committed ones.</param>
+/// <param name="underWay">Batches that are written but not committed.</param>
+/// <param name="begin">Creates a batch.</param>
+/// <param name="committed">Looks up a committed entry.</param>
 internal sealed class GroupCommit(GroupsUnderWay underWay, Func<WriteGroup> begin, Func<ReadOnlyMemory<byte>, PresentEntry?> committed)
 {
     private WriteGroup? _group;
 
-    /// <summary>Writes that were gathered.</summary>
+    /// <summary>Writes in the batch.</summary>
     public int Count => _group?.Changes.Count ?? 0;
 
-    /// <summary>Bytes that were gathered.</summary>
+    /// <summary>Bytes in the batch.</summary>
     public int Length => _group?.Length ?? 0;
 
-    /// <summary>Adds a write to the group, if it may be done.</summary>
-    /// <param name="write">The write.</param>
-    /// <param name="waiter">Is told what becomes of it: at once, when it is not done for a reason that is committed.</param>
-    /// <param name="now">Which entries are over.</param>
+    /// <summary>
+    /// Adds a write to the batch if its condition holds. A failure that depends only on committed entries is reported
+    /// immediately.
+    /// </summary>
     public void Submit(DataWrite write, IDataWaiter waiter, in ExpiryMoment now)
     {
         var verdict = Judge(write, now);
@@ -322,16 +320,14 @@ internal sealed class GroupCommit(GroupsUnderWay underWay, Func<WriteGroup> begi
             underWay.Wait(verdict.RestsOn, waiter, outcome);
     }
 
-    /// <summary>Removes an entry that was found to have expired, unless it is another one by now.</summary>
-    /// <param name="key">Its key.</param>
-    /// <param name="version">Its version when it was found.</param>
+    /// <summary>Removes an expired entry, unless its version has changed since the scan.</summary>
     public void Expire(ReadOnlyMemory<byte> key, EntryVersion version)
     {
         if (Find(key).Entry?.Version == version)
             Group().Remove(key, DataChangeKind.Expire);
     }
 
-    /// <summary>Hands over what was gathered, if anything was. The next write begins another group.</summary>
+    /// <summary>Returns the batch, if there is one. The next write starts a new batch.</summary>
     public WriteGroup? TakeGroup()
     {
         var group = _group;
@@ -339,9 +335,7 @@ internal sealed class GroupCommit(GroupsUnderWay underWay, Func<WriteGroup> begi
         return group;
     }
 
-    /// <summary>Judges a write.</summary>
-    /// <param name="write">The write.</param>
-    /// <param name="now">Which entries are over.</param>
+    /// <summary>Evaluates the condition of a write.</summary>
     internal WriteVerdict Judge(DataWrite write, in ExpiryMoment now)
     {
         if (ReferenceEquals(write, PrimaryWrite.Barrier))

@@ -14,13 +14,14 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// Holds the copy of another worker's data: takes what its owner sends, brings it to the disk, and says so; and gives what it has to whoever takes the
-/// data over. It has a thread of its own, since it waits for the disk. A store that is damaged is set aside and made anew from the owner's.
+/// Holds a replica of another worker's store. It syncs and acknowledges what the primary sends, and serves its data to a
+/// worker that takes over. It has its own thread because it blocks on the disk. A damaged store is set aside and rebuilt
+/// from the primary.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of them.")]
 internal sealed class ReplicaActor : UntypedActor, IWithTimers
 {
-    /// <summary>Brings what was written to the disk; it stands behind everything that had come before.</summary>
+    /// <summary>Syncs the log. It queues after the appends already in the mailbox, so that one sync covers them all.</summary>
     private sealed record SyncNow : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static SyncNow Instance { get; } = new();
@@ -40,13 +41,13 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private readonly ReplicaRoom _room;
     private readonly SilentReplica _silence;
 
-    // The newest link of each worker: on an older one it may be late what it told.
+    // The newest link of each worker. Messages on an older link may be stale.
     private readonly Dictionary<string, IActorRef> _links = [];
     private PrimaryDisk _disk = null!;
     private ReplicaState _state = null!;
     private StoreReading _reading = null!;
 
-    // What is to be answered once it is on the disk: of several the last, which says all.
+    // The append to acknowledge after the next sync. Acknowledgements are cumulative, so only the last is kept.
     private IActorRef _owner = ActorRefs.Nobody;
     private BackupMessage.Append? _unanswered;
     private long _through;
@@ -132,7 +133,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         Use(disk ?? PrimaryDisk.Create(_plan.Disk, StoreFile.New()));
     }
 
-    /// <summary>What is set aside never counts as a copy again: the new store has another id, and the owner fills it.</summary>
+    /// <summary>
+    /// Sets the store aside and starts an empty one. It has a new id, so it is not in sync until the primary has filled it.
+    /// </summary>
     private void BeginAnew(string reason)
     {
         _reading.Dispose();
@@ -144,7 +147,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     }
 
     private void SetAside(string reason) => _log.Error(
-        "The copy of {Origin} cannot go on, is kept in {Aside}, and is made anew from its owner's data: {Reason}",
+        "The replica of {Origin} is unusable. It was moved to {Aside} and is being rebuilt from the primary: {Reason}",
         _plan.Origin, DirectoryMove.SetAside(_plan.Disk.Directory), reason);
 
     private void Use(PrimaryDisk disk)
@@ -163,7 +166,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         catch (Exception damage) when (damage is LogDamagedException or EntriesDamagedException or StoreBrokenException)
         {
             BeginAnew(damage.Message);
-            came.Link.Tell(new PeerLinkCommands.Close("the copy was damaged and is made anew"));
+            came.Link.Tell(new PeerLinkCommands.Close("the replica was damaged and is being rebuilt"));
         }
     }
 
@@ -178,7 +181,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 HandleSnapshot(came.Link, part);
                 break;
             case BackupMessage.Release release when IsNewest(came.Link) && ReplicaRules.IsReleased(_state, release.Term.ToLog(), release.Store):
-                _log.Info("The copy of {Origin} is not needed here any more, and is deleted", _plan.Origin);
+                _log.Info("Deleting the replica of {Origin}, which is no longer needed", _plan.Origin);
                 Context.Parent.Tell(new ReplicaEvents.Released(_plan.Origin));
                 break;
             case BackupMessage.Fence fence:
@@ -188,7 +191,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 Compare(came.Link, scrub);
                 break;
             case BackupMessage.Snapshot or BackupMessage.Release:
-                came.Link.Tell(new PeerLinkCommands.Close("this owner had a newer link; another one is needed"));
+                came.Link.Tell(new PeerLinkCommands.Close("this primary has opened a newer link; reconnect"));
                 break;
             default:
                 if (came.Message is BackupMessage.FetchEntries { After.IsEmpty: true })
@@ -211,7 +214,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             return;
         }
 
-        // Not before it is written: an answer to what came before may still be due.
+        // Advance only after the write, because an earlier append may still await its acknowledgement.
         if (append.Records.IsEmpty)
             _through = after.Sequence;
         else if (!TryWrite(link, append, after))
@@ -221,7 +224,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         (_owner, _unanswered) = (link, append);
     }
 
-    /// <summary>Whether this owner is listened to; otherwise he is told why not.</summary>
+    /// <summary>Returns whether the primary's term is accepted. If it is not, sends a refusal.</summary>
     private bool Hears(IActorRef link, LogTerm term, long sent)
     {
         var (verdict, state) = ReplicaRules.Hear(_state, term, _plan.Rules.Lease, Now);
@@ -239,8 +242,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private bool IsNewest(IActorRef link) => _links.ContainsValue(link);
 
     /// <summary>
-    /// What is promised is on the disk before anything is answered, and what was written for an older owner is dealt with before that, so that neither is told
-    /// what is true of the other.
+    /// Persists a newly accepted term before any reply. Pending appends of the older primary are synced and acknowledged
+    /// first, so that neither primary gets an acknowledgement meant for the other.
     /// </summary>
     private void Promise(ReplicaState state)
     {
@@ -258,7 +261,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     {
         if (!RecordGroup.TryRead(append.Records, out var group, out var reason) || group!.First.Sequence != after.Sequence + 1)
         {
-            link.Tell(new PeerLinkCommands.Close($"the records behind {after} are not as they were sent: {reason ?? $"the first is {group!.First}"}"));
+            link.Tell(new PeerLinkCommands.Close($"the records after {after} are corrupt: {reason ?? $"the first is {group!.First}"}"));
             return false;
         }
 
@@ -321,7 +324,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         var bound = _state.BoundUntil;
         Use(incoming.Complete(_disk.File));
         _state = ReplicaRules.Share(_state with { Promised = term, BoundUntil = bound }, point.Sequence, point.Sequence);
-        _log.Info("The copy of {Origin} has taken all entries up to {Point}", _plan.Origin, point);
+        _log.Info("The replica of {Origin} has loaded a snapshot through {Point}", _plan.Origin, point);
     }
 
     private void HandleFence(IActorRef link, BackupMessage.Fence fence)
@@ -336,7 +339,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     {
         if (scrub.After.IsEmpty)
         {
-            // What was sent in front of this is committed by now.
+            // All records sent before this message are committed.
             Sync();
             _disk.ApplyThrough(_state.Committed);
         }
@@ -358,59 +361,48 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     }
 }
 
-/// <summary>What the copy of another worker's data is made of.</summary>
+/// <summary>Configures a <see cref="ReplicaActor"/>.</summary>
 internal sealed record ReplicaPlan
 {
-    /// <summary>Whose data it is.</summary>
     public required string Origin { get; init; }
 
     /// <summary>Node id of this worker.</summary>
     public required string Node { get; init; }
 
-    /// <summary>The way to the holder of management authority.</summary>
+    /// <summary>Forwards register queries to the leader.</summary>
     public required IActorRef Gateway { get; init; }
 
-    /// <summary>How long its owner may be silent until another worker adopts the data; null: only on command.</summary>
+    /// <summary>How long the primary may be silent before its store is adopted; null to adopt only on command.</summary>
     public required TimeSpan? AdoptAfter { get; init; }
 
-    /// <summary>Where it is kept.</summary>
     public required DiskPlan Disk { get; init; }
 
-    /// <summary>The lease of owners.</summary>
     public required BackupRules Rules { get; init; }
 
-    /// <summary>Free bytes on the disk below which nothing is taken.</summary>
+    /// <summary>Puts are rejected when fewer bytes are free on the disk.</summary>
     public required long ReserveBytes { get; init; }
 
-    /// <summary>Tells how many bytes are free on the disk of a directory.</summary>
+    /// <summary>Returns the free bytes on the disk of a directory.</summary>
     public required Func<string, long> FreeBytes { get; init; }
 
-    /// <summary>Clock of leases; it counts through suspend.</summary>
+    /// <summary>The lease clock. It counts through suspend.</summary>
     public required TimeProvider Clock { get; init; }
 }
 
-/// <summary>What a copy of another worker's data tells.</summary>
+/// <summary>Events from a <see cref="ReplicaActor"/>.</summary>
 internal static class ReplicaEvents
 {
-    /// <summary>Its owner does not need it any more: it can be deleted.</summary>
-    /// <param name="Origin">Whose data it is.</param>
+    /// <summary>The replica is no longer needed and can be deleted.</summary>
     public sealed record Released(string Origin) : INoSerializationVerificationNeeded;
 
-    /// <summary>It counts, and its owner has been silent for as long as is waited for him.</summary>
-    /// <param name="Origin">Whose data it is.</param>
-    /// <param name="Owner">Node id of the owner.</param>
+    /// <summary>The primary of an in-sync replica has been silent for <see cref="ReplicaPlan.AdoptAfter"/>.</summary>
     public sealed record Orphaned(string Origin, string Owner) : INoSerializationVerificationNeeded;
 }
 
-/// <summary>What a copy says to owners and to whoever wants to be one (PROTOCOL.md section 4.10, actions 42 and 46).</summary>
+/// <summary>A replica's replies to appends and fences (PROTOCOL.md section 4.10, actions 42 and 46).</summary>
 internal static class ReplicaReplies
 {
-    /// <summary>An owner is not listened to.</summary>
-    /// <param name="state">The copy.</param>
-    /// <param name="verdict">Why not.</param>
-    /// <param name="why">The same in words, where there are more.</param>
-    /// <param name="term">The owner's term.</param>
-    /// <param name="sent">What he gets back.</param>
+    /// <summary>Refuses an append or snapshot part, and echoes its <paramref name="term"/> and <paramref name="sent"/>.</summary>
     public static BackupMessage.Ack Refusal(ReplicaState state, ReplicaVerdict verdict, string? why, PeerTerm term, long sent) => new(term, state.Store, 0, sent)
     {
         Refused = verdict switch
@@ -423,26 +415,20 @@ internal static class ReplicaReplies
         Why = why,
     };
 
-    /// <summary>An owner sent what stands behind a record that is not here.</summary>
-    /// <param name="state">The copy.</param>
-    /// <param name="last">From where he can go on.</param>
-    /// <param name="term">The owner's term.</param>
-    /// <param name="sent">What he gets back.</param>
+    /// <summary>
+    /// Refuses an append whose preceding record is missing. The primary can continue from <paramref name="last"/>.
+    /// </summary>
     public static BackupMessage.Ack Behind(ReplicaState state, LogPoint last, PeerTerm term, long sent) =>
         new(term, state.Store, 0, sent) { Refused = AckRefusal.Behind, Last = last.ToPeer() };
 
-    /// <summary>Somebody wants to own the data.</summary>
-    /// <param name="state">The copy, which has heard that.</param>
-    /// <param name="verdict">Whether it lets him in.</param>
-    /// <param name="last">Its last record.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Replies to a fence with the replica's state after it and its last record.</summary>
     public static BackupMessage.Fenced Fenced(ReplicaState state, ReplicaVerdict verdict, LogPoint last, TimeSpan now)
     {
         var answer = new BackupMessage.Fenced(state.Store, state.Promised.ToPeer(), last.ToPeer(), state.Committed);
         return verdict switch
         {
             ReplicaVerdict.Waits => answer with { WaitMs = (long)Math.Ceiling((state.BoundUntil - now).TotalMilliseconds) },
-            ReplicaVerdict.Fenced => answer with { Refused = $"ownership {state.Promised.Ownership} was let in" },
+            ReplicaVerdict.Fenced => answer with { Refused = $"ownership {state.Promised.Ownership} was already accepted" },
             _ => answer,
         };
     }

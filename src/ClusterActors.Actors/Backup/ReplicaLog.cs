@@ -8,17 +8,16 @@ using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup;
 
-/// <summary>Brings the log of a copy to what its owner has.</summary>
+/// <summary>Makes a replica's log match its primary's.</summary>
 internal static class ReplicaLog
 {
-    /// <summary>Writes what a group has and the log has not; what stands there otherwise is cut.</summary>
-    /// <param name="log">The log, which has the record in front of the group.</param>
-    /// <param name="state">The copy.</param>
-    /// <param name="term">The owner's term.</param>
-    /// <param name="group">What he sent.</param>
+    /// <summary>
+    /// Appends the records of a batch that the log lacks, and truncates conflicting ones. The log must have the record
+    /// before the batch.
+    /// </summary>
     /// <exception cref="StoreBrokenException">See <see cref="CheckKept"/>.</exception>
-    /// <exception cref="LogNoRoomException">There is no room for a new file; nothing of the group was written.</exception>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <exception cref="LogNoRoomException">There is no space for a new segment. Nothing was written.</exception>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public static void Write(OriginLog log, ReplicaState state, LogTerm term, RecordGroup group)
     {
         var first = ReplicaRules.FirstNew(log.Index, group.Terms.AsSpan(), group.Last);
@@ -33,38 +32,34 @@ internal static class ReplicaLog
         log.Append(group.From(first));
     }
 
-    /// <summary>An owner that was forced in may lack what an older one had committed: whoever looks for that finds it beside the new copy.</summary>
-    /// <param name="state">The copy.</param>
-    /// <param name="term">The owner's term.</param>
-    /// <param name="kept">Sequence through which the copy would stay as it is.</param>
-    /// <exception cref="StoreBrokenException">This copy cannot become what the owner has.</exception>
+    /// <summary>
+    /// Checks that truncating after <paramref name="kept"/> loses no committed record. A forced primary may lack some. The
+    /// old replica is then set aside, so that an operator can recover them.
+    /// </summary>
+    /// <exception cref="StoreBrokenException">The primary contradicts committed records.</exception>
     public static void CheckKept(ReplicaState state, LogTerm term, long kept)
     {
         if (ReplicaRules.IsContradicted(state, kept))
-            throw new StoreBrokenException($"it has records through {state.Committed} that were committed, and its owner at {term} has others behind {kept}");
+            throw new StoreBrokenException($"it has committed records through {state.Committed}, but the primary in term {term} has different records after {kept}");
     }
 }
 
-/// <summary>Compares a range of the entries of a copy with what its owner has there.</summary>
+/// <summary>The replica's side of a scrub.</summary>
 internal static class ReplicaScrub
 {
-    /// <summary>Compares.</summary>
-    /// <param name="reading">The copy's store; it keeps the moment that the owner compares, from the first range to the last.</param>
-    /// <param name="store">Its id.</param>
-    /// <param name="link">Who asks.</param>
-    /// <param name="scrub">The range, and what the owner has there.</param>
-    /// <returns>The answer, and what is damaged; null when nothing is.</returns>
+    /// <summary>Compares a key range with the primary's hash. All ranges of one scrub use the same snapshot.</summary>
+    /// <returns>The reply, and a description of the damage or null.</returns>
     public static (BackupMessage.Scrubbed Answer, string? Damage) Compare(StoreReading reading, string store, IActorRef link, BackupMessage.Scrub scrub)
     {
         try
         {
             var view = reading.ViewOf(link, anew: scrub.After.IsEmpty);
             if (view.Applied != scrub.Point.ToLog())
-                return (new BackupMessage.Scrubbed(store, view.Applied.ToPeer(), scrub.After, false, $"the copy is at {view.Applied}"), null);
+                return (new BackupMessage.Scrubbed(store, view.Applied.ToPeer(), scrub.After, false, $"the replica is at {view.Applied}"), null);
             var range = view.HashRange(scrub.After.Span, scrub.Through.IsEmpty ? (ReadOnlyMemory<byte>?)null : scrub.Through);
             if (range.Hash == scrub.Hash && range.Count == scrub.Count)
                 return (new BackupMessage.Scrubbed(store, scrub.Point, scrub.After, true, null), null);
-            return Damaged(range.Count == scrub.Count ? "entries differ" : $"the copy has {range.Count} entries there, and its owner {scrub.Count}");
+            return Damaged(range.Count == scrub.Count ? "entries differ" : $"the replica has {range.Count} entries in the range, but the primary has {scrub.Count}");
         }
         catch (EntriesDamagedException damage)
         {
@@ -81,12 +76,12 @@ internal static class ReplicaScrub
 }
 
 /// <summary>
-/// Compares the entries of an origin, as they were at one moment, with those of its copies, a range of keys after the other, all copies at once. Reading
-/// them finds what the owner's own disk has damaged. Used by one actor alone.
+/// Compares a snapshot of the primary's entries with all replicas concurrently, one key range at a time. Reading the entries
+/// also finds corruption on the primary's own disk. Not thread-safe.
 /// </summary>
-/// <param name="view">The entries; this disposes of them.</param>
-/// <param name="term">The owner's term.</param>
-/// <param name="copies">The links to the copies, which are all at that moment too, and where they lead.</param>
+/// <param name="view">The snapshot, which this instance disposes of.</param>
+/// <param name="term">The primary's term.</param>
+/// <param name="copies">The links and node ids of the replicas that are at the same point.</param>
 internal sealed class ScrubRound(EntriesView view, LogTerm term, Dictionary<IActorRef, string> copies) : IDisposable
 {
     private const int RangeEntries = 10_000;
@@ -99,14 +94,12 @@ internal sealed class ScrubRound(EntriesView view, LogTerm term, Dictionary<IAct
     /// <summary>Entries that were compared so far.</summary>
     public long Entries { get; private set; }
 
-    /// <summary>Whether all is compared.</summary>
     public bool IsOver { get; private set; }
 
-    /// <summary>What has come of it.</summary>
     public ScrubResult ResultAt(TimeSpan now) => new(now, Entries, [.. copies.Values.Order(StringComparer.Ordinal)], [.. _mended]);
 
     /// <summary>Compares the next range.</summary>
-    /// <exception cref="EntriesDamagedException">The owner's entries are not as they were written.</exception>
+    /// <exception cref="EntriesDamagedException">The primary's entries are corrupt.</exception>
     public void Next()
     {
         var range = view.HashNext(_after.Span, RangeEntries);
@@ -123,7 +116,7 @@ internal sealed class ScrubRound(EntriesView view, LogTerm term, Dictionary<IAct
         IsOver = copies.Count == 0 && range.Through is null;
     }
 
-    /// <summary>Without copies the entries are read for their own sake: some more of them, now and then, so that nobody waits long for that.</summary>
+    /// <summary>Without replicas, verifies one range per call, so that clients are not delayed for long.</summary>
     /// <inheritdoc cref="Next"/>
     public void Continue()
     {
@@ -131,19 +124,18 @@ internal sealed class ScrubRound(EntriesView view, LogTerm term, Dictionary<IAct
             Next();
     }
 
-    /// <summary>A copy has answered.</summary>
     public void HandleAnswer(IActorRef link, BackupMessage.Scrubbed answer)
     {
         if (!_waiting.Remove(link))
             return;
 
-        // One that is at another point by now cannot be compared; the next round will.
+        // A replica that has moved to another point is left for the next scrub.
         if (!answer.IsSame && copies.Remove(link, out var node) && answer.Point.ToLog() == view.Applied)
             _mended.Add(node);
         GoOn();
     }
 
-    /// <summary>A copy cannot answer any more.</summary>
+    /// <summary>Drops a replica whose link has closed.</summary>
     public void Lose(IActorRef link)
     {
         if (!copies.Remove(link))
@@ -166,9 +158,9 @@ internal sealed class ScrubRound(EntriesView view, LogTerm term, Dictionary<IAct
     }
 }
 
-/// <summary>What came of comparing an origin with its copies.</summary>
-/// <param name="EndedAt">When it ended, on the clock of leases.</param>
-/// <param name="Entries">Entries that were compared.</param>
-/// <param name="Same">Workers whose copies have all of them.</param>
-/// <param name="Mended">Workers whose copies differed, or were damaged, and are made anew.</param>
+/// <summary>The result of a scrub.</summary>
+/// <param name="EndedAt">When it ended, on the lease clock.</param>
+/// <param name="Entries">The number of entries compared.</param>
+/// <param name="Same">Workers whose replicas match.</param>
+/// <param name="Mended">Workers whose replicas differed or were damaged, and are being rebuilt.</param>
 internal sealed record ScrubResult(TimeSpan EndedAt, long Entries, ImmutableArray<string> Same, ImmutableArray<string> Mended);

@@ -32,7 +32,7 @@ internal sealed class ReplicaRoom(ReplicaPlan plan, ILoggingAdapter log)
         else if (!IsFull && Refusal is not null)
         {
             Refusal = null;
-            log.Info("The copy of {Origin} takes records again", plan.Origin);
+            log.Info("The replica of {Origin} accepts writes again: the disk has space", plan.Origin);
         }
     }
 
@@ -50,7 +50,7 @@ internal sealed class ReplicaRoom(ReplicaPlan plan, ILoggingAdapter log)
     public void Refuse(string reason)
     {
         if (Refusal is null)
-            log.Error("The copy of {Origin} takes nothing any more: {Reason}", plan.Origin, reason);
+            log.Error("The replica of {Origin} rejects writes until its disk has space: {Reason}", plan.Origin, reason);
         Refusal = reason;
     }
 }

@@ -4,18 +4,18 @@ using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup;
 
-/// <summary>Writes that reach the disk together, with those who wait for them. Used on one thread only.</summary>
-/// <param name="term">The term of all of them.</param>
-/// <param name="first">Sequence of the first.</param>
-/// <param name="expected">How many there will likely be.</param>
-/// <param name="expectedBytes">And the bytes of their records.</param>
+/// <summary>A batch of writes that are synced together, and their waiters. Not thread-safe.</summary>
+/// <param name="term">The term of the writes.</param>
+/// <param name="first">Sequence of the first write.</param>
+/// <param name="expected">The expected number of writes.</param>
+/// <param name="expectedBytes">The expected size of their records.</param>
 internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int expectedBytes = 0)
 {
     private readonly GroupWriter _records = new(term, first, expectedBytes);
     private readonly List<GroupChange> _changes = new(expected);
     private readonly List<(IDataWaiter Waiter, DataOutcome Outcome)> _waiting = new(expected);
 
-    // The newest change of each key, among the first so many: built only when somebody asks, since most writes have no condition.
+    // Index of the newest change per key, over the first _indexed changes. Built lazily, because most writes have no condition.
     private Dictionary<ReadOnlyMemory<byte>, int>? _newest;
     private int _indexed;
 
@@ -25,16 +25,13 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
     /// <summary>Sequence of its first record.</summary>
     public long First => first;
 
-    /// <summary>What its writes do, in their order.</summary>
+    /// <summary>The changes, in order.</summary>
     public IReadOnlyList<GroupChange> Changes => _changes;
 
-    /// <summary>How many are told once it is committed.</summary>
+    /// <summary>The number of waiters.</summary>
     public int Waiting => _waiting.Count;
 
-    /// <summary>Adds a put.</summary>
-    /// <param name="write">It.</param>
-    /// <param name="expiry">When the entry ends, in milliseconds since 1970 (UTC); 0 when it does not.</param>
-    /// <returns>Its version.</returns>
+    /// <summary>Adds a put and returns its version. The expiry is in Unix milliseconds; 0 for none.</summary>
     public EntryVersion Put(DataWrite write, long expiry)
     {
         var version = _records.Put(write.Key.Span, write.Value.Span, expiry).ToPeer();
@@ -42,10 +39,7 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
         return version;
     }
 
-    /// <summary>Adds the removal of an entry.</summary>
-    /// <param name="key">Its key.</param>
-    /// <param name="kind">Whether somebody asked for it or its time was over.</param>
-    /// <returns>Its version.</returns>
+    /// <summary>Adds a requested removal or an expiry, and returns its version.</summary>
     public EntryVersion Remove(ReadOnlyMemory<byte> key, DataChangeKind kind)
     {
         var version = _records.Remove(key.Span).ToPeer();
@@ -53,7 +47,7 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
         return version;
     }
 
-    /// <summary>What the writes of the group come to for a key; <see langword="null"/> when none of them is about it.</summary>
+    /// <summary>Returns the result of the batch's last write to a key, or <see langword="null"/>.</summary>
     public UncommittedEntry? Find(ReadOnlyMemory<byte> key)
     {
         _newest ??= new Dictionary<ReadOnlyMemory<byte>, int>(ByteKeys.Instance);
@@ -66,14 +60,13 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
             change.Version.Sequence, change.Kind == DataChangeKind.Put ? new PresentEntry(change.Version, change.Expiry) : null);
     }
 
-    /// <summary>Somebody is to be told an outcome once the group is committed.</summary>
+    /// <summary>Adds a waiter that receives an outcome once the batch is committed.</summary>
     public void Wait(IDataWaiter waiter, DataOutcome outcome) => _waiting.Add((waiter, outcome));
 
-    /// <summary>What is written and synced; nothing is added after.</summary>
+    /// <summary>Returns the encoded records. Nothing can be added afterwards.</summary>
     public RecordGroup Finish() => _records.Finish();
 
-    /// <summary>The group is committed: tells those who wait for it.</summary>
-    /// <param name="acks">Where it is durable by now.</param>
+    /// <summary>Notifies the waiters of the commit and the durability that it reached.</summary>
     public void Tell(AckLevel acks)
     {
         var context = SavedContext.Capture();
@@ -84,7 +77,7 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
         }
     }
 
-    /// <summary>The group can be read: tells those who hear of changes.</summary>
+    /// <summary>Notifies listeners of the changes. Call it once the batch is readable.</summary>
     public void TellChanges(IEnumerable<IDataListener> listeners)
     {
         var context = SavedContext.Capture();
@@ -98,7 +91,7 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
         }
     }
 
-    /// <summary>The group was not written, or it is not known what becomes of it: tells those who wait.</summary>
+    /// <summary>Completes the waiters with a refusal, because the batch was not written or its outcome is unknown.</summary>
     public void GiveUp(DataRefusal refusal)
     {
         foreach (var (waiter, _) in _waiting)
@@ -108,15 +101,15 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
 }
 
 /// <summary>
-/// Decides how long a group of writes waits for more. Clients that were answered a moment ago write again at once, most of them; without them the group is a
-/// small one, and they wait for a sync of their own behind it. That matters where a sync takes long. Nobody waits longer for them than for a few syncs, and after
-/// waiting in vain the next groups do not.
+/// Decides how long a batch waits for more writes. Most clients that just got a reply write again immediately. Without them
+/// the batch is small and they need another sync, which matters on a slow disk. The wait lasts at most a few syncs, and
+/// after a futile wait the next batches do not wait.
 /// </summary>
-/// <param name="Expected">Writes that may be there soon: those that were answered last, and those that waited meanwhile.</param>
-/// <param name="AnsweredAt">When they were, on the clock of leases.</param>
-/// <param name="SyncTime">How long the disk takes to sync a group, on average of the last ones.</param>
-/// <param name="CommitTime">How long it takes from writing a group until all who must have it do, likewise.</param>
-/// <param name="Hurried">How many of the next groups wait for nobody.</param>
+/// <param name="Expected">Writes expected soon: those just completed, plus those queued meanwhile.</param>
+/// <param name="AnsweredAt">When the last writes completed, on the lease clock.</param>
+/// <param name="SyncTime">Moving average of the sync duration.</param>
+/// <param name="CommitTime">Moving average of the time from append to commit.</param>
+/// <param name="Hurried">How many of the next batches do not wait.</param>
 internal readonly record struct GroupCommitPace(int Expected, TimeSpan AnsweredAt, TimeSpan SyncTime, TimeSpan CommitTime, int Hurried)
 {
     private const int SyncsToWait = 2;
@@ -126,22 +119,21 @@ internal readonly record struct GroupCommitPace(int Expected, TimeSpan AnsweredA
 
     private static readonly TimeSpan MostPatience = TimeSpan.FromMilliseconds(10);
 
-    // What a write takes besides the disk. To wait pays only where a sync takes longer than all the writes that would wait.
+    // The cost of a write without the disk. Waiting pays only if a sync takes longer than all the writes that would wait.
     private static readonly TimeSpan TimeOfWrite = TimeSpan.FromMicroseconds(10);
 
     /// <summary>
-    /// Whether a group waits for the commit of the one before it. Copies that are near have that one when this disk does: it would be answered later for a sync in
-    /// between. Where they are far, groups follow each other without waiting.
+    /// Whether a batch waits for the previous one to commit. Nearby replicas confirm about when the local sync ends, so
+    /// another sync in between would delay the replies. With distant replicas, batches are pipelined.
     /// </summary>
     public bool OneByOne => CommitTime < SyncTime * SyncsToBeNear;
 
     private TimeSpan Patience => SyncTime * SyncsToWait is var syncs && syncs < MostPatience ? syncs : MostPatience;
 
     /// <summary>
-    /// How long a group waits for others: until two syncs after they were answered, at most 10 ms; for the last few of them an eighth of that. Zero or less: it does not.
+    /// Returns how long a batch of <paramref name="waiting"/> writes waits for more; zero or less for no wait. It waits
+    /// until two syncs (at most 10 ms) after the last replies, or an eighth of that if only a few writes are missing.
     /// </summary>
-    /// <param name="waiting">How many writes there are.</param>
-    /// <param name="now">The clock of leases.</param>
     public TimeSpan PatienceAt(int waiting, TimeSpan now)
     {
         if (waiting == 0 || waiting >= Expected || Hurried > 0 || SyncTime < TimeOfWrite * waiting)
@@ -149,19 +141,17 @@ internal readonly record struct GroupCommitPace(int Expected, TimeSpan AnsweredA
         return AnsweredAt + (IsMost(waiting) ? Patience / Weight : Patience) - now;
     }
 
-    /// <summary>A group has waited for others.</summary>
-    /// <param name="waiting">How many writes there are now.</param>
+    /// <summary>Records how many writes were queued at the end of a wait.</summary>
     public GroupCommitPace Waited(int waiting) => IsMost(waiting) ? this : this with { Hurried = HurriedAfterVain + 1 };
 
-    /// <summary>A group was synced.</summary>
-    /// <param name="took">How long that took.</param>
+    /// <summary>Records the duration of a sync.</summary>
     public GroupCommitPace Synced(TimeSpan took) => this with { SyncTime = Average(SyncTime, took), Hurried = Math.Max(0, Hurried - 1) };
 
-    /// <summary>Writes are committed, and about to be answered.</summary>
-    /// <param name="count">How many.</param>
-    /// <param name="waiting">How many wait to be written.</param>
-    /// <param name="took">How long that took since they were written.</param>
-    /// <param name="now">The clock of leases.</param>
+    /// <summary>Records a commit, before its replies are sent.</summary>
+    /// <param name="count">The number of committed writes.</param>
+    /// <param name="waiting">The number of queued writes.</param>
+    /// <param name="took">The time from append to commit.</param>
+    /// <param name="now">The lease clock.</param>
     public GroupCommitPace Committed(int count, int waiting, TimeSpan took, TimeSpan now) =>
         this with { Expected = count + waiting, AnsweredAt = now, CommitTime = Average(CommitTime, took) };
 
@@ -171,31 +161,30 @@ internal readonly record struct GroupCommitPace(int Expected, TimeSpan AnsweredA
 }
 
 /// <summary>
-/// Groups between written and committed, oldest first. The next ones are written meanwhile, and judged behind them; of a group itself nobody is told, and
-/// nothing read, before it is committed. Used on one thread only.
+/// Batches that are written but not committed, oldest first. Later writes are evaluated after them. A batch is neither
+/// readable nor reported until it is committed. Not thread-safe.
 /// </summary>
-/// <param name="commit">Takes a committed group in, so that it can be read.</param>
-/// <param name="listeners">Who hears of changes.</param>
+/// <param name="commit">Makes a committed batch readable.</param>
+/// <param name="listeners">Returns the change listeners.</param>
 internal sealed class GroupsUnderWay(Action<WriteGroup, RecordGroup> commit, Func<IEnumerable<IDataListener>> listeners)
 {
     private readonly List<(WriteGroup Writes, RecordGroup Records, TimeSpan WrittenAt)> _groups = [];
 
-    /// <summary>How many there are.</summary>
     public int Count => _groups.Count;
 
-    /// <summary>When the oldest of them was written. There must be one.</summary>
+    /// <summary>When the oldest batch was written. There must be one.</summary>
     public TimeSpan Since => _groups[0].WrittenAt;
 
-    /// <summary>Whether a group is wholly committed, when everything through a sequence is.</summary>
+    /// <summary>Whether a commit through a sequence covers a whole batch.</summary>
     public bool HasCommitted(long sequence) => _groups.Count > 0 && _groups[0].Records.Last.Sequence <= sequence;
 
-    /// <summary>How many wait for what is committed when everything through a sequence is.</summary>
+    /// <summary>Returns how many waiters a commit through a sequence completes.</summary>
     public int WaitingThrough(long sequence) => _groups.Where(group => group.Records.Last.Sequence <= sequence).Sum(group => group.Writes.Waiting);
 
-    /// <summary>A group has been written to the log, behind all that were added before.</summary>
+    /// <summary>Adds the batch that was just appended to the log.</summary>
     public void Add(WriteGroup writes, RecordGroup records, TimeSpan now) => _groups.Add((writes, records, now));
 
-    /// <summary>What the writes under way come to for a key; <see langword="null"/> when none of them is about it.</summary>
+    /// <summary>Returns the result of the last in-flight write to a key, or <see langword="null"/>.</summary>
     public UncommittedEntry? Find(ReadOnlyMemory<byte> key)
     {
         for (var i = _groups.Count - 1; i >= 0; i--)
@@ -207,19 +196,14 @@ internal sealed class GroupsUnderWay(Action<WriteGroup, RecordGroup> commit, Fun
         return null;
     }
 
-    /// <summary>Somebody is to be told an outcome once a write under way is committed.</summary>
-    /// <param name="sequence">The write.</param>
-    /// <param name="waiter">Who waits.</param>
-    /// <param name="outcome">What he is told.</param>
+    /// <summary>Adds a waiter that receives an outcome once the in-flight write with this sequence is committed.</summary>
     public void Wait(long sequence, IDataWaiter waiter, DataOutcome outcome) =>
         _groups.FindLast(group => group.Writes.First <= sequence).Writes.Wait(waiter, outcome);
 
     /// <summary>
-    /// Everything through a sequence is committed: the groups that are wholly so can be read, those who wait are told, and then those who hear of changes. A
-    /// group that is committed in part waits for the rest of it.
+    /// Makes the batches through a sequence readable, then notifies their waiters, then the listeners. A partly committed
+    /// batch waits for its remainder. <paramref name="acks"/> is the durability reached.
     /// </summary>
-    /// <param name="sequence">The last committed record.</param>
-    /// <param name="acks">Where it is durable: the level that was really given.</param>
     public void CommitThrough(long sequence, AckLevel acks)
     {
         var committed = _groups.FindAll(group => group.Records.Last.Sequence <= sequence);
@@ -232,14 +216,14 @@ internal sealed class GroupsUnderWay(Action<WriteGroup, RecordGroup> commit, Fun
             writes.TellChanges(listeners());
     }
 
-    /// <summary>Tells everybody who waits now, and nobody later; the groups themselves go on.</summary>
+    /// <summary>Completes all current waiters with a refusal. The batches stay in flight.</summary>
     public void Answer(DataRefusal refusal)
     {
         foreach (var (writes, _, _) in _groups)
             writes.GiveUp(refusal);
     }
 
-    /// <summary>It will not be known what becomes of them: tells everybody who waits.</summary>
+    /// <summary>Completes all waiters with a refusal and drops the batches, whose outcome stays unknown.</summary>
     public void GiveUp(DataRefusal refusal)
     {
         foreach (var (writes, _, _) in _groups)
@@ -248,17 +232,17 @@ internal sealed class GroupsUnderWay(Action<WriteGroup, RecordGroup> commit, Fun
     }
 }
 
-/// <summary>What a write has done to a key.</summary>
-/// <param name="Kind">What it was.</param>
+/// <summary>The effect of one write on a key.</summary>
+/// <param name="Kind">Put, remove or expire.</param>
 /// <param name="Key">The key.</param>
 /// <param name="Value">The new value; empty when the entry is removed.</param>
-/// <param name="Version">Which write it is.</param>
-/// <param name="Expiry">When the entry ends, in milliseconds since 1970 (UTC); 0 when it does not.</param>
+/// <param name="Version">The version of the write.</param>
+/// <param name="Expiry">Expiry time in Unix milliseconds; 0 for none.</param>
 internal readonly record struct GroupChange(DataChangeKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, EntryVersion Version, long Expiry)
 {
-    /// <summary>The entry that it leaves behind; <see langword="null"/> when it removes it.</summary>
+    /// <summary>The resulting entry; <see langword="null"/> for a removal.</summary>
     public DataEntry? Entry => Kind == DataChangeKind.Put ? new DataEntry(Value, Version) { ExpiresAt = Expiry } : null;
 
-    /// <summary>Whether it leaves an entry behind that is still there.</summary>
+    /// <summary>Whether the result is an entry that has not expired.</summary>
     public bool LivesAt(in ExpiryMoment now) => Kind == DataChangeKind.Put && !now.IsOver(Version, Expiry);
 }

@@ -367,7 +367,7 @@ public class PrimaryActorSpecs : TestKit
         {
             var message = await BreakAsync(directory => Directory.Delete(Path.Combine(directory, "log"), recursive: true));
 
-            Assert.Contains("there is no log in", message, StringComparison.Ordinal);
+            Assert.Contains("the store's log is missing from", message, StringComparison.Ordinal);
         }
 
         [Fact]
@@ -375,7 +375,7 @@ public class PrimaryActorSpecs : TestKit
         {
             var message = await BreakAsync(directory => File.Delete(Path.Combine(directory, "origin.json")));
 
-            Assert.Contains("origin.json is missing, and there is data beside it", message, StringComparison.Ordinal);
+            Assert.Contains("origin.json is missing, but the directory contains data", message, StringComparison.Ordinal);
         }
 
         [Fact]
@@ -387,7 +387,7 @@ public class PrimaryActorSpecs : TestKit
                 File.WriteAllText(file, File.ReadAllText(file).Replace("\"start\": 1", "\"start\": 0", StringComparison.Ordinal));
             });
 
-            Assert.Contains("origin.json cannot be used: its sha256 does not belong to what it says", message, StringComparison.Ordinal);
+            Assert.Contains("origin.json cannot be used: its sha256 does not match its content", message, StringComparison.Ordinal);
         }
 
         [Fact]
@@ -404,7 +404,7 @@ public class PrimaryActorSpecs : TestKit
             var (_, newer, startup) = Start();
 
             var failure = await Assert.ThrowsAsync<StartupException>(() => startup.Ready.WaitAsync(Eventually.Limit));
-            Assert.Contains("this one is too old to read it; nothing is damaged, start the newer one", failure.Message, StringComparison.Ordinal);
+            Assert.Contains("this version is too old to read it. Nothing is damaged; start the newer version", failure.Message, StringComparison.Ordinal);
             await StopAsync(newer);
             Assert.Equal(bytes, await File.ReadAllBytesAsync(table));
             Assert.Equal([Path.Combine(_files.Root, "origin")], Directory.GetDirectories(_files.Root));

@@ -3,56 +3,65 @@ using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Actors.Backup.Rules;
 
-/// <summary>What is configured of backups, and the times that follow from the lease L. All are counted on the clock of the server that uses them.</summary>
+/// <summary>
+/// The replication settings and the timeouts derived from the lease L. Each server measures them on its own clock.
+/// </summary>
 internal sealed record BackupRules
 {
     private const double ValidityShare = 0.6;
 
-    /// <summary>L: how long a copy that acknowledged an append lets no newer ownership in. The lease of management authority.</summary>
+    /// <summary>
+    /// L: how long a replica refuses a newer ownership after it acknowledges an append. Equal to the leader's lease.
+    /// </summary>
     public required TimeSpan Lease { get; init; }
 
-    /// <summary>Copies that are wanted beside the owner, 0 to <see cref="ReplicaSet.Most"/>.</summary>
+    /// <summary>The configured number of replicas, 0 to <see cref="ReplicaSet.Most"/>.</summary>
     public required int Copies { get; init; }
 
-    /// <summary>Where a write must be before it is acknowledged.</summary>
+    /// <summary>The durability that a write needs before it is acknowledged.</summary>
     public required AckLevel Acks { get; init; }
 
-    /// <summary>Whether fewer copies are made do with where there are too few; otherwise writes are refused.</summary>
+    /// <summary>Whether writes continue with fewer replicas than configured. Otherwise they are refused.</summary>
     public required bool Degrades { get; init; }
 
-    /// <summary>Whether there is no fleet: then there are no copies, and nobody else can own the data.</summary>
+    /// <summary>Whether the server is standalone, so that there are no replicas and no other primary.</summary>
     public bool IsAlone { get; init; }
 
-    /// <summary>f: how long after sending an append that was acknowledged the owner may serve reads on it; rule A2 says why clocks may drift.</summary>
+    /// <summary>
+    /// f: how long after sending an acknowledged append the primary may serve reads. Rule A2 covers clock drift.
+    /// </summary>
     public TimeSpan Validity => Lease * ValidityShare;
 
-    /// <summary>How often a copy hears from its owner, at least.</summary>
+    /// <summary>The longest interval between two messages to a replica.</summary>
     public TimeSpan HeartbeatEvery => Lease / 10;
 
-    /// <summary>How long a copy may be silent until it is done without.</summary>
+    /// <summary>How long a replica may be silent before the primary continues without it.</summary>
     public TimeSpan DeadAfter => Lease * 0.3;
 
-    /// <summary>How long a worker may be away until its copy is made somewhere else.</summary>
+    /// <summary>How long a worker may be away before its replica is placed elsewhere.</summary>
     public TimeSpan ReplaceAfter => Lease * 2;
 
-    /// <summary>How often the authority is asked again.</summary>
+    /// <summary>The interval between register reads.</summary>
     public TimeSpan AskEvery => Lease / 5;
 
-    /// <summary>When it is asked again after it could not answer. The first times soon: a fleet that starts has elected somebody in a moment.</summary>
-    /// <param name="failures">How many times running it could not, at least once.</param>
+    /// <summary>
+    /// The backoff after a failed register query. It starts short, because a new fleet elects a leader quickly.
+    /// </summary>
+    /// <param name="failures">Consecutive failures, at least 1.</param>
     public TimeSpan AskAgainAfter(int failures) => AskEvery / (1 << Math.Max(0, 5 - failures));
 
-    /// <summary>How long an operator's forced owner waits for stores that may have more than those that answer.</summary>
+    /// <summary>How long a forced takeover waits for stores that may be newer than those that have replied.</summary>
     public TimeSpan ForcedAfter => Lease * 2;
 
-    /// <summary>How long he waits for any store at all until he begins with nothing.</summary>
+    /// <summary>How long a forced takeover waits for any store before it starts empty.</summary>
     public TimeSpan NothingAfter => Lease * 4;
 
-    /// <summary>How long an owner waits for whoever fenced it and does not go on.</summary>
+    /// <summary>How long a fenced primary waits for the takeover to complete.</summary>
     public TimeSpan TakerWithin => Lease * 6;
 
     /// <summary>
-    /// How long a new owner waits for the copies to have everything, before it begins with those that have. They let it in up to L after they heard the old one.
+    /// How long a new primary waits for all replicas to catch up before it starts with those that have. A replica may refuse
+    /// it for up to L after the old primary's last append.
     /// </summary>
     public TimeSpan CopiesWithin => Lease * 1.5;
 
@@ -62,7 +71,7 @@ internal sealed record BackupRules
     /// <summary>How long a takeover waits for data from a fenced store before it starts again. Long, because a slow link must succeed too.</summary>
     public TimeSpan FetchTimeout => Lease * 12;
 
-    /// <summary>How many of so many copies must have a record.</summary>
+    /// <summary>Returns how many replicas of a set of this size must confirm a record.</summary>
     public int Needed(int copies) => Acks switch
     {
         AckLevel.Local => 0,
@@ -70,10 +79,10 @@ internal sealed record BackupRules
         _ => copies,
     };
 
-    /// <summary>Whether so many copies are enough to take writes.</summary>
+    /// <summary>Whether this many replicas are enough to accept writes.</summary>
     public bool Suffice(int copies) => Degrades || copies >= (Acks == AckLevel.All ? Copies : Needed(Copies));
 
-    /// <summary>What a set of copies gives, in the words of a reply.</summary>
+    /// <summary>Returns the durability that a replica set provides, as reported to clients.</summary>
     public AckLevel LevelOf(ReplicaSet set) => set.Needed switch
     {
         0 => AckLevel.Local,
@@ -82,10 +91,10 @@ internal sealed record BackupRules
     };
 }
 
-/// <summary>Where the copies of an origin are to be, and which workers are linked for that.</summary>
+/// <summary>Chooses the workers for an origin's replicas, and which links to keep.</summary>
 internal static class Placement
 {
-    /// <summary>The workers that could hold copies are known: chooses the best of them. One that is away for a moment keeps its place.</summary>
+    /// <summary>Chooses the best of the known workers. A worker that is briefly away keeps its replica.</summary>
     public static PrimaryState Choose(PrimaryState state, PrimaryInput.WorkersKnown known, TimeSpan now)
     {
         if (state is { MayLack: true, Set: null })
@@ -97,7 +106,7 @@ internal static class Placement
         return state with { Missing = missing, Wanted = wanted };
     }
 
-    /// <summary>Links the workers that are needed, and lets go of those that are not.</summary>
+    /// <summary>Dials the workers that are needed and releases the others.</summary>
     public static PrimaryStep Link(PrimaryStep step, TimeSpan now)
     {
         var state = step.State;
@@ -108,7 +117,7 @@ internal static class Placement
             step = step.Then(new PrimaryEffect.Dial(node));
         }
 
-        // As long as it is open which copies count, none is let go of.
+        // Release no replica while the in-sync set is undecided.
         if (state.Set is null || state.Next is not null || state.IsFenced)
             return step.With(state);
         foreach (var stream in state.Streams.Values.Where(stream => !needed.Contains(stream.Node)))

@@ -4,35 +4,35 @@ using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup.Rules;
 
-/// <summary>What both clocks of a server show at a moment, in milliseconds.</summary>
-/// <param name="Time">The clock of the day, since 1970 (UTC). It can jump.</param>
-/// <param name="Steady">The clock that cannot; it counts from anywhere.</param>
+/// <summary>A reading of both clocks, in milliseconds.</summary>
+/// <param name="Time">The wall clock, as Unix time. It can jump.</param>
+/// <param name="Steady">The monotonic clock, from an arbitrary start.</param>
 internal readonly record struct ClockReading(long Time, long Steady);
 
 /// <summary>
-/// Says when entries are over. An entry keeps the time of day at which it ends, so that other servers and later runs know it; but a clock of the day that jumps
-/// must neither end lives nor delete anything for good:
+/// Decides when entries expire. An entry stores a wall-clock expiry time, so that other servers and later runs can use it. A
+/// jump of the wall clock must not shorten lifetimes or delete entries:
 /// <list type="bullet">
-/// <item>An entry that this owner has written lives as long as it was to, by the steady clock, whatever the clock of the day does meanwhile.</item>
-/// <item>Of an older entry the time of day is all that is known. It is hidden when the clock of the day says that it is over, and removed when every clock of the
-/// last hour says so. If it was over when this owner began, that has to be an hour ago too.</item>
+/// <item>An entry that this primary wrote expires by the monotonic clock.</item>
+/// <item>An older entry is hidden when it has expired by the wall clock, and deleted when every clock offset of the last
+/// hour agrees. If it had already expired when this primary started, deletion also waits an hour from that start.</item>
 /// </list>
 /// </summary>
 internal sealed record ExpiryClock
 {
     /// <summary>
-    /// How long the clock of the day must have stood by what it says before anything is deleted for good on its word alone, in milliseconds: an hour is enough for time
-    /// synchronisation, or a person, to put a wrong clock right, and what waits for it costs only space.
+    /// How long the wall clock must be stable before it alone can cause a deletion, in milliseconds. An hour is enough for
+    /// time synchronization or an operator to correct a clock, and waiting costs only space.
     /// </summary>
     public const long Patience = 60 * 60 * 1000;
 
-    // Less than that is no jump: two clocks are not read at once, and on some systems they drift.
+    // Smaller differences are not jumps: the clocks are read at slightly different times, and may drift.
     private const long Tolerance = 1000;
 
-    // A clock that jumps all the time makes the oldest ones one.
+    // Beyond this many jumps, the oldest offsets are merged.
     private const int MostOffsets = 64;
 
-    /// <summary>How far the clock of the day was ahead of the steady one, from a record and a moment on.</summary>
+    /// <summary>The wall clock's offset from the monotonic clock, valid from a record and a time on.</summary>
     private readonly record struct Offset(long First, long Since, long Ahead);
 
     private readonly LogTerm _term;
@@ -51,13 +51,11 @@ internal sealed record ExpiryClock
         _offsets = offsets;
     }
 
-    /// <summary>An owner begins.</summary>
-    /// <param name="term">The term of what it will write.</param>
-    /// <param name="now">What the clocks show.</param>
+    /// <summary>Creates the clock for a primary's term.</summary>
     public static ExpiryClock Begin(LogTerm term, ClockReading now) => new(term, now);
 
-    /// <summary>Takes notice of what the clocks show: before each write, and about once a second.</summary>
-    /// <param name="now">What they show.</param>
+    /// <summary>Records a jump of the wall clock, if any. Called before each write and about once a second.</summary>
+    /// <param name="now">The current reading.</param>
     /// <param name="next">Sequence of the next record.</param>
     public ExpiryClock Observe(ClockReading now, long next)
     {
@@ -67,7 +65,7 @@ internal sealed record ExpiryClock
         var offsets = _offsets;
         if (offsets.Length == MostOffsets)
         {
-            // The lower one: rather too long a life than too short a one.
+            // Keep the lower offset: expiring late is safer than expiring early.
             var merged = offsets[1] with { First = offsets[0].First, Ahead = Math.Min(offsets[0].Ahead, offsets[1].Ahead) };
             offsets = offsets.RemoveAt(0).SetItem(0, merged);
         }
@@ -75,36 +73,40 @@ internal sealed record ExpiryClock
         return new ExpiryClock(this, offsets.Add(new Offset(next, now.Steady, ahead)));
     }
 
-    /// <summary>The time of day at which an entry ends that is written now.</summary>
-    /// <param name="life">How long it is to live.</param>
-    /// <param name="now">What the clocks showed when they were observed last.</param>
+    /// <summary>Returns the wall-clock expiry time of an entry that is written now.</summary>
+    /// <param name="life">The time to live.</param>
+    /// <param name="now">The last observed reading.</param>
     public long EndOf(TimeSpan life, ClockReading now) => now.Steady + _offsets[^1].Ahead + (long)life.TotalMilliseconds;
 
-    /// <summary>Whether an entry is not to be seen any more.</summary>
-    /// <param name="version">Which write made it.</param>
-    /// <param name="expiry">The time of day at which it ends; 0 when it does not.</param>
-    /// <param name="now">What the clocks show.</param>
+    /// <summary>Whether an entry has expired and must be hidden.</summary>
+    /// <param name="version">The write that stored it.</param>
+    /// <param name="expiry">Its wall-clock expiry time; 0 for none.</param>
+    /// <param name="now">The current reading.</param>
     public bool IsOver(EntryVersion version, long expiry, ClockReading now) =>
         expiry != 0 && (AheadOf(version) is { } ahead ? now.Steady + ahead : now.Time) >= expiry;
 
-    /// <summary>Whether an entry may be deleted for good.</summary>
+    /// <summary>Whether an entry may be deleted.</summary>
     /// <inheritdoc cref="IsOver"/>
     public bool IsOverForGood(EntryVersion version, long expiry, ClockReading now) =>
         IsOver(version, expiry, now)
         && (AheadOf(version) is not null || (now.Steady + LowestSince(now.Steady - Patience) >= expiry && expiry > HeldThrough(now)));
 
-    /// <summary>The end of an entry as the clock of the day shows it now; other than the one that was written only after it has jumped.</summary>
+    /// <summary>Returns the expiry time on the current wall clock. It differs from the stored time only after a jump.</summary>
     /// <inheritdoc cref="IsOver"/>
     public long Shown(EntryVersion version, long expiry, ClockReading now) =>
         expiry != 0 && AheadOf(version) is { } ahead && ahead != _offsets[^1].Ahead ? expiry - ahead + _offsets[^1].Ahead : expiry;
 
-    /// <summary>Entries that ended up to this time of day are not deleted yet: they were over when this owner began, and that is not long ago.</summary>
+    /// <summary>
+    /// Entries that expired by this time are not deleted yet, because this primary found them expired less than an hour ago.
+    /// </summary>
     public long HeldThrough(ClockReading now) => now.Steady - _begun.Steady < Patience ? _begun.Time : 0;
 
-    /// <summary>The latest time of day that may stand in an entry that is over: behind the present one after a clock was put back.</summary>
+    /// <summary>
+    /// The latest expiry time that an expired entry can have. It is in the future after the clock was set back.
+    /// </summary>
     public long Latest(ClockReading now) => Math.Max(now.Time, now.Steady + _offsets.Max(offset => offset.Ahead));
 
-    /// <summary>How far the clock was ahead when this owner wrote an entry; <see langword="null"/> when another one did.</summary>
+    /// <summary>The clock offset when this primary wrote an entry; <see langword="null"/> if another primary wrote it.</summary>
     private long? AheadOf(EntryVersion version)
     {
         if (version.Ownership != _term.Ownership || version.Start != _term.Start)

@@ -4,18 +4,15 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Backup.Rules;
 
 /// <summary>
-/// How an origin gets a new owner, or the old one a new number (rules B7 and B8): a number is issued, so many stores are fenced that the old owner
-/// can commit nothing any more, and the newest log among them is taken. An owner who still serves is not disturbed before most of it is here. Whatever goes wrong, the next attempt has another number. Pure: time is passed in.
+/// Gives an origin a new primary, or its primary a new ownership number (rules B7 and B8). A number is issued, enough stores
+/// are fenced that the old primary cannot commit, and the newest log among them is fetched. A primary that still serves is
+/// fenced only after most of its data is fetched. Every attempt uses a new number. Pure: time is passed in.
 /// </summary>
 internal static class FailoverRules
 {
-    /// <summary>Begins.</summary>
     public static FailoverStep Start(FailoverState state, TimeSpan now) => Pass(FailoverStep.Of(state), now);
 
-    /// <summary>Something happened.</summary>
-    /// <param name="state">The state before.</param>
-    /// <param name="input">What happened.</param>
-    /// <param name="now">Read before the call.</param>
+    /// <summary>Handles one input. Read <paramref name="now"/> before the call.</summary>
     public static FailoverStep Step(FailoverState state, FailoverInput input, TimeSpan now) => (state.Phase, input) switch
     {
         (FailoverPhase.Over, _) => FailoverStep.Of(state),
@@ -43,9 +40,9 @@ internal static class FailoverRules
             ? new FailoverStep(state with { IsAsking = true }, step.Effects).Then(FailoverEffect.Read.Instance)
             : step;
 
-    // Whoever asked for a number later is not to be disturbed with yet another one.
+    // Do not disturb a later takeover by issuing yet another number.
     private static FailoverStep Yield(FailoverState state, TimeSpan now) => state.IsOrdered
-        ? GiveUp(state, "somebody else has begun to take the data over since", state.Register.Active!)
+        ? GiveUp(state, "another worker has since started a takeover", state.Register.Active!)
         : Again(state with { YieldsUntil = now + state.Rules.TakerWithin }, now);
 
     private static FailoverStep Wait(FailoverState state, TimeSpan now)
@@ -78,7 +75,7 @@ internal static class FailoverRules
             (FailoverPhase.Fencing, RegisterAnswer.Found found) when found.Value.Issued != state.Ownership => Yield(state with { Register = found.Value }, now),
             (FailoverPhase.Fencing or FailoverPhase.Fetching, _) => FailoverStep.Of(state),
 
-            // Whether it was issued or not, nobody else gets that number, and neither does this one.
+            // The number may or may not have been issued. Either way, no attempt will use it.
             _ => Again(state, now),
         };
     }
@@ -88,7 +85,8 @@ internal static class FailoverRules
         state = state with { Register = found.Value };
         if (found.Value.Active is { } active && WhyNot(state, active) is { } reason)
         {
-            // Before a crash this store may have been about to be named, and that change may still be on its way. Once the register is told again what it says, it cannot come.
+            // A change that names this store may still be in flight from before a crash. Rewriting the current value makes
+            // that change fail.
             return state.Store is null
                 ? GiveUp(state, reason, active)
                 : FailoverStep.Of(state with { Phase = FailoverPhase.Leaving, IsAsking = true }).Then(new FailoverEffect.Change(found.Revision, found.Value));
@@ -103,7 +101,7 @@ internal static class FailoverRules
 
     private static FailoverStep Fence(FailoverState state, TimeSpan now)
     {
-        // With the store of the owner in force at hand there is nobody to fence and nothing to fetch: no one else has more.
+        // The current primary's own store has everything, so there is nothing to fence or fetch.
         if (state.HasAll || state is { IsOwners: true, IsForced: true })
             return Own(FailoverStep.Of(state with { MayLack = !state.HasAll }), FailoverSource.Kept);
         if (state.Register.Active is not { } active)
@@ -112,13 +110,14 @@ internal static class FailoverRules
         return Choose(state with { Phase = FailoverPhase.Fencing, FencingSince = now, DueAt = now + state.Rules.AskEvery }, now, new FailoverEffect.Fence(state.Ownership, asked, state.IsForced));
     }
 
-    /// <summary>Takes the newest log as soon as enough stores have answered.</summary>
+    /// <summary>Chooses the newest log as soon as enough stores have replied.</summary>
     private static FailoverStep Choose(FailoverState state, TimeSpan now, FailoverEffect? before = null)
     {
         var step = before is null ? FailoverStep.Of(state) : FailoverStep.Of(state).Then(before);
         var active = state.Register.Active!;
 
-        // The store of the owner in force has all that was ever committed. A copy may end with a newer term and lack some of it, if somebody was forced and failed.
+        // The current primary's store has every committed record. After a failed forced takeover, a replica may have a newer
+        // term and still lack some.
         if (state.LetIn.ContainsKey(active.Owner))
             return Fetch(step, active.Owner, false);
         var copies = state.LetIn.Where(store => active.Set.Has(store.Key)).ToArray();
@@ -129,12 +128,12 @@ internal static class FailoverRules
         if (state.LetIn.IsEmpty)
             return Own(step.With(state with { MayLack = true }), FailoverSource.Nothing);
 
-        // What an attempt left that was never in force comes last: it may have begun with nothing.
+        // Stores from an attempt that never became active come last, because they may have started empty.
         var proven = state.LetIn.Where(store => store.Value.Term.Ownership <= active.Number).ToArray();
         return Fetch(step, Newest(proven.Length > 0 ? proven : [.. state.LetIn]), true);
     }
 
-    // The last term decides first: a longer log of an older term may hold what was never committed.
+    // Compare terms first: a longer log of an older term may hold uncommitted records.
     private static ReplicaId Newest(KeyValuePair<ReplicaId, LogPoint>[] stores) => stores
         .OrderByDescending(store => store.Value.Term)
         .ThenByDescending(store => store.Value.Sequence)
@@ -153,9 +152,9 @@ internal static class FailoverRules
     private static string? WhyNot(FailoverState state, Ownership active)
     {
         if (active.Owner.Node != state.Node)
-            return state.IsOrdered ? null : $"{active.Owner.Node} owns the data of this server";
+            return state.IsOrdered ? null : $"{active.Owner.Node} is the primary for the data of this server";
         return active.Set.Needed > 0 || state.HasAll || state.IsForced
             ? null
-            : $"its writes were acknowledged by the disk of {active.Owner.Node} alone, and that store is gone; a copy may lack the last of them, and is taken with --force alone. Or another server is called {state.Node} too: then give this one another name (node)";
+            : $"its writes were confirmed only by the disk of {active.Owner.Node}, and that store is gone. A replica may lack the last writes, so using one requires --force. If another server is also named {state.Node}, rename this one (node)";
     }
 }

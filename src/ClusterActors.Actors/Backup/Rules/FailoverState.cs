@@ -3,71 +3,73 @@ using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup.Rules;
 
-/// <summary>Somebody who wants to own an origin; decided by <see cref="FailoverRules"/>.</summary>
+/// <summary>The state of a worker that is taking over an origin. <see cref="FailoverRules"/> changes it.</summary>
 internal sealed record FailoverState
 {
-    /// <summary>What is configured.</summary>
     public required BackupRules Rules { get; init; }
 
     /// <summary>This worker.</summary>
     public required string Node { get; init; }
 
-    /// <summary>The id of the store that is here, whole; null when there is none.</summary>
+    /// <summary>The id of the intact store on this worker; null if there is none.</summary>
     public required string? Store { get; init; }
 
-    /// <summary>Whether the end of that store was torn. Then copies may have more of what was acknowledged, where any had to have it (rule B9).</summary>
+    /// <summary>Whether that store had a torn tail. Replicas that had to confirm writes may then have more (rule B9).</summary>
     public bool IsTorn { get; init; }
 
-    /// <summary>Whether the operator ordered it: otherwise only a worker takes back what is its own.</summary>
+    /// <summary>
+    /// Whether an operator ordered the takeover. Otherwise a worker only reclaims an origin that names it as primary.
+    /// </summary>
     public required bool IsOrdered { get; init; }
 
-    /// <summary>Whether the operator wants it even if something that was acknowledged gets lost.</summary>
+    /// <summary>Whether the operator accepts the loss of acknowledged writes.</summary>
     public required bool IsForced { get; init; }
 
     /// <summary>
-    /// Until when it leaves the data to whoever the store that is here has let in, unless it comes to nothing: <see cref="BackupRules.TakerWithin"/> after the
-    /// start of a worker whose <see cref="PrimaryFile.Promised"/> is above its own number. Otherwise a server that crashes again and again could never be relieved.
+    /// Until when this worker yields to a takeover that has fenced its store: <see cref="BackupRules.TakerWithin"/> after a
+    /// start with <see cref="PrimaryFile.Promised"/> above its own number. Otherwise a server in a crash loop could never be
+    /// replaced.
     /// </summary>
     public TimeSpan YieldsUntil { get; init; }
 
-    /// <summary>Whether it has tried to fetch what it can while the owner in force still serves. Once is enough: he may be gone.</summary>
+    /// <summary>
+    /// Whether it has tried to prefetch from the current primary. It tries only once, because that primary may be gone.
+    /// </summary>
     public bool IsPrepared { get; init; }
 
-    /// <summary>How far it has come.</summary>
     public FailoverPhase Phase { get; init; }
 
-    /// <summary>The register as it was found.</summary>
+    /// <summary>The register as last read.</summary>
     public OriginRegister Register { get; init; } = OriginRegister.Empty;
 
     /// <summary>The number that was issued for this attempt; 0 before.</summary>
     public long Ownership { get; init; }
 
-    /// <summary>The stores that let it in, and their last records.</summary>
+    /// <summary>The stores that accepted the fence, and their last records.</summary>
     public ImmutableDictionary<ReplicaId, LogPoint> LetIn { get; init; } = ImmutableDictionary<ReplicaId, LogPoint>.Empty;
 
-    /// <summary>Whether the data was chosen by force, so that something that was acknowledged may not be in it.</summary>
+    /// <summary>Whether the source was chosen by force, so that acknowledged writes may be missing.</summary>
     public bool MayLack { get; init; }
 
-    /// <summary>Whether the register is being asked.</summary>
+    /// <summary>Whether a register query is in flight.</summary>
     public bool IsAsking { get; init; }
 
-    /// <summary>How many times running the register could not be asked.</summary>
+    /// <summary>Consecutive failed register queries.</summary>
     public int Failures { get; init; }
 
-    /// <summary>When it goes on by itself.</summary>
+    /// <summary>When the next timed step is due.</summary>
     public TimeSpan DueAt { get; init; }
 
-    /// <summary>Since when enough stores have been waited for.</summary>
     public TimeSpan FencingSince { get; init; }
 
-    /// <summary>Whether the owner that is in force had the very store that is here.</summary>
+    /// <summary>Whether the store on this worker is the current primary's store.</summary>
     public bool IsOwners => Store is { } store && (Register.Active is not { } active || active.Owner == new ReplicaId(Node, store));
 
-    /// <summary>Whether the store that is here has everything that was ever acknowledged.</summary>
+    /// <summary>Whether the store on this worker has every acknowledged write.</summary>
     public bool HasAll => IsOwners && !(IsTorn && Register.Active is { Set.Needed: > 0 });
 }
 
-/// <summary>What somebody who wants to own an origin is to do, in the order given.</summary>
+/// <summary>An action of a failover. Effects are executed in order.</summary>
 internal abstract record FailoverEffect
 {
     private FailoverEffect()
@@ -77,130 +79,110 @@ internal abstract record FailoverEffect
     /// <summary>Read the register.</summary>
     public sealed record Read : FailoverEffect
     {
-        /// <summary>The only one.</summary>
         public static readonly Read Instance = new();
     }
 
-    /// <summary>Change the register if it still has that revision.</summary>
-    /// <param name="Revision">The revision.</param>
-    /// <param name="Value">What it is to say.</param>
+    /// <summary>Set the register if it still has the given revision.</summary>
     public sealed record Change(long Revision, OriginRegister Value) : FailoverEffect;
 
-    /// <summary>Ask these stores, again and again, to let the ownership in.</summary>
+    /// <summary>Send the fence to these stores until they accept it.</summary>
     /// <param name="Ownership">The number that was issued.</param>
     /// <param name="Copies">The stores.</param>
-    /// <param name="AndOthers">Whether every other worker is asked too, for whatever it has of the data: an operator wants what can be had.</param>
+    /// <param name="AndOthers">Whether to ask all other workers too, because a forced takeover uses any data it can find.</param>
     public sealed record Fence(long Ownership, ImmutableArray<ReplicaId> Copies, bool AndOthers) : FailoverEffect;
 
-    /// <summary>Fetch what a store has by now, which will have more later, into a new place.</summary>
-    /// <param name="From">The store of the owner in force.</param>
+    /// <summary>Prefetch the store of the current primary, which is still serving, into a new directory.</summary>
     public sealed record Prepare(ReplicaId From) : FailoverEffect;
 
-    /// <summary>Fetch all that a store has, into a new place; or the rest, where the beginning was fetched from that very store.</summary>
-    /// <param name="From">The store.</param>
+    /// <summary>Fetch a store into a new directory, or only the rest if the same store was prefetched.</summary>
     public sealed record Fetch(ReplicaId From) : FailoverEffect;
 
-    /// <summary>Own the data: open the store that is here, or what was fetched, or an empty one, with that ownership.</summary>
+    /// <summary>Become the primary, with the existing, the fetched or an empty store.</summary>
     /// <param name="Ownership">The number that was issued.</param>
     /// <param name="Source">Where the data comes from.</param>
-    /// <param name="MayLack">Whether something that was acknowledged may not be in it; for <see cref="PrimaryRules.Start"/>.</param>
+    /// <param name="MayLack">Whether acknowledged writes may be missing. Passed to <see cref="PrimaryRules.Start"/>.</param>
     public sealed record Own(long Ownership, FailoverSource Source, bool MayLack) : FailoverEffect;
 
-    /// <summary>It cannot be done; nothing was changed but the numbers that were issued.</summary>
-    /// <param name="Reason">Why, and what would help, in words.</param>
-    /// <param name="Owner">Who owns the data; null when nobody does.</param>
+    /// <summary>The takeover is not possible. Nothing has changed except for the numbers issued.</summary>
+    /// <param name="Reason">A human-readable reason and remedy.</param>
+    /// <param name="Owner">The current primary; null if there is none.</param>
     public sealed record GiveUp(string Reason, Ownership? Owner) : FailoverEffect;
 }
 
-/// <summary>What can happen to somebody who wants to own an origin.</summary>
+/// <summary>An input to <see cref="FailoverRules"/>.</summary>
 internal abstract record FailoverInput
 {
     private FailoverInput()
     {
     }
 
-    /// <summary>Time has passed; nothing else.</summary>
     public sealed record Tick : FailoverInput
     {
-        /// <summary>The only one.</summary>
         public static readonly Tick Instance = new();
     }
 
-    /// <summary>The register was asked, and that is what came of it.</summary>
-    /// <param name="Answer">It.</param>
     public sealed record RegisterAnswered(RegisterAnswer Answer) : FailoverInput;
 
-    /// <summary>A store has let the ownership in and will listen to no older one.</summary>
-    /// <param name="Copy">Which store.</param>
-    /// <param name="Last">Its last record.</param>
-    /// <param name="Ownership">The ownership that it let in.</param>
+    /// <summary>A store has accepted the ownership and now refuses older ones. <c>Last</c> is its last record.</summary>
     public sealed record LetIn(ReplicaId Copy, LogPoint Last, long Ownership) : FailoverInput;
 
-    /// <summary>A store has let in a newer one: somebody else is taking the data over.</summary>
-    /// <param name="Promised">The newer ownership.</param>
+    /// <summary>A store has accepted a newer ownership, so another worker is taking over.</summary>
     public sealed record Outbid(long Promised) : FailoverInput;
 
-    /// <summary>All that the chosen store has is here, on the disk; or had, while it is being prepared for.</summary>
+    /// <summary>The fetch or prefetch is complete and on disk.</summary>
     public sealed record Fetched : FailoverInput
     {
-        /// <summary>The only one.</summary>
         public static readonly Fetched Instance = new();
     }
 
-    /// <summary>It could not be fetched; what was fetched is worth nothing.</summary>
-    /// <param name="Reason">Why, in words.</param>
+    /// <summary>The fetch failed, and its partial data was discarded.</summary>
     public sealed record NotFetched(string Reason) : FailoverInput;
 }
 
-/// <summary>How far somebody has come who wants to own an origin.</summary>
+/// <summary>The phases of a failover.</summary>
 internal enum FailoverPhase
 {
-    /// <summary>The register is read.</summary>
+    /// <summary>Reading the register.</summary>
     Reading,
 
-    /// <summary>What the owner in force has is fetched while he still serves, so that he has to stop for the rest alone.</summary>
+    /// <summary>Prefetching while the current primary still serves, so that it stops only for the remainder.</summary>
     Preparing,
 
-    /// <summary>A number is being issued.</summary>
+    /// <summary>Requesting an ownership number.</summary>
     Issuing,
 
-    /// <summary>The data is somebody else's; the register is made sure never to name the store that is here.</summary>
+    /// <summary>Giving up, after making sure that no pending register change can name this worker's store.</summary>
     Leaving,
 
-    /// <summary>Enough of the stores are asked to listen to no older owner.</summary>
+    /// <summary>Asking enough stores to refuse older primaries.</summary>
     Fencing,
 
-    /// <summary>The data is fetched.</summary>
+    /// <summary>Fetching the data.</summary>
     Fetching,
 
-    /// <summary>It is over, well or not.</summary>
+    /// <summary>Finished, successfully or not.</summary>
     Over,
 }
 
-/// <summary>Where a new owner has its data from.</summary>
+/// <summary>Where a new primary gets its data.</summary>
 internal enum FailoverSource
 {
-    /// <summary>Its own store, which was there and has all that was ever committed.</summary>
+    /// <summary>Its existing store, which has every committed record.</summary>
     Kept,
 
     /// <summary>Another store.</summary>
     Fetched,
 
-    /// <summary>Nowhere: there was never anything, or nothing is left and the operator said so.</summary>
+    /// <summary>It starts empty: the origin is new, or a forced takeover found no store.</summary>
     Nothing,
 }
 
-/// <summary>What became of a decision of somebody who wants to own an origin.</summary>
-/// <param name="State">The state from then on.</param>
-/// <param name="Effects">What is to be done, in order.</param>
+/// <summary>The result of a failover decision: the new state, and the effects to execute in order.</summary>
 internal readonly record struct FailoverStep(FailoverState State, ImmutableArray<FailoverEffect> Effects)
 {
-    /// <summary>Nothing is to be done.</summary>
     public static FailoverStep Of(FailoverState state) => new(state, []);
 
-    /// <summary>And the state is another one.</summary>
     public FailoverStep With(FailoverState state) => new(state, Effects);
 
-    /// <summary>And something is to be done.</summary>
     public FailoverStep Then(FailoverEffect effect) => new(State, Effects.Add(effect));
 }

@@ -4,22 +4,21 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Actors.Backup.Rules;
 
 /// <summary>
-/// What the voters of management authority keep of an origin (rule B2). It changes by compare-and-set only: a number is issued to
-/// one attempt to own the origin, and the entry in force is changed only by the one to whom the newest was issued.
+/// The value that the voters store for an origin (rule B2). It changes only by compare-and-set. Each takeover attempt gets
+/// its own number, and only the attempt with the newest number may change the active entry.
 /// </summary>
-/// <param name="Issued">The newest ownership that was issued; 0 before the first.</param>
-/// <param name="Active">The entry in force; null before the first.</param>
+/// <param name="Issued">The newest ownership number issued; 0 before the first.</param>
+/// <param name="Active">The current primary and its replicas; null before the first.</param>
 internal sealed record OriginRegister(long Issued, Ownership? Active)
 {
-    /// <summary>Nobody has ever owned it.</summary>
+    /// <summary>The register of an origin that never had a primary.</summary>
     public static OriginRegister Empty { get; } = new(0, null);
 
     /// <summary>The name of an origin's register.</summary>
     public static string NameOf(string origin) => "origin/" + origin;
 
-    /// <summary>Reads the value of a register.</summary>
-    /// <param name="text">The value; null when there is none.</param>
-    /// <exception cref="FormatException">It is no register of an origin; the message says what is wrong.</exception>
+    /// <summary>Parses a register value. Null gives <see cref="Empty"/>.</summary>
+    /// <exception cref="FormatException">The value is invalid.</exception>
     public static OriginRegister Parse(string? text)
     {
         if (text is null)
@@ -30,16 +29,16 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
             var root = document.RootElement;
             return new OriginRegister(root.Whole("issued", 0, long.MaxValue), root.OrNull("active") is { } active ? ReadOwnership(active) : null);
         }
-        catch (JsonException mistake)
+        catch (JsonException error)
         {
-            throw new FormatException($"it is no JSON: {mistake.Message}", mistake);
+            throw new FormatException($"invalid JSON: {error.Message}", error);
         }
     }
 
-    /// <summary>The same, with the next number issued.</summary>
+    /// <summary>Returns the register with the next number issued.</summary>
     public OriginRegister Issue() => this with { Issued = Issued + 1 };
 
-    /// <summary>The value to keep.</summary>
+    /// <summary>Serializes the register to JSON.</summary>
     public string Write()
     {
         using var bytes = new MemoryStream();
@@ -73,30 +72,25 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
         active.OrNull("set") is { } set ? set.ReadSet() : throw new FormatException("set must be an object"));
 }
 
-/// <summary>Who owns an origin: the entry that is in force in its register.</summary>
-/// <param name="Number">The ownership, issued by the authority for this owner alone.</param>
-/// <param name="Owner">Its worker and its store.</param>
-/// <param name="Set">Its copies.</param>
+/// <summary>The active entry of an origin's register.</summary>
+/// <param name="Number">The ownership number, issued to this primary only.</param>
+/// <param name="Owner">The primary's worker and store.</param>
+/// <param name="Set">The in-sync replicas.</param>
 internal sealed record Ownership(long Number, ReplicaId Owner, ReplicaSet Set);
 
-/// <summary>What became of a question to the register of an origin.</summary>
+/// <summary>The result of a register query.</summary>
 internal abstract record RegisterAnswer
 {
     private RegisterAnswer()
     {
     }
 
-    /// <summary>It was read, or changed as was wanted.</summary>
-    /// <param name="Revision">Its revision.</param>
-    /// <param name="Value">What it says.</param>
+    /// <summary>The read or change succeeded.</summary>
     public sealed record Found(long Revision, OriginRegister Value) : RegisterAnswer;
 
-    /// <summary>It was not changed, since it was another one.</summary>
-    /// <param name="Revision">Its revision.</param>
-    /// <param name="Value">What it says.</param>
+    /// <summary>The change failed because the revision differed. Carries the current revision and value.</summary>
     public sealed record Conflict(long Revision, OriginRegister Value) : RegisterAnswer;
 
-    /// <summary>Nobody answered. If it was to be changed, it may have been.</summary>
-    /// <param name="Reason">Why, in words.</param>
+    /// <summary>There was no usable reply. A change may or may not have been applied.</summary>
     public sealed record Unavailable(string Reason) : RegisterAnswer;
 }

@@ -2,18 +2,16 @@ using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup.Rules;
 
-/// <summary>
-/// How an owner keeps its copies, and what counts as committed (rules B2 to B6 and B10). Pure: time is passed in.
-/// </summary>
+/// <summary>How a primary manages its replicas and commits records (rules B2 to B6 and B10). Pure: time is passed in.</summary>
 internal static class PrimaryRules
 {
-    /// <summary>An owner begins: its log is synced as it was found, and the record of its term is written.</summary>
-    /// <param name="rules">What is configured.</param>
+    /// <summary>Starts a primary whose log is synced and ends with the first record of its term.</summary>
+    /// <param name="rules">The settings.</param>
     /// <param name="node">This worker.</param>
-    /// <param name="file">What it knows of itself; the term in it is the one that has begun.</param>
-    /// <param name="log">The log, whose last record began the term.</param>
+    /// <param name="file">The store's metadata, with the new term.</param>
+    /// <param name="log">The log.</param>
     /// <param name="now">Read before the call.</param>
-    /// <param name="mayLack">What <see cref="FailoverEffect.Own"/> said, when that came before.</param>
+    /// <param name="mayLack">From <see cref="FailoverEffect.Own"/>, after a failover.</param>
     public static PrimaryStep Start(BackupRules rules, string node, PrimaryFile file, LogIndex log, TimeSpan now, bool mayLack = false)
     {
         var state = new PrimaryState
@@ -34,10 +32,7 @@ internal static class PrimaryRules
         return Pass(PrimaryStep.Of(state), now);
     }
 
-    /// <summary>Something happened.</summary>
-    /// <param name="state">The state before.</param>
-    /// <param name="input">What happened.</param>
-    /// <param name="now">Read before the call.</param>
+    /// <summary>Handles one input. Read <paramref name="now"/> before the call.</summary>
     public static PrimaryStep Step(PrimaryState state, PrimaryInput input, TimeSpan now)
     {
         if (state.IsOver)
@@ -49,7 +44,7 @@ internal static class PrimaryRules
             case PrimaryInput.Tick:
                 return Pass(PrimaryStep.Of(state with { TickedAt = now }), now);
 
-            // These two come with every group of writes, and change nothing but what is committed.
+            // These two inputs arrive with every batch, and only advance the commit point.
             case PrimaryInput.Wrote wrote:
                 return PrimaryStep.Of(Commit(state with { Log = wrote.Log }));
             case PrimaryInput.Answered { Answer.Verdict: ReplicaVerdict.Has } has:
@@ -86,7 +81,10 @@ internal static class PrimaryRules
         return step.State.IsOver ? step : Placement.Link(step, now);
     }
 
-    /// <summary>A record counts once the owner and the copies of both sets have it, and only through one of this term (rule 4).</summary>
+    /// <summary>
+    /// A record is committed when the primary and a quorum of both sets have it, and only through a record of this term
+    /// (rule B4).
+    /// </summary>
     private static PrimaryState Commit(PrimaryState state)
     {
         if (state.Set is not { } set || state.IsFenced || !state.Rules.Suffice(set.Copies.Length))
@@ -99,7 +97,7 @@ internal static class PrimaryRules
 
     private static PrimaryState Heed(PrimaryState state, PrimaryInput.Answered answered, TimeSpan now)
     {
-        // What was said to an older start of this owner proves nothing about what this one has written.
+        // A reply to an earlier term proves nothing about the records of this one.
         var answer = answered.Answer;
         if (answer.Term != state.Term || !state.Streams.TryGetValue(answered.Node, out var stream))
             return state;
@@ -112,7 +110,7 @@ internal static class PrimaryRules
             case ReplicaVerdict.Waits:
                 return state.With(Streaming.Held(stream, state.Log, answer.SentAt, now + state.Rules.HeartbeatEvery));
             case ReplicaVerdict.Fenced:
-                // Somebody was issued a newer number; the register tells whether he owns the data by now.
+                // A newer number was issued. The register shows whether that takeover has completed.
                 return state.With(Streaming.Held(stream, state.Log, answer.SentAt, now + state.Rules.AskEvery)) with
                 {
                     ContestedSince = answer.Promised.Ownership > state.Term.Ownership ? state.ContestedSince ?? now : state.ContestedSince,

@@ -2,17 +2,14 @@ using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup.Rules;
 
-/// <summary>How a copy treats its owner, and those who want to own the data (rules B3 and B5). Pure: time is passed in.</summary>
+/// <summary>How a replica responds to its primary and to takeovers (rules B3 and B5). Pure: time is passed in.</summary>
 internal static class ReplicaRules
 {
     /// <summary>
-    /// An owner writes. When the term of the state that comes back is another one, it must be on the disk before anything is answered.
+    /// Checks the term of a primary's message. Read <paramref name="now"/> before the call. If the promised term changes,
+    /// persist it before replying.
     /// </summary>
-    /// <param name="state">The copy.</param>
-    /// <param name="term">The owner's term.</param>
-    /// <param name="lease">L.</param>
-    /// <param name="now">Read before the call.</param>
-    /// <returns>The verdict, <see cref="ReplicaVerdict.Has"/> when it may be taken, and the state from then on.</returns>
+    /// <returns>The verdict, <see cref="ReplicaVerdict.Has"/> if the message is accepted, and the new state.</returns>
     public static (ReplicaVerdict Verdict, ReplicaState State) Hear(ReplicaState state, LogTerm term, TimeSpan lease, TimeSpan now)
     {
         if (term < state.Promised)
@@ -22,12 +19,12 @@ internal static class ReplicaRules
         return (ReplicaVerdict.Has, state with { Promised = term, BoundUntil = now + lease });
     }
 
-    /// <summary>Somebody wants to own the data: from then on no older owner is listened to. To be on the disk before it is answered.</summary>
-    /// <param name="state">The copy.</param>
-    /// <param name="ownership">The number that was issued to him.</param>
+    /// <summary>Handles a fence, after which older primaries are refused. Persist the new state before replying.</summary>
+    /// <param name="state">The replica.</param>
+    /// <param name="ownership">The number issued to the takeover.</param>
     /// <param name="now">Read before the call.</param>
-    /// <param name="by">The term of an owner who has stopped for ever and says so himself. The lease is his: nobody has to wait for it then.</param>
-    /// <returns>The verdict, <see cref="ReplicaVerdict.Has"/> when it is let in, and the state from then on.</returns>
+    /// <param name="by">The term of a fenced primary that forwards the fence itself, and so gives up its lease.</param>
+    /// <returns>The verdict, <see cref="ReplicaVerdict.Has"/> if the fence is accepted, and the new state.</returns>
     public static (ReplicaVerdict Verdict, ReplicaState State) Fence(ReplicaState state, long ownership, TimeSpan now, LogTerm? by = null)
     {
         var term = new LogTerm(ownership, 0);
@@ -39,15 +36,14 @@ internal static class ReplicaRules
     }
 
     /// <summary>
-    /// Whether a copy that its owner does not need any more is to be deleted. Only for what comes on the newest link of that owner: on an older one it may be
-    /// late, and the owner may have taken the same store in again.
+    /// Whether a release applies to this store rather than another of the same worker. Call it only for the primary's newest
+    /// link: a release on an older link may be stale, and the primary may be using the store again.
     /// </summary>
-    /// <param name="state">The copy.</param>
-    /// <param name="term">The owner's term.</param>
-    /// <param name="store">The store that is not needed: another one of the same worker may be.</param>
     public static bool IsReleased(ReplicaState state, LogTerm term, string store) => store == state.Store && term >= state.Promised;
 
-    /// <summary>Where a copy may have what an owner has, when it lacks the point that something stands behind; null when it has that point.</summary>
+    /// <summary>
+    /// Returns null if the log has the point <paramref name="after"/>, and otherwise an earlier point that may match.
+    /// </summary>
     public static LogPoint? Missing(LogIndex log, LogPoint after)
     {
         if (log.TermAt(after.Sequence) == after.Term)
@@ -57,22 +53,24 @@ internal static class ReplicaRules
         if (after.Sequence < log.Base.Sequence)
             return log.Base;
 
-        // Another term stands there: what is in front of it is the next that both may have.
+        // The terms conflict, so the next candidate is the record before the conflicting term.
         var first = log.Terms.LastOrDefault(first => first.Sequence <= after.Sequence);
         return first == default ? log.Base : new LogPoint(log.TermAt(first.Sequence - 1)!.Value, first.Sequence - 1);
     }
 
-    /// <summary>The first record of a group that the copy lacks or has otherwise; the one behind the group when it has all of it.</summary>
-    /// <param name="log">The copy's log, which has the point that the group stands behind.</param>
-    /// <param name="group">Each record of the group that begins a term, and the first.</param>
-    /// <param name="last">The last record of the group.</param>
+    /// <summary>
+    /// Returns the first sequence of a batch that is missing or conflicts; the one after the batch if all match.
+    /// </summary>
+    /// <param name="log">The replica's log, which has the record before the batch.</param>
+    /// <param name="group">The first record of the batch, and each one that starts a term.</param>
+    /// <param name="last">The last record of the batch.</param>
     public static long FirstNew(LogIndex log, ReadOnlySpan<LogPoint> group, LogPoint last)
     {
         for (var i = 0; i < group.Length; i++)
         {
             var end = i + 1 < group.Length ? group[i + 1].Sequence - 1 : last.Sequence;
 
-            // Within one term two logs are the same as far as both go.
+            // Two records with the same term and sequence are identical.
             for (var sequence = group[i].Sequence; sequence <= end; sequence++)
             {
                 if (log.TermAt(sequence) != group[i].Term)
@@ -84,29 +82,23 @@ internal static class ReplicaRules
     }
 
     /// <summary>
-    /// Whether an owner lacks what an older one had committed, which only happens when an operator forced him in. The copy is set aside then, and
-    /// another one with a store of its own begins with nothing.
+    /// Whether keeping only the records through <paramref name="kept"/> would lose committed ones. That happens only after a
+    /// forced takeover. The replica is then set aside, and an empty store with a new id replaces it.
     /// </summary>
-    /// <param name="state">The copy.</param>
-    /// <param name="kept">Sequence through which the copy could stay as it is, or would be what the owner sends.</param>
     public static bool IsContradicted(ReplicaState state, long kept) => kept < state.Committed;
 
     /// <summary>
-    /// Whether the entries that an owner sends are to be taken: they are not when the copy has their point, or has had what this owner has
-    /// further than that, since they are late then. Only what comes on the newest link of that owner is asked about: a copy that has started since forgot how
-    /// far it was. What is not to be taken is acknowledged through its point.
+    /// Whether to load a snapshot through <paramref name="point"/>. It is stale if the replica has that point, or has
+    /// matched this primary beyond it; a stale snapshot is acknowledged through its point. Call it only for the primary's
+    /// newest link, because a restarted replica has forgotten how far it matched.
     /// </summary>
-    /// <param name="state">The copy.</param>
-    /// <param name="log">Its log.</param>
-    /// <param name="term">The owner's term.</param>
-    /// <param name="point">The last record that the entries hold.</param>
     public static bool Takes(ReplicaState state, LogIndex log, LogTerm term, LogPoint point) =>
         log.TermAt(point.Sequence) != point.Term && (state.Shared.Term != term || state.Shared.Sequence < point.Sequence);
 
-    /// <summary>An owner told through which record all is committed; a copy knows that only of what it shares with this owner.</summary>
-    /// <param name="state">The copy, which has heard this owner.</param>
-    /// <param name="commit">What the owner told.</param>
-    /// <param name="through">Sequence through which the copy has what the owner has.</param>
+    /// <summary>Advances the commit point, but only as far as the replica's log matches the primary's.</summary>
+    /// <param name="state">The replica, which has accepted this primary.</param>
+    /// <param name="commit">The primary's commit point.</param>
+    /// <param name="through">The last sequence that matches the primary's log.</param>
     public static ReplicaState Share(ReplicaState state, long commit, long through)
     {
         var shared = state.Shared.Term == state.Promised ? Math.Max(through, state.Shared.Sequence) : through;
@@ -114,50 +106,48 @@ internal static class ReplicaRules
     }
 }
 
-/// <summary>What a copy says to an append, or to a part of the entries (PROTOCOL.md, action 42).</summary>
-/// <param name="Term">The owner's term that it answers.</param>
-/// <param name="Store">The store of the copy.</param>
-/// <param name="SentAt">When that was sent, on the owner's clock.</param>
-/// <param name="Verdict">What it says.</param>
-/// <param name="Through">Sequence through which it has, synced, what this owner has.</param>
-/// <param name="Last">Where to go on from, when it is behind.</param>
-/// <param name="Promised">The highest term it promised, when it refuses an older one.</param>
+/// <summary>A replica's reply to an append or a snapshot part (PROTOCOL.md, action 42).</summary>
+/// <param name="Term">The term of the request.</param>
+/// <param name="Store">The replica's store id.</param>
+/// <param name="SentAt">When the request was sent, on the primary's clock.</param>
+/// <param name="Verdict">Whether the request was accepted.</param>
+/// <param name="Through">The last synced sequence that matches the primary's log.</param>
+/// <param name="Last">The point to continue from, if the replica is behind.</param>
+/// <param name="Promised">The highest term accepted, if the replica refuses an older one.</param>
 internal sealed record ReplicaAnswer(
     LogTerm Term, string Store, TimeSpan SentAt, ReplicaVerdict Verdict, long Through = 0, LogPoint Last = default, LogTerm Promised = default);
 
-/// <summary>What a copy has promised, and to whom it has listened.</summary>
-/// <param name="Store">Its store's random id.</param>
-/// <param name="Promised">The highest term it let in, persisted before it answered; the first one there is for a copy that never answered.</param>
-/// <param name="Committed">Sequence through which its owner said that all is committed, as far as it has it: nothing up to there is ever cut.</param>
-/// <param name="BoundUntil">No newer ownership is let in before.</param>
+/// <summary>The term and lease that a replica has accepted, and its commit point.</summary>
+/// <param name="Store">The store's random id.</param>
+/// <param name="Promised">The highest term accepted, persisted before the reply; the default for a new replica.</param>
+/// <param name="Committed">The last sequence known to be committed. The log is never truncated below it.</param>
+/// <param name="BoundUntil">The end of the lease. No newer ownership is accepted before it.</param>
 internal sealed record ReplicaState(string Store, LogTerm Promised, long Committed, TimeSpan BoundUntil)
 {
-    /// <summary>The newest owner that wrote here, by its term, and through which sequence the copy has what that owner has.</summary>
+    /// <summary>The term of the latest primary, and the last sequence that matches its log.</summary>
     public LogPoint Shared { get; init; }
 
-    /// <summary>A copy starts. What it acknowledged before may still be what an owner serves reads on.</summary>
-    /// <param name="store">Its store.</param>
-    /// <param name="promised">What is on its disk.</param>
-    /// <param name="committed">What was applied to its entries.</param>
-    /// <param name="lease">L.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>
+    /// Creates the state from the stored term and the last applied record. It assumes a full lease, because a primary may
+    /// still serve reads on an acknowledgement from before the restart.
+    /// </summary>
     public static ReplicaState Start(string store, LogTerm promised, long committed, TimeSpan lease, TimeSpan now) =>
         new(store, promised, committed, promised == default ? now : now + lease);
 }
 
-/// <summary>How a copy answers its owner.</summary>
+/// <summary>How a replica responds to a primary.</summary>
 internal enum ReplicaVerdict
 {
-    /// <summary>It has what was sent, on its disk.</summary>
+    /// <summary>It accepted the message and has it on disk.</summary>
     Has,
 
-    /// <summary>It lacks what is in front of it.</summary>
+    /// <summary>It lacks the preceding record.</summary>
     Behind,
 
-    /// <summary>It still waits for the lease of an older owner to end.</summary>
+    /// <summary>It is waiting for an older primary's lease to expire.</summary>
     Waits,
 
-    /// <summary>It has promised a newer term.</summary>
+    /// <summary>It has accepted a newer term.</summary>
     Fenced,
 
     /// <summary>Its store is broken.</summary>

@@ -4,30 +4,28 @@ using ClusterActors.Store.Files;
 
 namespace ClusterActors.Actors.Backup.Rules;
 
-/// <summary>The copies that count, and how many of them must have a record before it is acknowledged (rule B2).</summary>
-/// <param name="Version">Counted up with every change, so that two changes are told apart.</param>
-/// <param name="Needed">k: 0 to the number of copies.</param>
-/// <param name="Copies">Them, at most one per worker.</param>
+/// <summary>The in-sync replicas, and how many must have a record before it is acknowledged (rule B2).</summary>
+/// <param name="Version">Incremented with every change.</param>
+/// <param name="Needed">k: 0 to the number of replicas.</param>
+/// <param name="Copies">The replicas, at most one per worker.</param>
 internal sealed record ReplicaSet(long Version, int Needed, ImmutableArray<ReplicaId> Copies)
 {
-    /// <summary>Most copies of an origin.</summary>
+    /// <summary>Maximum replicas of an origin.</summary>
     public const int Most = 8;
 
-    /// <summary>Nobody but the owner.</summary>
+    /// <summary>Creates a set without replicas.</summary>
     public static ReplicaSet Alone(long version) => new(version, 0, []);
 
-    /// <summary>Whether a copy counts.</summary>
     public bool Has(ReplicaId copy) => Copies.Contains(copy);
 
-    /// <summary>Whether a worker holds one of the copies.</summary>
     public bool Has(string node) => Copies.Any(copy => copy.Node == node);
 
-    /// <summary>Whether another set asks for the same of the same copies.</summary>
+    /// <summary>Whether another set has the same replicas and quorum, ignoring order and version.</summary>
     public bool IsAs(ReplicaSet other) => Needed == other.Needed && Copies.Length == other.Copies.Length && Copies.All(other.Has);
 
     /// <summary>
-    /// How many of the copies must have answered a fence, so that the old owner can commit nothing any more and everything it committed is in
-    /// one of the answers: with k needed copies of n, n - k + 1.
+    /// How many replicas must accept a fence: n - k + 1. Then the old primary cannot commit, and one of them has every
+    /// committed record.
     /// </summary>
     public int FencesNeeded => Copies.Length - Needed + 1;
 
@@ -41,10 +39,9 @@ internal sealed record ReplicaSet(long Version, int Needed, ImmutableArray<Repli
     public override string ToString() => $"{Needed} of [{string.Join(", ", Copies.Select(copy => copy.Node))}]";
 }
 
-/// <summary>A set of copies in JSON, as it stands in registers and in the files of owners.</summary>
+/// <summary>The JSON form of a replica set in registers and store metadata.</summary>
 internal static class ReplicaSetJson
 {
-    /// <summary>Writes it as a member, <c>null</c> where there is none.</summary>
     public static void WriteSet(this Utf8JsonWriter json, string name, ReplicaSet? set)
     {
         if (set is null)
@@ -69,8 +66,7 @@ internal static class ReplicaSetJson
         json.WriteEndObject();
     }
 
-    /// <summary>Reads it.</summary>
-    /// <exception cref="FormatException">It is none; the message says what is wrong.</exception>
+    /// <exception cref="FormatException">The JSON is not a valid set.</exception>
     public static ReplicaSet ReadSet(this JsonElement set)
     {
         ImmutableArray<ReplicaId> copies = [.. set.List("copies").Select(copy => new ReplicaId(copy.Text("node"), copy.Text("store")))];
@@ -80,18 +76,17 @@ internal static class ReplicaSetJson
     }
 }
 
-/// <summary>One copy of an origin: where it is, and in which store. A worker whose disk was wiped holds another copy than before.</summary>
+/// <summary>Identifies a replica. A worker whose disk was wiped holds a different replica than before.</summary>
 /// <param name="Node">Node id of the worker.</param>
 /// <param name="Store">Random id of the store.</param>
 internal readonly record struct ReplicaId(string Node, string Store);
 
 /// <summary>
-/// How the set of copies that count changes: chosen, written down, told to the register, and in force once that has it; until then both the
-/// old and the new one must have every record (rule B10).
+/// Changes the in-sync set: choose it, persist it, write it to the register, and activate it. Until then both the old and
+/// the new set must have every record (rule B10).
 /// </summary>
 internal static class SetChange
 {
-    /// <summary>The register answered.</summary>
     public static PrimaryStep HandleRegisterAnswer(PrimaryStep step, RegisterAnswer answer, TimeSpan now)
     {
         var state = step.State with { IsAsking = false };
@@ -139,7 +134,9 @@ internal static class SetChange
         return step.With(state with { IsAsking = true, Register = null }).Then(new PrimaryEffect.Change(register.Revision, value));
     }
 
-    /// <summary>Chooses another set, if there is a better one and the register can be told at once: while it is not, nothing can be committed without both.</summary>
+    /// <summary>
+    /// Proposes a better set, but only while the register is reachable: until it confirms, commits need both sets.
+    /// </summary>
     private static (PrimaryStep Step, PrimaryState State) Open(PrimaryStep step, TimeSpan now)
     {
         var state = step.State;
@@ -153,7 +150,7 @@ internal static class SetChange
         return (step.Save(state), state);
     }
 
-    /// <summary>The copies that should count; null when those that do are right.</summary>
+    /// <summary>Returns the replicas that should be in sync; null if no change is due.</summary>
     private static ImmutableArray<ReplicaId>? Choose(PrimaryState state, TimeSpan now)
     {
         if (state is { MayLack: true, Set: null })
@@ -163,13 +160,13 @@ internal static class SetChange
         if (state.Set is { } set)
             return rules.Suffice(copies.Length) && !set.IsAs(new ReplicaSet(0, rules.Needed(copies.Length), copies)) ? copies : null;
 
-        // The first owner there ever was has nothing that could be lost; another one begins with copies, if they are there soon.
+        // The first primary of an origin has nothing to lose. A later one waits briefly for its replicas.
         var isFirst = state.Register!.Value.Active is null;
         var isEnough = copies.Length >= Math.Min(rules.Copies, state.Wanted.Length) && !state.Wanted.IsEmpty;
         return rules.Suffice(copies.Length) && (isFirst || isEnough || now >= state.StartedAt + rules.CopiesWithin) ? copies : null;
     }
 
-    // While enough of them answer there is no hurry to do without one that does not.
+    // While a quorum responds, a silent replica gets more time.
     private static IEnumerable<ReplicaId> Members(PrimaryState state, TimeSpan now)
     {
         if (state.Set is not { } set)
@@ -178,7 +175,7 @@ internal static class SetChange
         return there.Length < set.Needed ? there : set.Copies.Where(copy => state.IsThere(copy, state.Rules.ReplaceAfter, now));
     }
 
-    // Those that have all that was written, but for what is on its way.
+    // Replicas that are caught up, except for records in flight.
     private static IEnumerable<ReplicaId> Ready(PrimaryState state, TimeSpan now) =>
         from stream in state.Streams.Values
         where stream is { Copy: not null, Phase: StreamPhase.Sending, IsLinked: true, AcknowledgedAt: not null }
@@ -192,13 +189,13 @@ internal static class SetChange
         if (state.Next is not null || state.Set is null || state.ContestedSince is not null || now >= state.ServesUntil)
             return true;
 
-        // With no copy to tell it, only the register says whether somebody else has taken the data over.
+        // Without a quorum of replicas, only the register reveals a takeover.
         if (state.Set.Needed == 0 && !(now < state.ConfirmedAt + state.Rules.AskEvery))
             return true;
         return state.Register is null && Choose(state, now) is not null;
     }
 
-    /// <summary>What the register is to say; null while the copies do not have what they must.</summary>
+    /// <summary>Returns the set to write to the register; null while its replicas are catching up.</summary>
     private static ReplicaSet? Proposal(PrimaryState state, TimeSpan now)
     {
         if (state.Next is not { } next || state.IsFenced)
@@ -206,27 +203,28 @@ internal static class SetChange
         if (Quorum.ThroughOf(next, state.Streams) >= Math.Max(state.NextFrom, state.TermSequence))
             return next;
 
-        // Some of them went meanwhile. What is in force is told again, so that the register can never change to the others; then they are forgotten.
+        // Too few proposed replicas remain. Rewrite the current set with a higher version, so that the proposal can never
+        // take effect and can be dropped.
         var there = next.Copies.Count(copy => state.IsThere(copy, state.Rules.DeadAfter, now));
         return state.Set is { } set && there < next.Needed ? set with { Version = next.Version + 1 } : null;
     }
 }
 
-/// <summary>What a set of copies has in common.</summary>
+/// <summary>Computes what a quorum of a replica set has confirmed.</summary>
 internal static class Quorum
 {
-    /// <summary>Sequence through which as many copies have the log as are needed; the end of time, so to speak, where none are.</summary>
+    /// <summary>Returns the last sequence that a quorum has; unlimited if no replica is needed.</summary>
     public static long ThroughOf(ReplicaSet set, ImmutableSortedDictionary<string, ReplicaStream> streams) =>
         Nth(set, streams, static stream => stream.Through, long.MinValue, long.MaxValue);
 
-    /// <summary>Until when as many copies as are needed let no newer ownership in.</summary>
+    /// <summary>Returns until when a quorum is certain to refuse a newer ownership.</summary>
     public static TimeSpan LeaseOf(ReplicaSet set, ImmutableSortedDictionary<string, ReplicaStream> streams, BackupRules rules)
     {
         var sentAt = Nth(set, streams, static stream => stream.AcknowledgedAt ?? TimeSpan.MinValue, TimeSpan.MinValue, TimeSpan.MaxValue);
         return sentAt == TimeSpan.MinValue || sentAt == TimeSpan.MaxValue ? sentAt : sentAt + rules.Validity;
     }
 
-    // The k-th largest value among the copies of the set; what another store of the same worker says does not count.
+    // The k-th largest value in the set. Another store on the same worker does not count.
     private static T Nth<T>(
         ReplicaSet set, ImmutableSortedDictionary<string, ReplicaStream> streams, Func<ReplicaStream, T> value, T nothing, T unneeded)
         where T : struct, IComparable<T>

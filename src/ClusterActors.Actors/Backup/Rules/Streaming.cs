@@ -4,18 +4,18 @@ using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup.Rules;
 
-/// <summary>How a copy is brought up to the owner's log, and kept there (rule B3).</summary>
+/// <summary>How a replica catches up with the primary's log and stays current (rule B3).</summary>
 internal static class Streaming
 {
-    /// <summary>A link to the copy is open: it is found out where to go on.</summary>
+    /// <summary>A link has opened. Starts to probe for the point to continue from.</summary>
     public static ReplicaStream Linked(ReplicaStream stream, LogIndex log) =>
         Probe(stream with { IsLinked = true }, log.Last, stream.SentAt) with { HoldUntil = TimeSpan.MinValue };
 
-    /// <summary>The link is over.</summary>
+    /// <summary>The link has closed.</summary>
     public static ReplicaStream Lost(ReplicaStream stream, TimeSpan now) =>
         stream with { IsLinked = false, AwaySince = stream.AwaySince ?? now, OnTheWay = [], BytesOnTheWay = 0 };
 
-    /// <summary>What is to be sent now; null when nothing is. Ask <see cref="PrimaryState.NextFor"/>.</summary>
+    /// <summary>Returns what to send now, or null. Call it through <see cref="PrimaryState.NextFor"/>.</summary>
     public static StreamStep? Next(ReplicaStream stream, LogIndex log, BackupRules rules, TimeSpan now)
     {
         if (!stream.IsLinked || now < stream.HoldUntil || stream.BytesOnTheWay >= ReplicaStream.WindowBytes)
@@ -28,9 +28,9 @@ internal static class Streaming
         return isIdle ? StreamStep.Nothing : null;
     }
 
-    /// <summary>Something was sent.</summary>
+    /// <summary>Records a sent message.</summary>
     /// <param name="stream">The stream.</param>
-    /// <param name="last">The last record in it, or what it stood behind when there was none.</param>
+    /// <param name="last">Its last record, or the preceding record if it has none.</param>
     /// <param name="bytes">Its length.</param>
     /// <param name="at">From <see cref="TimeOfNext"/>.</param>
     public static ReplicaStream Sent(ReplicaStream stream, LogPoint last, int bytes, TimeSpan at) => stream with
@@ -41,17 +41,13 @@ internal static class Streaming
         BytesOnTheWay = stream.BytesOnTheWay + bytes,
     };
 
-    /// <summary>The time to send something under: read before it leaves, and never the same twice.</summary>
+    /// <summary>Returns a unique timestamp for the next message. Read it before sending.</summary>
     public static TimeSpan TimeOfNext(ReplicaStream stream, TimeSpan now) => now > stream.SentAt ? now : stream.SentAt + TimeSpan.FromTicks(1);
 
-    /// <summary>The copy has what was sent, on its disk.</summary>
-    /// <param name="stream">The stream.</param>
-    /// <param name="store">Which store said so.</param>
-    /// <param name="through">Sequence through which it has it.</param>
-    /// <param name="sentAt">What it answers.</param>
+    /// <summary>The replica has synced through a sequence, in reply to the message sent at <paramref name="sentAt"/>.</summary>
     public static ReplicaStream Acknowledged(ReplicaStream stream, string store, long through, TimeSpan sentAt)
     {
-        // A worker whose disk was wiped begins anew: nothing that the old store had counts any more.
+        // A wiped disk has a new store id, and the progress of the old store no longer counts.
         var known = stream.Store == store ? stream : stream with { Store = store, Through = 0, AcknowledgedAt = null };
         return Answered(known, sentAt) with
         {
@@ -61,34 +57,32 @@ internal static class Streaming
         };
     }
 
-    /// <summary>The copy lacks what is in front of what was sent, or has something else there.</summary>
-    /// <param name="stream">The stream.</param>
-    /// <param name="store">Which store said so.</param>
-    /// <param name="last">The highest point it has in front of that.</param>
-    /// <param name="sentAt">What it answers.</param>
-    /// <param name="log">The owner's log.</param>
+    /// <summary>
+    /// The replica lacks the preceding record or has a conflicting one. <paramref name="last"/> is its highest point before
+    /// that record.
+    /// </summary>
     public static ReplicaStream Behind(ReplicaStream stream, string store, LogPoint last, TimeSpan sentAt, LogIndex log)
     {
         var known = Answered(stream.Store == store ? stream : stream with { Store = store, Through = 0, AcknowledgedAt = null }, sentAt);
         if (sentAt < known.ProbedAt || known.Phase == StreamPhase.Snapshot)
             return known;
 
-        // Asked about the same point again, the two have nothing in common that both still hold.
+        // Probing the same point again means that the two logs share no retained record.
         return Common(log, last) is { } common && common != known.Sent
             ? Probe(known, common, known.SentAt + TimeSpan.FromTicks(1))
             : known with { Phase = StreamPhase.Snapshot, ProbedAt = known.SentAt + TimeSpan.FromTicks(1), OnTheWay = [], BytesOnTheWay = 0 };
     }
 
-    /// <summary>The copy may not take anything of this term yet.</summary>
+    /// <summary>The replica cannot accept this term yet.</summary>
     public static ReplicaStream Held(ReplicaStream stream, LogIndex log, TimeSpan sentAt, TimeSpan until) =>
         Probe(Answered(stream, sentAt), log.Last, stream.SentAt + TimeSpan.FromTicks(1)) with { HoldUntil = until };
 
-    /// <summary>The entries were sent as a whole.</summary>
-    /// <param name="stream">The stream.</param>
-    /// <param name="point">The last record they hold.</param>
+    /// <summary>A complete snapshot through <paramref name="point"/> was sent.</summary>
     public static ReplicaStream Loaded(ReplicaStream stream, LogPoint point) => stream with { Phase = StreamPhase.Sending, Sent = point };
 
-    /// <summary>The highest point in the owner's log that a copy with that last point may have too; null when the log does not reach back so far.</summary>
+    /// <summary>
+    /// Returns the highest point of the primary's log that the replica may share; null if the log is trimmed past it.
+    /// </summary>
     public static LogPoint? Common(LogIndex log, LogPoint last)
     {
         var sequence = Math.Min(last.Sequence, log.Last.Sequence);
@@ -97,7 +91,7 @@ internal static class Streaming
             if (term <= last.Term)
                 return new LogPoint(term, sequence);
 
-            // Nothing of a newer term can be there: in front of its first record, then.
+            // The replica has no record of this newer term, so continue before the term's first record.
             var first = log.Terms.LastOrDefault(first => first.Sequence <= sequence);
             if (first == default)
                 return null;
@@ -123,83 +117,81 @@ internal static class Streaming
     }
 }
 
-/// <summary>How far a copy has come.</summary>
+/// <summary>The phases of a replica stream.</summary>
 internal enum StreamPhase
 {
-    /// <summary>It is being found out up to where it has what the owner has.</summary>
+    /// <summary>Searching for the last record that both logs share.</summary>
     Probing,
 
-    /// <summary>Records go to it as they come, and older ones from the log.</summary>
+    /// <summary>Sending log records.</summary>
     Sending,
 
-    /// <summary>The log does not reach back far enough: it gets the entries first.</summary>
+    /// <summary>Sending a snapshot, because the log does not reach back far enough.</summary>
     Snapshot,
 }
 
-/// <summary>What is sent to a copy next.</summary>
+/// <summary>What to send to a replica next.</summary>
 internal enum StreamStep
 {
-    /// <summary>No record: it is asked whether it has what was sent before, and shown that the owner lives.</summary>
+    /// <summary>An empty append, as a probe and heartbeat.</summary>
     Nothing,
 
-    /// <summary>The records behind what was sent last.</summary>
+    /// <summary>The records after the last one sent.</summary>
     Records,
 
-    /// <summary>The next part of the entries.</summary>
+    /// <summary>The next part of the snapshot.</summary>
     Entries,
 }
 
-/// <summary>What an owner knows of one worker that holds, or is to hold, a copy.</summary>
+/// <summary>A primary's view of one current or future replica.</summary>
 /// <param name="Node">Node id of the worker.</param>
 internal sealed record ReplicaStream(string Node)
 {
-    /// <summary>Most bytes that are on their way to a copy.</summary>
+    /// <summary>Maximum bytes in flight to a replica.</summary>
     public const int WindowBytes = 16 * 1024 * 1024;
 
-    /// <summary>The store of the copy; null until it has told.</summary>
+    /// <summary>The replica's store id; null until it has replied.</summary>
     public string? Store { get; init; }
 
-    /// <summary>Whether there is a link.</summary>
     public bool IsLinked { get; init; }
 
-    /// <summary>Since when it cannot be reached; null while it can.</summary>
+    /// <summary>When the replica became unreachable; null while it is reachable.</summary>
     public TimeSpan? AwaySince { get; init; }
 
     /// <summary>When the primary resumed after it was last blocked. Silence counts from then at the earliest.</summary>
     public TimeSpan ListeningSince { get; init; } = TimeSpan.MinValue;
 
-    /// <summary>What is being done with it.</summary>
     public StreamPhase Phase { get; init; }
 
-    /// <summary>The last record that was sent: what is sent next stands behind it.</summary>
+    /// <summary>The last record sent.</summary>
     public LogPoint Sent { get; init; }
 
-    /// <summary>Sequence through which it acknowledged records in this term.</summary>
+    /// <summary>The last sequence acknowledged in this term.</summary>
     public long Through { get; init; }
 
-    /// <summary>When the newest thing was sent that it has acknowledged: its lease counts from there.</summary>
+    /// <summary>When the newest acknowledged message was sent. The lease counts from then.</summary>
     public TimeSpan? AcknowledgedAt { get; init; }
 
-    /// <summary>When something was sent last.</summary>
+    /// <summary>When the last message was sent.</summary>
     public TimeSpan SentAt { get; init; } = TimeSpan.MinValue;
 
-    /// <summary>Nothing is sent before; it asked to wait.</summary>
+    /// <summary>Nothing is sent before this time, because the replica asked to wait.</summary>
     public TimeSpan HoldUntil { get; init; } = TimeSpan.MinValue;
 
-    /// <summary>Refusals of what was sent before mean nothing any more.</summary>
+    /// <summary>Refusals of messages sent before this time are stale.</summary>
     public TimeSpan ProbedAt { get; init; } = TimeSpan.MinValue;
 
-    /// <summary>What is on its way.</summary>
+    /// <summary>The unacknowledged messages.</summary>
     public ImmutableQueue<SentItem> OnTheWay { get; init; } = [];
 
-    /// <summary>Bytes that are on their way.</summary>
     public int BytesOnTheWay { get; init; }
 
-    /// <summary>The copy behind it; null until it has told its store.</summary>
+    /// <summary>The replica's identity; null until it has replied.</summary>
     public ReplicaId? Copy => Store is { } store ? new ReplicaId(Node, store) : null;
 
     /// <summary>
-    /// How long it has not been there: the link is lost, or nothing was answered for longer than a slow disk explains; null while it is there.
+    /// Returns how long the replica has been disconnected, or silent beyond what a slow disk explains; null while it
+    /// responds.
     /// </summary>
     public TimeSpan? AwayFor(TimeSpan now, BackupRules rules)
     {
