@@ -2,162 +2,165 @@ using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Actors.Data;
 
-/// <summary>A committed entry.</summary>
-/// <param name="Value">Its value; nobody changes it any more.</param>
-/// <param name="Version">Which write made it.</param>
+/// <summary>A committed entry of a worker's local store.</summary>
+/// <param name="Value">The value. It never changes.</param>
+/// <param name="Version">Identifies the write that stored the value. Use it for conditional writes.</param>
 public sealed record DataEntry(ReadOnlyMemory<byte> Value, EntryVersion Version)
 {
-    /// <summary>When it expires, in ms since 1970-01-01 UTC; 0: never.</summary>
+    /// <summary>Expiry time in Unix milliseconds; 0 if the entry does not expire.</summary>
     public long ExpiresAt { get; init; }
 }
 
-/// <summary>A committed change of one entry, valid only while it is being told.</summary>
-/// <param name="kind">What happened to the entry.</param>
-/// <param name="key">Its key.</param>
-/// <param name="value">Its new value; empty when there is none any more.</param>
-/// <param name="version">Version of the change.</param>
+/// <summary>A committed change to one entry. Valid only during the call that receives it.</summary>
+/// <param name="kind">Whether the entry was written, removed or expired.</param>
+/// <param name="key">The key, in UTF-8.</param>
+/// <param name="value">The new value; empty if the entry was removed or expired.</param>
+/// <param name="version">The version of the change.</param>
 public readonly ref struct DataChange(DataChangeKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, EntryVersion version)
 {
-    /// <summary>What happened to the entry.</summary>
+    /// <summary>Whether the entry was written, removed or expired.</summary>
     public DataChangeKind Kind { get; } = kind;
 
-    /// <summary>Its key.</summary>
+    /// <summary>The key, in UTF-8.</summary>
     public ReadOnlySpan<byte> Key { get; } = key;
 
-    /// <summary>Its new value; empty when there is none any more.</summary>
+    /// <summary>The new value; empty if the entry was removed or expired.</summary>
     public ReadOnlySpan<byte> Value { get; } = value;
 
     /// <summary>Version of the change.</summary>
     public EntryVersion Version { get; } = version;
 }
 
-/// <summary>Keys that were listed.</summary>
-/// <param name="Refusal">Why nothing was listed.</param>
-/// <param name="Keys">The keys, in the order of their bytes.</param>
-/// <param name="More">Whether there are further keys behind the last one.</param>
+/// <summary>One page of keys.</summary>
+/// <param name="Refusal">Why the request was refused; <see langword="null"/> on success.</param>
+/// <param name="Keys">The keys, in byte order.</param>
+/// <param name="More">Whether more keys follow the last one.</param>
 public sealed record DataListing(DataRefusal? Refusal, IReadOnlyList<ReadOnlyMemory<byte>> Keys, bool More);
 
-/// <summary>What became of a write.</summary>
+/// <summary>The outcome of a write. Check <see cref="Result"/> first.</summary>
 public readonly record struct DataOutcome
 {
     private DataOutcome(DataResult result, EntryVersion? version, AckLevel acks, DataRefusal? refusal) =>
         (Result, Version, Acks, Refusal) = (result, version, acks, refusal);
 
-    /// <summary>There was nothing to remove.</summary>
+    /// <summary>The outcome of removing a key that does not exist.</summary>
     public static DataOutcome NotFound => new(DataResult.NotFound, null, default, null);
 
-    /// <summary>Which of the four it is.</summary>
+    /// <summary>Whether the write was committed, and if not, why.</summary>
     public DataResult Result { get; }
 
-    /// <summary>Version of the write; in a conflict the version that is there, <see langword="null"/> when there is no entry.</summary>
+    /// <summary>
+    /// The version of the write. In a conflict, the current version, or <see langword="null"/> if the key does not exist.
+    /// </summary>
     public EntryVersion? Version { get; }
 
-    /// <summary>Where the write is durable, once it is written.</summary>
+    /// <summary>The durability that the write reached. Set only for <see cref="DataResult.Written"/>.</summary>
     public AckLevel Acks { get; }
 
-    /// <summary>Why it was refused.</summary>
+    /// <summary>Why the write was refused. Set only for <see cref="DataResult.Refused"/>.</summary>
     public DataRefusal? Refusal { get; }
 
-    /// <summary>The write is committed.</summary>
-    /// <param name="version">Its version.</param>
-    /// <param name="acks">The level that was really given.</param>
+    /// <summary>Creates the outcome of a committed write.</summary>
+    /// <param name="version">The version of the write.</param>
+    /// <param name="acks">The durability that the write reached.</param>
     public static DataOutcome Written(EntryVersion version, AckLevel acks) => new(DataResult.Written, version, acks, null);
 
-    /// <summary>The same, acknowledged at a level; it makes no difference to what is not written.</summary>
+    /// <summary>Returns a committed outcome with another durability. Other outcomes are returned unchanged.</summary>
     public DataOutcome At(AckLevel acks) => Result == DataResult.Written ? new(Result, Version, acks, Refusal) : this;
 
-    /// <summary>The condition did not hold.</summary>
-    /// <param name="present">What is there; <see langword="null"/> when there is no entry.</param>
+    /// <summary>Creates the outcome of a write whose condition did not hold.</summary>
+    /// <param name="present">The current version; <see langword="null"/> if the key does not exist.</param>
     public static DataOutcome Conflict(EntryVersion? present) => new(DataResult.Conflict, present, default, null);
 
-    /// <summary>The write was not done, or it is not known whether it was.</summary>
+    /// <summary>Creates the outcome of a write that was rejected or whose result is unknown.</summary>
     public static DataOutcome Refused(DataRefusal refusal) => new(DataResult.Refused, null, default, refusal);
 }
 
-/// <summary>Which keys to list.</summary>
-/// <param name="prefix">What they begin with; empty for all.</param>
-/// <param name="after">Only keys behind this one, in the order of bytes; empty for the first.</param>
-/// <param name="limit">Most keys, 1-1,000.</param>
-/// <param name="maxBytes">Ends the list with the key that reaches as many bytes in all.</param>
+/// <summary>Selects the keys to list.</summary>
+/// <param name="prefix">The key prefix; empty for all keys.</param>
+/// <param name="after">Lists only keys after this one in byte order; empty to start with the first.</param>
+/// <param name="limit">Maximum number of keys, 1-1,000.</param>
+/// <param name="maxBytes">Limits the total bytes of the keys. The first key is always listed.</param>
 public readonly ref struct DataRange(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, int maxBytes)
 {
-    /// <summary>What they begin with; empty for all.</summary>
+    /// <summary>The key prefix; empty for all keys.</summary>
     public ReadOnlySpan<byte> Prefix { get; } = prefix;
 
-    /// <summary>Only keys behind this one, in the order of bytes; empty for the first.</summary>
+    /// <summary>Lists only keys after this one in byte order; empty to start with the first.</summary>
     public ReadOnlySpan<byte> After { get; } = after;
 
-    /// <summary>Most keys, 1-1,000.</summary>
+    /// <summary>Maximum number of keys, 1-1,000.</summary>
     public int Limit { get; } = limit;
 
-    /// <summary>Ends the list with the key that reaches as many bytes in all.</summary>
+    /// <summary>Limits the total bytes of the keys. The first key is always listed.</summary>
     public int MaxBytes { get; } = maxBytes;
 }
 
-/// <summary>What a read found.</summary>
-/// <param name="Refusal">Why nothing was read.</param>
-/// <param name="Entry">The entry, when there is one.</param>
+/// <summary>The result of a read.</summary>
+/// <param name="Refusal">Why the read was refused; <see langword="null"/> on success. Check it first.</param>
+/// <param name="Entry">The entry; <see langword="null"/> if the key does not exist or has expired.</param>
 public readonly record struct DataRead(DataRefusal? Refusal, DataEntry? Entry);
 
-/// <summary>Why the store does not do what it was asked for.</summary>
-/// <param name="Code">One of <see cref="DataCode"/>, for programs.</param>
-/// <param name="Msg">For people: what is wrong, and what would help.</param>
+/// <summary>Why the store refused a request.</summary>
+/// <param name="Code">A machine-readable <see cref="DataCode"/>.</param>
+/// <param name="Msg">A human-readable description of the problem and what to do.</param>
 public sealed record DataRefusal(string Code, string Msg)
 {
-    /// <summary>This worker does not own the data any more.</summary>
+    /// <summary>Creates a refusal for a store of which this worker is not the primary.</summary>
     public static DataRefusal NotOwner(string msg) => new(DataCode.NotOwner, msg);
 
-    /// <summary>This worker may not serve the data now: it has just started, or its lease has run out.</summary>
+    /// <summary>Creates a refusal for a store that cannot serve now: it is starting, or its lease has expired.</summary>
     public static DataRefusal NotReady(string msg) => new(DataCode.NotReady, msg);
 
-    /// <summary>No write is taken now: too few live backups, the disk is full, or the store is read-only.</summary>
+    /// <summary>Creates a refusal for a write: too few replicas respond, the disk is full, or the store is read-only.</summary>
     public static DataRefusal Unavailable(string msg) => new(DataCode.Unavailable, msg);
 
-    /// <summary>The write was taken, and it is not known whether it is or will be committed.</summary>
+    /// <summary>Creates a refusal for a write that was accepted and may or may not be committed.</summary>
     public static DataRefusal Timeout(string msg) => new(DataCode.Timeout, msg);
 }
 
-/// <summary>The ways in which a write can end.</summary>
+/// <summary>The possible results of a write.</summary>
 public enum DataResult
 {
-    /// <summary>It is committed.</summary>
+    /// <summary>The write is committed.</summary>
     Written,
 
-    /// <summary>There was nothing to remove.</summary>
+    /// <summary>The key to remove does not exist.</summary>
     NotFound,
 
     /// <summary>The condition did not hold.</summary>
     Conflict,
 
-    /// <summary>The store did not take it, or cannot tell what became of it.</summary>
+    /// <summary>The store rejected the write, or its result is unknown. See <see cref="DataOutcome.Refusal"/>.</summary>
     Refused,
 }
 
-/// <summary>A worker may not serve its data at this moment: it has just started, is leaving, or cannot tell whether it still owns it.</summary>
-/// <param name="refusal">What the store says.</param>
+/// <summary>
+/// Thrown when a worker's local store is unavailable, for example because the worker is starting or stopping, or cannot
+/// confirm that it is still the primary.
+/// </summary>
+/// <param name="refusal">The error code and reason.</param>
 public sealed class DataUnavailableException(DataRefusal refusal) : Exception($"{refusal.Code}: {refusal.Msg}")
 {
-    /// <summary>What the store says.</summary>
+    /// <summary>The error code and reason.</summary>
     public DataRefusal Refusal { get; } = refusal;
 }
 
-/// <summary>A write that is handed to the store.</summary>
+/// <summary>A request to write or remove an entry.</summary>
 /// <param name="Kind">Put or remove.</param>
-/// <param name="Key">1-1,024 bytes of UTF-8.</param>
-/// <param name="Value">Up to 1 MiB; empty for a remove.</param>
-/// <param name="Condition">What must be there.</param>
-/// <param name="Lifetime">
-/// How long the entry lives from the moment the write gets its sequence, 1 s to 10 years; <see langword="null"/>: until it is removed.
-/// </param>
+/// <param name="Key">The key, 1-1,024 bytes of UTF-8.</param>
+/// <param name="Value">The value, up to 1 MiB; empty for a remove.</param>
+/// <param name="Condition">The condition that the current entry must meet.</param>
+/// <param name="Lifetime">Time to live from when the store sequences the write, 1 s to 10 years; null for no expiry.</param>
 public sealed record DataWrite(
     DataWriteKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, EntryCondition Condition, TimeSpan? Lifetime);
 
 /// <summary>What a write does.</summary>
 public enum DataWriteKind
 {
-    /// <summary>Makes the entry, or replaces it.</summary>
+    /// <summary>Creates or replaces the entry.</summary>
     Put,
 
-    /// <summary>Removes the entry; there must be one.</summary>
+    /// <summary>Removes the entry, which must exist.</summary>
     Remove,
 }

@@ -3,12 +3,13 @@ using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Actors.Data;
 
-/// <summary>The store of a worker for business code that keeps texts: <c>host.Data.PutAsync("user/5", "Bo")</c>.</summary>
+/// <summary>Text access to a worker's local store, for example <c>host.Data.PutAsync("user/5", "Bo")</c>.</summary>
+/// <remarks>The store is local to the worker: handlers on other workers do not see its entries.</remarks>
 public static class DataExtensions
 {
     private sealed class Outcome : IDataWaiter
     {
-        // What business code does next is not to be done on the thread that writes.
+        // The handler's continuation must not run on the store's thread.
         private readonly TaskCompletionSource<DataOutcome> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task<DataOutcome> Task => _outcome.Task;
@@ -29,9 +30,11 @@ public static class DataExtensions
         }
     }
 
-    /// <summary>Reads a text. May wait for the disk.</summary>
-    /// <returns><see langword="null"/> when there is no such entry.</returns>
-    /// <exception cref="DataUnavailableException">This worker may not serve its data at this moment.</exception>
+    /// <summary>
+    /// Reads UTF-8 text from this worker's local store. May block on the disk, so do not call it on an event loop.
+    /// </summary>
+    /// <returns>The text, or <see langword="null"/> if the key does not exist or has expired.</returns>
+    /// <exception cref="DataUnavailableException">The store is unavailable.</exception>
     public static string? Read(this IDataStore store, string key)
     {
         ArgumentNullException.ThrowIfNull(store);
@@ -39,12 +42,14 @@ public static class DataExtensions
         return read.Refusal is { } refusal ? throw new DataUnavailableException(refusal) : read.Entry is { } entry ? Encoding.UTF8.GetString(entry.Value.Span) : null;
     }
 
-    /// <summary>Lists keys in the order of their bytes. May wait for the disk.</summary>
+    /// <summary>
+    /// Lists keys of this worker's local store in byte order. May block on the disk, so do not call it on an event loop.
+    /// </summary>
     /// <param name="store">The store.</param>
-    /// <param name="prefix">What they begin with; empty for all.</param>
-    /// <param name="after">Only keys behind this one.</param>
-    /// <param name="limit">Most keys, 1-1,000.</param>
-    /// <exception cref="DataUnavailableException">This worker may not serve its data at this moment.</exception>
+    /// <param name="prefix">The key prefix; empty for all keys.</param>
+    /// <param name="after">Lists only keys after this one. Pass the last key of the previous page.</param>
+    /// <param name="limit">Maximum number of keys, 1-1,000.</param>
+    /// <exception cref="DataUnavailableException">The store is unavailable.</exception>
     public static IReadOnlyList<string> Keys(this IDataStore store, string prefix = "", string after = "", int limit = DataLimits.MaxListed)
     {
         ArgumentNullException.ThrowIfNull(store);
@@ -54,24 +59,26 @@ public static class DataExtensions
             : [.. listing.Keys.Select(key => Encoding.UTF8.GetString(key.Span))];
     }
 
-    /// <summary>Makes an entry, or replaces it.</summary>
+    /// <summary>Creates or replaces a text entry in this worker's local store. A worker thread may block on the task.</summary>
     /// <param name="store">The store.</param>
-    /// <param name="key">1-1,024 bytes in UTF-8.</param>
-    /// <param name="value">Up to 1 MiB in UTF-8.</param>
-    /// <param name="lifetime">How long it is to live, 1 s to 10 years; until it is removed by default.</param>
-    /// <returns>What became of it, once it is durable. A worker thread may wait for that.</returns>
+    /// <param name="key">The key, 1-1,024 bytes in UTF-8.</param>
+    /// <param name="value">The value, up to 1 MiB in UTF-8.</param>
+    /// <param name="lifetime">Time to live, 1 s to 10 years. By default the entry does not expire.</param>
+    /// <returns>The outcome, once the write is durable. Check its result: a refusal does not throw.</returns>
+    /// <exception cref="ArgumentException">The key is empty, or the key or value is too long.</exception>
     public static Task<DataOutcome> PutAsync(this IDataStore store, string key, string value, TimeSpan? lifetime = null) =>
         WriteAsync(store, new DataWrite(DataWriteKind.Put, KeyOf(key), ValueOf(value), EntryCondition.Any, lifetime));
 
-    /// <summary>Removes an entry.</summary>
-    /// <returns>As for a put.</returns>
+    /// <summary>Removes an entry from this worker's local store.</summary>
+    /// <returns>The outcome, once the removal is durable; <see cref="DataResult.NotFound"/> if the key does not exist.</returns>
     public static Task<DataOutcome> RemoveAsync(this IDataStore store, string key) =>
         WriteAsync(store, new DataWrite(DataWriteKind.Remove, KeyOf(key), default, EntryCondition.Any, null));
 
-    /// <summary>Tells of every change from now on, for as long as the node runs: of this worker's own data, whoever changes it.</summary>
+    /// <summary>Reports every later change to this worker's local store, by any writer, until the node stops.</summary>
     /// <param name="store">The store.</param>
-    /// <param name="prefix">What the keys begin with; empty for all.</param>
-    /// <param name="changed">Gets the key and the new value, <see langword="null"/> when the entry is gone. Called by the thread that writes: it neither blocks nor throws.</param>
+    /// <param name="prefix">The key prefix; empty for all keys.</param>
+    /// <param name="changed">Receives the key and the new value, or <see langword="null"/> if the entry was removed or
+    /// expired. It runs on the store's thread and must not block or throw.</param>
     public static void Watch(this IDataStore store, string prefix, Action<string, string?> changed)
     {
         ArgumentNullException.ThrowIfNull(store);
@@ -81,11 +88,11 @@ public static class DataExtensions
 
     internal static byte[] KeyOf(string key) => Encoding.UTF8.GetBytes(key) is { Length: > 0 and <= DataLimits.MaxKeyBytes } bytes
         ? bytes
-        : throw new ArgumentException($"A key has 1-{DataLimits.MaxKeyBytes} bytes of UTF-8.", nameof(key));
+        : throw new ArgumentException($"A key must have 1-{DataLimits.MaxKeyBytes} bytes of UTF-8.", nameof(key));
 
     private static byte[] ValueOf(string value) => Encoding.UTF8.GetBytes(value) is { Length: <= DataLimits.MaxValueBytes } bytes
         ? bytes
-        : throw new ArgumentException($"A value has at most {DataLimits.MaxValueBytes} bytes of UTF-8.", nameof(value));
+        : throw new ArgumentException($"A value must have at most {DataLimits.MaxValueBytes} bytes of UTF-8.", nameof(value));
 
     internal static Task<DataOutcome> WriteAsync(IDataStore store, DataWrite write)
     {

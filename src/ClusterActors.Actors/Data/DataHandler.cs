@@ -4,10 +4,11 @@ using ClusterActors.Actors.Worker;
 namespace ClusterActors.Actors.Data;
 
 /// <summary>
-/// Serves the entries of this worker, and those it adopted, to clients (PROTOCOL.md section 8): handler <c>data</c>. Writes are handed to the store
-/// where they were read, all of one round at once; reads may wait for the disk and go to worker threads.
+/// The built-in handler <c>data</c>. It serves this worker's local store and any adopted stores to clients (PROTOCOL.md
+/// section 8).
 /// </summary>
-/// <param name="origins">Where the entries are.</param>
+/// <remarks>Writes are submitted from the event loop, one batch per round. Reads may block and run on worker threads.</remarks>
+/// <param name="origins">The stores to serve.</param>
 public sealed class DataHandler(IDataOrigins origins) : IBusinessHandler
 {
     private readonly ServedData _data = new(origins);
@@ -39,28 +40,24 @@ public sealed class DataHandler(IDataOrigins origins) : IBusinessHandler
     private static DataSession SessionOf(IClient client) => (DataSession)client.State!;
 }
 
-/// <summary>The data that clients of this worker can name, and who watches it. Safe to share.</summary>
-/// <param name="origins">Where the data is.</param>
+/// <summary>The stores that clients of this worker can address, and their watches. Thread-safe.</summary>
 internal sealed class ServedData(IDataOrigins origins)
 {
     private readonly WatchTable _own = new();
 
-    // By the store: data that is adopted once more has another one, which nobody watches yet.
+    // Keyed by store: an origin that is adopted again gets a new store without watches.
     private readonly ConditionalWeakTable<IDataStore, Lazy<WatchTable>> _adopted = [];
 
-    /// <summary>Begins to hear of changes of the worker's own data; called once, before the first client.</summary>
+    /// <summary>Subscribes to the local store. Called once, before the first client connects.</summary>
     public void Start() => origins.Own.Listen(_own);
 
-    /// <summary>Nothing more comes at once for the worker's own data.</summary>
+    /// <summary>Submits the queued writes to the local store as one batch.</summary>
     public void Submit() => origins.Own.Submit();
 
-    /// <summary>Where the entries are that a request means.</summary>
-    /// <param name="origin">Node id of the worker at which the data began; <see langword="null"/> for this worker's own.</param>
+    /// <summary>Returns the store of an origin, or the local store for <see langword="null"/>.</summary>
     public IDataStore StoreOf(string? origin) => origin is null ? origins.Own : origins.Find(origin);
 
-    /// <summary>Who watches the entries of a store.</summary>
-    /// <param name="store">From <see cref="StoreOf"/>.</param>
-    /// <param name="origin">By which name.</param>
+    /// <summary>Returns the watches of a store from <see cref="StoreOf"/>.</summary>
     public WatchTable WatchesOf(IDataStore store, string? origin) => store == origins.Own
         ? _own
         : _adopted.GetValue(store, adopted => new Lazy<WatchTable>(() => Watch(adopted, origin))).Value;

@@ -5,15 +5,14 @@ using ClusterActors.Protocol.Data;
 namespace ClusterActors.Actors.Data;
 
 /// <summary>
-/// One client of handler <c>data</c>. Its requests take effect in their order: writes are handed to the store one behind the other without
-/// waiting, everything else waits until all writes before it are told, and may then block. Replies come in the order of the requests.
+/// One client of the <c>data</c> handler. Requests take effect and are answered in order. Writes are pipelined. Any other
+/// request waits for all earlier writes to complete, and may then block.
 /// </summary>
 internal sealed class DataSession(IClient client, ServedData data)
 {
     private readonly List<PendingWrite> _pending = [];
     private readonly Dictionary<WatchTable, ClientWatches> _watches = [];
 
-    /// <summary>Takes a message of the client.</summary>
     public void Handle(in ClientMessage message)
     {
         using var request = DataRequest.Read(message.Kind == MessageKind.Binary, message.Payload);
@@ -25,7 +24,7 @@ internal sealed class DataSession(IClient client, ServedData data)
             Answer(request, message.Kind);
     }
 
-    /// <summary>All writes are told: answers them.</summary>
+    /// <summary>Sends the replies once all pending writes have completed.</summary>
     public void AnswerSettled()
     {
         foreach (var write in _pending)
@@ -38,7 +37,7 @@ internal sealed class DataSession(IClient client, ServedData data)
         _pending.Clear();
     }
 
-    /// <summary>The client is gone. Writes of its that are not told yet may still be done.</summary>
+    /// <summary>Removes the watches of a disconnected client. Its pending writes may still be committed.</summary>
     public void End()
     {
         foreach (var watches in _watches.Values)
@@ -47,7 +46,7 @@ internal sealed class DataSession(IClient client, ServedData data)
 
     private void Write(in DataRequest request, MessageKind kind)
     {
-        // One array for both: they live equally long.
+        // Key and value have the same lifetime, so they share one array.
         var memory = new byte[request.Key.Length + request.Value.Length];
         request.Key.CopyTo(memory);
         request.Value.CopyTo(memory.AsSpan(request.Key.Length));
@@ -61,13 +60,13 @@ internal sealed class DataSession(IClient client, ServedData data)
         _pending.Add(pending);
         try
         {
-            // Only the worker's own data is told of the end of a round.
+            // Only the local store gets a Submit at the end of a round.
             data.StoreOf(request.Origin).Write(write, pending, more: !client.MayBlock && request.Origin is null);
         }
         catch
         {
-            // The client is closed for it, but not before what it is owed: this will not come any more.
-            pending.Told(DataOutcome.Refused(DataRefusal.Timeout("the store failed; whether the write was done is not known")));
+            // The exception closes the client, but only after its deferred replies. The store will not complete this one.
+            pending.Told(DataOutcome.Refused(DataRefusal.Timeout("the store failed; the outcome of the write is unknown")));
             throw;
         }
     }
@@ -142,10 +141,10 @@ internal sealed class DataSession(IClient client, ServedData data)
         else
         {
             DataReplyWriter.WriteFailed(
-                reply, request.Mark, DataCode.TooMany, $"this client has {ClientWatches.Most} watches, the most it may have; end one, or watch a prefix instead of many keys");
+                reply, request.Mark, DataCode.TooMany, $"this client has {ClientWatches.Most} watches, which is the maximum; remove one, or watch a prefix instead of many keys");
         }
 
-        // The data may have gone in between, and its watchers been closed before this one was there.
+        // The store may have moved meanwhile, and closed its watchers before this one was added.
         if (store.ReadRefusal is { Code: DataCode.NotOwner } gone)
             client.Close(gone.Msg);
     }
@@ -161,32 +160,30 @@ internal sealed class DataSession(IClient client, ServedData data)
     }
 }
 
-/// <summary>A write of a client that the store has, or its outcome. The client is read on when all of its writes are told.</summary>
-/// <param name="owed">The answer that is owed for it.</param>
-/// <param name="kind">How the request came, and its reply goes.</param>
-/// <param name="seq">Its mark, if it has one.</param>
+/// <summary>A client's pending write and its outcome. The client is read again when all its writes have completed.</summary>
+/// <param name="owed">The deferred reply.</param>
+/// <param name="kind">The message kind of the request and its reply.</param>
+/// <param name="seq">The request's mark, if any.</param>
 internal sealed class PendingWrite(IDeferral owed, MessageKind kind, byte[]? seq) : IDataWaiter
 {
-    /// <summary>What is said where an entry is missing.</summary>
     public const string NoEntry = "there is no entry of this key";
 
     private DataOutcome _outcome;
     private int _told;
 
-    /// <summary>How the request came, and its reply goes.</summary>
     public MessageKind Kind { get; } = kind;
 
     /// <inheritdoc/>
     public void Told(in DataOutcome outcome)
     {
-        // Only the first counts: the answer is owed once, and the client may be at its next messages by now.
+        // Only the first outcome counts: there is one reply, and the client may have moved on to its next messages.
         if (Interlocked.Exchange(ref _told, 1) == 1)
             return;
         _outcome = outcome;
         owed.Done();
     }
 
-    /// <summary>Writes the reply; called when the write is told.</summary>
+    /// <summary>Writes the reply. Call it after the write has completed.</summary>
     public void WriteReply(IBufferWriter<byte> writer)
     {
         var mark = DataMark.Of(seq);
@@ -208,10 +205,10 @@ internal sealed class PendingWrite(IDeferral owed, MessageKind kind, byte[]? seq
     }
 }
 
-/// <summary>Where replies are put together: one buffer for each thread, used for one reply at a time.</summary>
+/// <summary>A per-thread buffer for building one reply at a time.</summary>
 internal static class ReplyBuffer
 {
-    // What is larger was for a large value, and is not kept for the many small ones.
+    // A buffer that grew for a large value is not reused.
     private const int MostKept = 64 * 1024;
 
     [ThreadStatic]

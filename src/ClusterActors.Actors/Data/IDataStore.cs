@@ -1,69 +1,73 @@
 namespace ClusterActors.Actors.Data;
 
-/// <summary>
-/// The entries of this worker, as business code sees them: keys of 1-1,024 bytes of UTF-8 and values of up to 1 MiB. Every member
-/// may be used on any thread. Reads see committed entries only, and only while this worker may serve them.
-/// </summary>
+/// <summary>A worker's local key-value store. Keys have 1-1,024 bytes of UTF-8, and values up to 1 MiB.</summary>
+/// <remarks>
+/// Each worker has its own store. A client that connects to another worker sees other entries, because replicas serve only
+/// for failover. All members are thread-safe, and reads see only committed entries. Most handlers use the methods of
+/// <see cref="AsyncDataExtensions"/> and <see cref="DataExtensions"/>.
+/// </remarks>
 public interface IDataStore
 {
-    /// <summary>Why reads are not served at this moment; <see langword="null"/> while they are.</summary>
+    /// <summary>Why reads are currently refused; <see langword="null"/> while they are served.</summary>
     DataRefusal? ReadRefusal { get; }
 
-    /// <summary>Reads an entry. May wait for the disk, so not to be called on a loop.</summary>
-    /// <returns>Neither entry nor refusal when there is no such entry, or it has expired.</returns>
+    /// <summary>Reads an entry. May block on the disk, so do not call it on an event loop.</summary>
+    /// <returns>The entry or a refusal. Both are <see langword="null"/> if the key does not exist or has expired.</returns>
     DataRead Get(ReadOnlySpan<byte> key);
 
-    /// <summary>Lists keys in the order of their bytes. May wait for the disk, so not to be called on a loop.</summary>
+    /// <summary>Lists keys in byte order. May block on the disk, so do not call it on an event loop.</summary>
     DataListing List(in DataRange range);
 
     /// <summary>
-    /// Hands over a write. Returns at once: what is written is not read before the waiter is told. Writes that one thread hands
-    /// over take effect in their order; conditions are judged behind all writes before them, the unacknowledged ones included.
+    /// Queues a write and returns immediately. Reads do not see the write until it is committed. Writes from one thread take
+    /// effect in order. A condition is evaluated after all earlier writes, including unacknowledged ones.
     /// </summary>
-    /// <param name="write">What to write; its memory belongs to the store from now on, and nobody changes it any more.</param>
-    /// <param name="waiter">Is told the outcome exactly once, from any thread, maybe within this call.</param>
-    /// <param name="more">Whether the caller has more, and calls <see cref="Submit"/> behind the last: the store may let it lie until then.</param>
+    /// <param name="write">The write. The store keeps its memory, so do not modify it afterwards.</param>
+    /// <param name="waiter">Receives the outcome exactly once, on any thread, possibly before this call returns.</param>
+    /// <param name="more">True if more writes follow. The store may then hold the write until you call
+    /// <see cref="Submit"/>.</param>
     void Write(DataWrite write, IDataWaiter waiter, bool more = false);
 
-    /// <summary>Nothing more comes at once: the store takes what was handed over. Costs next to nothing when that was nothing.</summary>
+    /// <summary>Submits the queued writes as one batch. Cheap if none are queued.</summary>
     void Submit();
 
-    /// <summary>Tells of every change from now on, for as long as the node runs.</summary>
+    /// <summary>Registers a listener for every later change, until the node stops.</summary>
     void Listen(IDataListener listener);
 }
 
-/// <summary>Hears of the changes of a store. Called by one thread at a time, which it must not hold up; it does not throw.</summary>
+/// <summary>Receives the changes of a store, on one thread at a time. Implementations must not block or throw.</summary>
 public interface IDataListener
 {
-    /// <summary>An entry has changed: told once it is committed and can be read, in the order of the versions.</summary>
+    /// <summary>Called when a change is committed and readable, in version order.</summary>
     void Changed(in DataChange change);
 
-    /// <summary>This worker does not own the data any more: no change is told until it owns it again. Reads are refused by now.</summary>
-    /// <param name="why">In words, for clients.</param>
+    /// <summary>
+    /// Called when this worker is no longer the store's primary. Reads are already refused, and no changes arrive until it
+    /// becomes the primary again.
+    /// </summary>
+    /// <param name="why">A human-readable reason that can be sent to clients.</param>
     void Ended(string why);
 }
 
-/// <summary>The data that a worker serves: its own, and that of workers which are gone and whose data it adopted.</summary>
+/// <summary>The stores that a worker serves: its own local store, and those it adopted from other workers.</summary>
 public interface IDataOrigins
 {
-    /// <summary>The worker's own data.</summary>
+    /// <summary>This worker's local store.</summary>
     IDataStore Own { get; }
 
-    /// <summary>The data that began at a worker: this one or another.</summary>
-    /// <param name="origin">Node id of the worker at which it began.</param>
-    /// <returns>
-    /// Where this worker does not own it, a store that refuses everything with <see cref="Protocol.Data.DataCode.NotOwner"/> and says who does, as far as
-    /// that is known here.
-    /// </returns>
+    /// <summary>Returns a store by name. It does not reach stores that other workers serve.</summary>
+    /// <param name="origin">The store's name, which is the node id of the worker that created it.</param>
+    /// <returns>The store. If this worker is not its primary, it refuses every request with
+    /// <see cref="Protocol.Data.DataCode.NotOwner"/> and names the primary, if known.</returns>
     IDataStore Find(string origin);
 }
 
-/// <summary>Whoever waits for the outcome of a write.</summary>
+/// <summary>Receives the outcome of a write.</summary>
 public interface IDataWaiter
 {
     /// <summary>
-    /// The write is done or refused. Called exactly once, on any thread, which it must not hold up; it does not throw. Whatever
-    /// the outcome rests on is committed by then: a conflict with a write that could still get lost is not told.
+    /// Called exactly once, on any thread, when the write has completed or was refused. Must not block or throw. An outcome
+    /// depends only on committed writes: a conflict with a write that could still be lost is not reported.
     /// </summary>
     void Told(in DataOutcome outcome);
 }

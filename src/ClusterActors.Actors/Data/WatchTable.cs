@@ -7,10 +7,11 @@ using ClusterActors.Protocol.Data;
 namespace ClusterActors.Actors.Data;
 
 /// <summary>
-/// Who watches what. Worker threads add and remove; the store's thread looks up every change. A change for nobody costs one look at a
-/// number, any other at most one look-up for each length of prefix that somebody watches.
+/// Maps keys and prefixes to the clients that watch them. Worker threads add and remove watches, and the store's thread
+/// looks up each change. That costs one counter read if there are no watches, and otherwise one lookup per watched prefix
+/// length.
 /// </summary>
-/// <param name="origin">Whose data it is, where that is not the worker's own: pushes say so.</param>
+/// <param name="origin">The origin to name in pushes; null for the local store.</param>
 internal sealed class WatchTable(string? origin = null) : IDataListener
 {
     private const byte KeyMark = (byte)'=';
@@ -18,7 +19,7 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
 
     private readonly ConcurrentDictionary<byte[], ImmutableDictionary<IClient, MessageKind>> _watchers = new(BytesComparer.Instance);
 
-    // Watches of a prefix of each length, so that no length is looked up in vain.
+    // Number of watches per prefix length, so that unused lengths are skipped.
     private readonly int[] _prefixes = new int[DataLimits.MaxKeyBytes + 1];
     private readonly List<ImmutableDictionary<IClient, MessageKind>> _found = [];
     private readonly HashSet<IClient> _told = [];
@@ -27,19 +28,19 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
     /// <summary>Watches of all clients.</summary>
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>The name by which a key or a prefix is kept.</summary>
+    /// <summary>Returns the dictionary key for a watched key or prefix.</summary>
     public static byte[] NameOf(ReadOnlySpan<byte> name, bool isPrefix) => [isPrefix ? PrefixMark : KeyMark, .. name];
 
-    /// <summary>Adds a watch: whoever added it is told of every change that is told after the return.</summary>
+    /// <summary>Adds a watch. The client receives every change that is reported after this call returns.</summary>
     /// <param name="name">From <see cref="NameOf"/>.</param>
-    /// <param name="client">Who watches.</param>
-    /// <param name="kind">How pushes are to come.</param>
-    /// <param name="isNew">Whether the client does not watch that yet.</param>
+    /// <param name="client">The watching client.</param>
+    /// <param name="kind">The message kind of pushes.</param>
+    /// <param name="isNew">False if the client already has this watch.</param>
     public void Add(byte[] name, IClient client, MessageKind kind, bool isNew)
     {
         if (isNew)
         {
-            // Before it can be found: a watch that is there and not counted would be missed.
+            // Count first: lookups would miss a watch that exists but is not counted.
             if (name[0] == PrefixMark)
                 Interlocked.Increment(ref _prefixes[name.Length - 1]);
             Interlocked.Increment(ref _count);
@@ -110,7 +111,7 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
         {
             foreach (var (client, kind) in watchers)
             {
-                // Once, even when several of its watches are meant.
+                // Push once, even if several watches of the client match.
                 if (_found.Count > 1 && !_told.Add(client))
                     continue;
                 if (kind == MessageKind.Text && fits)
@@ -129,19 +130,15 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
     }
 }
 
-/// <summary>What one client watches. Used within the calls of the handler for that client only.</summary>
+/// <summary>The watches of one client. Used only within the handler's calls for that client.</summary>
 internal sealed class ClientWatches(IClient client, WatchTable table)
 {
-    /// <summary>Most watches of one client.</summary>
     public const int Most = 100;
 
     private HashSet<byte[]>? _names;
 
-    /// <summary>Begins to watch. A watch that is there already stays, and its pushes come in the kind of the newer request.</summary>
-    /// <param name="name">A key, or what keys begin with.</param>
-    /// <param name="isPrefix">Which of the two.</param>
-    /// <param name="kind">How pushes are to come.</param>
-    /// <returns>False when the client has as many watches as it may have.</returns>
+    /// <summary>Adds a watch on a key or prefix. For an existing watch, only the message kind of its pushes changes.</summary>
+    /// <returns>False if the client has reached the limit.</returns>
     public bool TryAdd(ReadOnlySpan<byte> name, bool isPrefix, MessageKind kind)
     {
         _names ??= new HashSet<byte[]>(BytesComparer.Instance);
@@ -152,7 +149,6 @@ internal sealed class ClientWatches(IClient client, WatchTable table)
         return true;
     }
 
-    /// <summary>Ends a watch, if there is one.</summary>
     public void Remove(ReadOnlySpan<byte> name, bool isPrefix)
     {
         var watched = WatchTable.NameOf(name, isPrefix);
@@ -160,7 +156,6 @@ internal sealed class ClientWatches(IClient client, WatchTable table)
             table.Remove(watched, client);
     }
 
-    /// <summary>Ends all watches.</summary>
     public void RemoveAll()
     {
         foreach (var watched in _names ?? [])
@@ -169,10 +164,9 @@ internal sealed class ClientWatches(IClient client, WatchTable table)
     }
 }
 
-/// <summary>Compares arrays by their bytes, and finds them by spans.</summary>
+/// <summary>Compares byte arrays by content, and supports lookup by span.</summary>
 internal sealed class BytesComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
-    /// <summary>The only one.</summary>
     public static BytesComparer Instance { get; } = new();
 
     public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);

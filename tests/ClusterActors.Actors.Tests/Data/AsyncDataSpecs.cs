@@ -64,6 +64,6 @@ public sealed class AsyncDataSpecs : IAsyncLifetime
 
         Assert.Equal("40", await Data.GetTextAsync("count"));
         await Data.PutAsync("text", "a");
-        Assert.Contains("text is no whole number", (await Assert.ThrowsAsync<InvalidOperationException>(() => Data.AddAsync("text"))).Message, StringComparison.Ordinal);
+        Assert.Contains("text because its value is not an integer", (await Assert.ThrowsAsync<InvalidOperationException>(() => Data.AddAsync("text"))).Message, StringComparison.Ordinal);
     }
 }
