@@ -91,18 +91,18 @@ public sealed class BallotFileSpecs : IDisposable
         var text = Encoding.UTF8.GetString(BallotJson.Write(BallotExamples.Ballot));
         Put(Encoding.UTF8.GetBytes(text.Replace("\"promised\": 12", "\"promised\": 11", StringComparison.Ordinal)));
 
-        Assert.Contains("its sha256 does not belong to what it says", Damage(), StringComparison.Ordinal);
+        Assert.Contains("its sha256 does not match its content", Damage(), StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("", "it is no JSON: line 1, byte 1")]
-    [InlineData("[]", "it is no JSON object")]
+    [InlineData("", "invalid JSON: line 1, byte 1")]
+    [InlineData("[]", "it is not a JSON object")]
     [InlineData("{}", "format is missing")]
     [InlineData("{\"format\":\"1\"}", "format must be a Number")]
-    [InlineData("{\"format\":2}", "its format is 2, which this version does not know; it knows 1")]
+    [InlineData("{\"format\":2}", "its format is 2, but this version supports 1")]
     [InlineData("{\"format\":1}", "promised is missing")]
     [InlineData("{\"format\":1,\"promised\":1,\"votedFor\":3}", "node is missing")]
-    [InlineData("{\"format\":1,\"promised\":1,\"votedFor\":{\"node\":\"\\ud800\"}}", "it holds a text that is not UTF-8")]
+    [InlineData("{\"format\":1,\"promised\":1,\"votedFor\":{\"node\":\"\\ud800\"}}", "it contains a string that is not UTF-8")]
     public void What_is_no_ballot_is_damage_that_is_named(string text, string reason)
     {
         Put(Encoding.UTF8.GetBytes(text));
@@ -139,7 +139,7 @@ public sealed class BallotFileSpecs : IDisposable
             json.WriteNumber("later", 1);
         }));
 
-        Assert.Contains("does not belong", Damage(), StringComparison.Ordinal);
+        Assert.Contains("does not match", Damage(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class BallotFileSpecs : IDisposable
     {
         Put(new byte[70_000]);
 
-        Assert.Equal("it has 70000 bytes; allowed are 65536", Damage());
+        Assert.Equal("it has 70000 bytes; the maximum is 65536", Damage());
     }
 
     [Fact]

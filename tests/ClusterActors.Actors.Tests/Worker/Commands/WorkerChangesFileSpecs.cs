@@ -66,7 +66,7 @@ public sealed class WorkerChangesFileSpecs : IDisposable
         Directory.CreateDirectory(Path.GetDirectoryName(_file.FilePath)!);
         File.WriteAllText(_file.FilePath, new string(' ', 70_000));
 
-        Assert.Contains("it has 70000 bytes; allowed are 65536", Assert.Throws<StartupException>(Load).Message, StringComparison.Ordinal);
+        Assert.Contains("it has 70000 bytes; the maximum is 65536", Assert.Throws<StartupException>(Load).Message, StringComparison.Ordinal);
     }
 
     [Fact]

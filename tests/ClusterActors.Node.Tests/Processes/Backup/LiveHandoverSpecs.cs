@@ -54,8 +54,8 @@ public sealed class LiveHandoverSpecs
             await next.FinishAsync();
         }
 
-        Assert.DoesNotContain($"The data of {owner.Node} is on this disk alone", heir.Output, StringComparison.Ordinal);
-        Assert.All(fleet.Workers, worker => Assert.DoesNotContain("has taken all entries", worker.Output, StringComparison.Ordinal));
+        Assert.DoesNotContain($"The data of {owner.Node} is only on this disk", heir.Output, StringComparison.Ordinal);
+        Assert.All(fleet.Workers, worker => Assert.DoesNotContain("has loaded a snapshot", worker.Output, StringComparison.Ordinal));
         Assert.Equal(OriginState.Serving, (await fleet.ViewAsync(owner, owner))?.State);
 
         // The seeded replica must hold every acknowledged write.
