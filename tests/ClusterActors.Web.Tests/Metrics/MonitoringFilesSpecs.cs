@@ -6,7 +6,7 @@ using ClusterActors.Web.Tests.Harness;
 
 namespace ClusterActors.Web.Tests.Metrics;
 
-/// <summary>The manual knows every metric of a node, and the files for Prometheus and Grafana use none that is not there.</summary>
+/// <summary>The manual lists every metric and alert, and the Prometheus and Grafana files use only metrics that exist.</summary>
 public sealed partial class MonitoringFilesSpecs
 {
     private static readonly string[] PartsOfHistograms = ["_bucket", "_sum", "_count"];
@@ -30,8 +30,9 @@ public sealed partial class MonitoringFilesSpecs
         };
         listener.Start();
 
-        var explained = Explained().Matches(await ReadAsync("docs/monitoring.md")).Select(row => row.Groups["name"].Value);
-        Assert.Equal(instruments.Select(instrument => instrument.Name).Order(StringComparer.Ordinal), explained.Order(StringComparer.Ordinal));
+        var explained = Explained().Matches(await ReadAsync("docs/reference/metrics.md")).Select(row => $"{row.Groups["name"]}: {row.Groups["type"]}");
+        var published = instruments.Select(instrument => $"{instrument.Name}: {PrometheusType(instrument)}{(UnitOf(instrument) is { } unit ? ", " + unit : "")}");
+        Assert.Equal(published.Order(StringComparer.Ordinal), explained.Order(StringComparer.Ordinal));
 
         var names = instruments.SelectMany(PrometheusNames).ToHashSet(StringComparer.Ordinal);
         var scraped = await node.Client.GetStringAsync(new Uri("/metrics", UriKind.Relative));
@@ -47,18 +48,30 @@ public sealed partial class MonitoringFilesSpecs
     [Fact]
     public async Task Every_alert_is_explained()
     {
-        var manual = await ReadAsync("docs/monitoring.md");
+        var manual = await ReadAsync("docs/operate/monitor.md");
 
         Assert.All(Alerts().Matches(await ReadAsync("monitoring/alerts.yml")), alert => Assert.Contains($"`{alert.Groups["name"].Value}`", manual, StringComparison.Ordinal));
     }
 
     private static IEnumerable<string> PrometheusNames(Instrument instrument)
     {
-        var kind = instrument.GetType().Name;
-        var name = instrument.Name.Replace('.', '_') + instrument.Unit switch { "s" => "_seconds", "By" => "_bytes", _ => "" };
-        return kind.StartsWith("Histogram", StringComparison.Ordinal) ? PartsOfHistograms.Select(part => name + part)
-            : [kind.StartsWith("ObservableCounter", StringComparison.Ordinal) ? name + "_total" : name];
+        var name = instrument.Name.Replace('.', '_') + (UnitOf(instrument) is { } unit ? "_" + unit : "");
+        return PrometheusType(instrument) switch
+        {
+            "histogram" => PartsOfHistograms.Select(part => name + part),
+            "counter" => [name + "_total"],
+            _ => [name],
+        };
     }
+
+    private static string PrometheusType(Instrument instrument) => instrument.GetType().Name.Split('`')[0] switch
+    {
+        "Histogram" => "histogram",
+        "Counter" or "ObservableCounter" => "counter",
+        _ => "gauge",
+    };
+
+    private static string? UnitOf(Instrument instrument) => instrument.Unit switch { "s" => "seconds", "By" => "bytes", _ => null };
 
     private static Task<string> ReadAsync(string file) => File.ReadAllTextAsync(Path.Combine(Root, file));
 
@@ -70,7 +83,7 @@ public sealed partial class MonitoringFilesSpecs
         return directory;
     }
 
-    [GeneratedRegex(@"^\| `(?<name>clusteractors\.[a-z_.]+)` \|", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\| `(?<name>clusteractors\.[a-z_.]+)` \| (?<type>[^|]+) \|", RegexOptions.Multiline)]
     private static partial Regex Explained();
 
     [GeneratedRegex(@"^clusteractors_[a-z_]+", RegexOptions.Multiline)]
