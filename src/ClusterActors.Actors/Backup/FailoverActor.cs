@@ -36,6 +36,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private ReplicaId _from;
     private IncomingStore? _incoming;
     private long _entries;
+    private TimeSpan _askedAt;
 
     public FailoverActor(PrimaryPlan plan, FailoverState state, ImmutableDictionary<string, BackupPeer> peers)
     {
@@ -74,6 +75,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         {
             case Tick:
                 Give(FailoverInput.Tick.Instance);
+                CheckFetchTimeout();
                 foreach (var (node, line) in _lines)
                     Dial(node, line);
                 break;
@@ -154,7 +156,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             case FailoverEffect.Own own:
                 var fetched = _incoming;
                 _incoming = null;
-                End(new FailoverEvents.Taken(own.Ownership, own.Source, fetched, own.MayLack));
+                End(new FailoverEvents.Taken(own.Ownership, own.Source, fetched, own.MayLack, FailoverRules.Holders(_state)));
                 break;
             case FailoverEffect.GiveUp given:
                 End(new FailoverEvents.GivenUp(given.Reason, given.Owner));
@@ -223,7 +225,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 
     private void Prepare(ReplicaId from)
     {
-        _from = from;
+        (_from, _askedAt) = (from, Now);
         var line = _lines[from.Node] = new ReplicaConnection();
         Dial(from.Node, line);
         if (!line.IsDialing)
@@ -253,7 +255,21 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 
     private void FetchLog(LogPoint last) => Ask(new BackupMessage.FetchLog(last.Sequence, FetchBytes));
 
-    private void Ask(BackupMessage question) => _lines[_from.Node].Link.Tell(new PeerLinkCommands.Send(question));
+    private void Ask(BackupMessage question)
+    {
+        _askedAt = Now;
+        _lines[_from.Node].Link.Tell(new PeerLinkCommands.Send(question));
+    }
+
+    /// <summary>A worker with a stalled disk keeps its link open and never replies.</summary>
+    private void CheckFetchTimeout()
+    {
+        var timeout = _state.Phase == FailoverPhase.Preparing ? _plan.Rules.PrepareTimeout : _plan.Rules.FetchTimeout;
+        if (_state.Phase is not (FailoverPhase.Preparing or FailoverPhase.Fetching) || Now < _askedAt + timeout)
+            return;
+        _log.Warning("{Node} has not sent data of {Origin} for {Seconds} s. The takeover continues without that reply", _from.Node, _plan.Origin, timeout.TotalSeconds);
+        Reject($"{_from.Node} does not reply");
+    }
 
     private void HandleFetched(BackupMessage.Fetched fetched)
     {
@@ -313,7 +329,9 @@ internal static class FailoverEvents
     /// <param name="Source">Where the data comes from.</param>
     /// <param name="Fetched">What was fetched, to be completed by the receiver; null when nothing was.</param>
     /// <param name="MayLack">Whether something that was acknowledged may not be in it.</param>
-    public sealed record Taken(long Ownership, FailoverSource Source, IncomingStore? Fetched, bool MayLack) : INoSerializationVerificationNeeded;
+    /// <param name="Holders">Workers that already have the data, best first.</param>
+    public sealed record Taken(long Ownership, FailoverSource Source, IncomingStore? Fetched, bool MayLack, ImmutableArray<string> Holders)
+        : INoSerializationVerificationNeeded;
 
     /// <summary>It cannot be taken over.</summary>
     /// <param name="Reason">Why, and what would help, in words.</param>

@@ -26,7 +26,7 @@ public static class ConfigurationLoader
     {
         ArgumentNullException.ThrowIfNull(configuration);
         var reference = Reference();
-        var section = HostSettings.ToSection(configuration.GetSection(KnownKeys.Root), (HoconSection)reference.Members[KnownKeys.Root]);
+        var section = HostSettings.ToSection(configuration, KnownKeys.Root, (HoconSection)reference.Members[KnownKeys.Root]);
         var written = Reading(() => HoconResolver.Resolve(reference.With([KnownKeys.Root], section), Environment.GetEnvironmentVariable));
         return Read(written, reference, MachineNames.Own, new SettingsJournal(), new HashSet<string>());
     }
