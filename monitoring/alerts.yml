@@ -1,4 +1,5 @@
-# Alert rules for Prometheus; docs/monitoring.md says what to do about each. severity: page, somebody has to look now; ticket, during the day.
+# Alert rules for Prometheus. docs/operate/monitor.md lists what to do for each alert.
+# The severity "page" needs immediate attention. The severity "ticket" can wait for working hours.
 
 groups:
   - name: cluster-actors
@@ -9,47 +10,47 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: "Prometheus has not reached the http port of this node for a minute. The node has ended, or its machine or the network between them is down."
+          summary: "{{ $labels.instance }} is down"
+          description: "Prometheus has not reached this node's HTTP port for one minute. The node has stopped, or its machine or the network is down."
 
       - alert: ClusterActorsNoAuthority
         expr: sum by (job) (clusteractors_authority_held) == 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "Nobody holds management authority in {{ $labels.job }}"
-          description: "New clients get no worker and commands are refused; clients that are connected are served on. Most voters must run and reach each other."
+          summary: "{{ $labels.job }} has no leader"
+          description: "New clients are not allocated, and commands are refused. Connected clients are still served. A majority of the voters must be running and able to reach each other."
 
       - alert: ClusterActorsServerLost
         expr: sum by (job, clusteractors_state) (clusteractors_fleet_server_count{clusteractors_state=~"late|unreachable"} and on (job, instance) clusteractors_authority_held == 1) > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $value }} servers of {{ $labels.job }} are {{ $labels.clusteractors_state }}"
-          description: "The manager that holds authority does not hear from them. The command status names them."
+          summary: "{{ $value }} nodes of {{ $labels.job }} are {{ $labels.clusteractors_state }}"
+          description: "The leader receives no reports from these nodes. Run 'clusteractors status' to list them."
 
       - alert: ClusterActorsFleetAlmostFull
         expr: sum by (job) (clusteractors_fleet_client_count / clusteractors_fleet_client_limit and on (job, instance) clusteractors_authority_held == 1) > 0.9
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.job }} has {{ $value | humanizePercentage }} of the clients that it takes"
-          description: "Start another worker, or raise worker.maxClientCount where processors and memory allow it."
+          summary: "{{ $labels.job }} is at {{ $value | humanizePercentage }} of its client capacity"
+          description: "Start another worker, or raise worker.maxClientCount if CPU and memory allow it."
 
       - alert: ClusterActorsNoRoom
         expr: sum by (job) (increase(clusteractors_manager_allocations_total{clusteractors_result="no_capacity"}[5m])) > 0
         labels: { severity: page }
         annotations:
-          summary: "Clients of {{ $labels.job }} get no worker"
-          description: "No worker has had room for them within the last 5 minutes. allocate --explain says why of each."
+          summary: "{{ $labels.job }} cannot allocate clients"
+          description: "In the last 5 minutes, a client was refused because no worker had capacity. Run 'clusteractors allocate --explain' to see the reason for each worker."
 
       - alert: ClusterActorsWorkersNotReached
         expr: sum by (job) (rate(clusteractors_manager_unclaimed_leases_total[10m])) / sum by (job) (rate(clusteractors_manager_allocations_total{clusteractors_result="granted"}[10m])) > 0.2
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the clients of {{ $labels.job }} do not come to the worker they were given"
-          description: "A firewall may be in the way, or an address that clients cannot use (host, publicAddress). The command status names workers that no client reaches."
+          summary: "{{ $value | humanizePercentage }} of the clients of {{ $labels.job }} do not connect to their allocated worker"
+          description: "Check the firewall, and that clients can use the workers' host or publicAddress. 'clusteractors status' marks the workers that no client reaches."
 
       - alert: ClusterActorsClientsRefused
         expr: sum by (job, instance, service_instance_id, clusteractors_reason) (rate(clusteractors_client_refused_connections_total{clusteractors_reason=~"full|limit"}[5m])) > 0
@@ -57,55 +58,55 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "{{ $labels.service_instance_id }} refuses clients: {{ $labels.clusteractors_reason }}"
-          description: "full: worker.maxClientCount are connected. limit: more come from one address, or in a second, than worker.limits allows."
+          description: "full: the worker has reached worker.maxClientCount. limit: connections per address or per second exceed worker.limits."
 
       - alert: ClusterActorsDraining
         expr: clusteractors_worker_draining == 1
         for: 1h
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.service_instance_id }} has taken no new clients for an hour"
-          description: "It is draining, or its disk takes no writes. undrain has clients sent there again."
+          summary: "{{ $labels.service_instance_id }} has received no new clients for an hour"
+          description: "The worker is draining, or its disk rejects writes. Run 'clusteractors undrain NODE' to end a drain."
 
       - alert: ClusterActorsHandlerFails
         expr: sum by (job, instance, service_instance_id, error_type) (rate(clusteractors_handler_failures_total[5m])) > 0
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "Business code of {{ $labels.service_instance_id }} throws {{ $labels.error_type }}"
-          description: "Each time a client is closed. The log of the node has the place in the code."
+          summary: "The handler on {{ $labels.service_instance_id }} throws {{ $labels.error_type }}"
+          description: "Each exception closes a client's connection. The node's log has the stack trace."
 
       - alert: ClusterActorsHandlerSlow
         expr: histogram_quantile(0.99, sum by (job, instance, service_instance_id, le) (rate(clusteractors_handler_time_in_queue_seconds_bucket[5m]))) > 1
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "Messages of clients wait {{ $value | humanizeDuration }} for a worker thread of {{ $labels.service_instance_id }}"
-          description: "Business code blocks for long. add-workers gives it more threads at once."
+          summary: "Messages wait {{ $value | humanizeDuration }} for a worker thread on {{ $labels.service_instance_id }}"
+          description: "The handler blocks for too long. Run 'clusteractors command NODE add-workers 2' to add threads immediately."
 
       - alert: ClusterActorsDataNotServed
         expr: sum by (job, instance, service_instance_id, clusteractors_state) (clusteractors_data_origin_count{clusteractors_state=~"restoring|waiting|broken"}) > 0
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: "Data of {{ $labels.service_instance_id }} is {{ $labels.clusteractors_state }}"
-          description: "Clients cannot write it, and may not be able to read it. backup says why."
+          summary: "A store on {{ $labels.service_instance_id }} is {{ $labels.clusteractors_state }}"
+          description: "Clients cannot write to the store, and may be unable to read it. Run 'clusteractors backup status' to see the reason."
 
       - alert: ClusterActorsCopiesMissing
         expr: sum by (job, instance, service_instance_id) (clusteractors_data_replica_count{clusteractors_state="in_sync"}) < sum by (job, instance, service_instance_id) (clusteractors_data_replica_desired)
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "Data of {{ $labels.service_instance_id }} has {{ $value }} copies, fewer than are wanted"
-          description: "Another loss may cost data or stop writes. backup says which worker lacks what."
+          summary: "{{ $labels.service_instance_id }} has only {{ $value }} in-sync replicas"
+          description: "Another failure could lose data or stop writes. Run 'clusteractors backup status' to see which replicas are behind."
 
       - alert: ClusterActorsDiskAlmostFull
         expr: clusteractors_data_filesystem_available_bytes < 2e9
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: "{{ $value | humanize1024 }}B are free on the disk of {{ $labels.service_instance_id }}"
-          description: "Below store.reserve (256 MiB) it accepts only removals and gets no new clients."
+          summary: "{{ $value | humanize1024 }}B are free on the data disk of {{ $labels.service_instance_id }}"
+          description: "Below store.reserve (256 MiB by default), the worker rejects puts and receives no new clients."
 
       - alert: ClusterActorsDiskStalled
         expr: clusteractors_data_disk_stalled == 1
@@ -113,19 +114,19 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "The data disk of {{ $labels.service_instance_id }} does not respond"
-          description: "The worker gets no new clients, and its data is unavailable. It recovers when the disk does. backup adopt moves the data to another worker."
+          description: "The worker receives no new clients, and its data is unavailable. It recovers when the disk does. 'clusteractors backup adopt' moves the data to another worker."
 
       - alert: ClusterActorsCertificateEnds
         expr: clusteractors_certificate_time_left_seconds < 14 * 86400
         labels: { severity: ticket }
         annotations:
-          summary: "A certificate of {{ $labels.service_instance_id }} ends in {{ $value | humanizeDuration }}"
-          description: "Put a new one into its file; the node takes it within some seconds. Clients refuse to connect when it has ended."
+          summary: "A certificate of {{ $labels.service_instance_id }} expires in {{ $value | humanizeDuration }}"
+          description: "Replace the certificate file. The node loads it within seconds. Clients refuse to connect after the certificate has expired."
 
       - alert: ClusterActorsClientsTooSlow
         expr: clusteractors_output_usage_bytes / clusteractors_output_limit_bytes > 0.8
         for: 1m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the memory for output of {{ $labels.service_instance_id }} is taken"
-          description: "Clients do not read what they are sent. At 100 % those for which the most waits are closed."
+          summary: "Pending output on {{ $labels.service_instance_id }} uses {{ $value | humanizePercentage }} of its memory limit"
+          description: "Clients read too slowly. At 100 %, the worker closes the connections with the most pending output."

@@ -1,4 +1,4 @@
-# Scrapes the fleet of three that README.md starts on one machine. docs/monitoring.md says how.
+# Scrapes the three nodes of hocon/fleet-*.hocon on one machine. See docs/operate/monitor.md.
 
 global:
   scrape_interval: 15s
@@ -9,19 +9,19 @@ rule_files:
 
 scrape_configs:
 
-  # One job for each fleet: the rules and the dashboard tell fleets apart by it.
+  # Use one job per fleet. The alert rules and the Grafana dashboard identify a fleet by its job.
   - job_name: cluster-actors
     static_configs:
       - targets: ["127.0.0.1:9280", "127.0.0.1:9281", "127.0.0.1:9282"]
 
-    # Where the fleet has a secret, that of those who may look (security.viewerSecretFile) is enough:
+    # If viewing the fleet requires a secret. The viewer secret (security.viewerSecretFile) is enough.
     # authorization:
     #   credentials_file: /etc/cluster-actors/viewer.secret
 
-    # Where the nodes have a certificate for http (http.certificate):
+    # If the HTTP port has a certificate (http.certificate):
     # scheme: https
 
-# Where an Alertmanager tells people of alerts:
+# To send alerts to an Alertmanager:
 # alerting:
 #   alertmanagers:
 #     - static_configs: [{ targets: ["127.0.0.1:9093"] }]
