@@ -24,7 +24,7 @@ public sealed partial class PageBehindProxySpecs : IDisposable
     }
 
     [SkippableTheory]
-    [InlineData(true)] // the location block of docs/operating.md
+    [InlineData(true)] // the location block of docs/operate/dashboard.md
     [InlineData(false)] // nothing but proxy_pass
     public async Task An_operator_signs_in_sees_events_and_drains_a_worker(bool isDocumented)
     {
@@ -35,7 +35,7 @@ public sealed partial class PageBehindProxySpecs : IDisposable
             $"security.secretFile=\"{_files.Write("secret", Secret)}\"", "security.trustedProxies=[127.0.0.1 x-forwarded-for]");
         await Fleet.SeesAsync(node.Manager, "first", ServerState.Up);
         var location = isDocumented
-            ? DocumentedLocation().Match(await File.ReadAllTextAsync(Path.Combine(NodeProcess.Root, "docs/operating.md"))).Value
+            ? DocumentedLocation().Match(await File.ReadAllTextAsync(Path.Combine(NodeProcess.Root, "docs/operate/dashboard.md"))).Value
             : "location /fleet/ { proxy_pass http://127.0.0.1:9280/; }";
         var configuration = Nginx(port, location.Replace(":9280", $":{http}", StringComparison.Ordinal));
         using var proxy = Tools.Start("nginx", _files.Root, "-p", _files.Root, "-c", _files.Write("nginx.conf", configuration));
