@@ -129,7 +129,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             case WorkerCommands.Execute { Command: ServerCommand.Backup order } execute:
                 Sender.Tell(new WorkerEvents.Executed(execute.Run, Execute(order)));
                 break;
-            case BackupCommands.ServeAlone:
+            case PeerLinkEvents.ServeAlone:
                 _origins[_plan.Node].Tell(message);
                 break;
             case PeerLinkEvents.Offered offered:
@@ -487,12 +487,6 @@ internal static class BackupCommands
     public sealed record StoreLoopReady : INoSerializationVerificationNeeded
     {
         public static StoreLoopReady Instance { get; } = new();
-    }
-
-    /// <summary>All known managers are CshBBrain (Java) servers, so there will be no leader to confirm the primary.</summary>
-    public sealed record ServeAlone : INoSerializationVerificationNeeded
-    {
-        public static ServeAlone Instance { get; } = new();
     }
 }
 

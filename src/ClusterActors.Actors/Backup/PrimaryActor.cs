@@ -99,7 +99,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             case NoteDelay:
                 _log.Warning("{Reason}; it accepts no clients until then", _standing.Refusal);
                 break;
-            case BackupCommands.ServeAlone:
+            case PeerLinkEvents.ServeAlone:
                 Try(ServeAlone);
                 break;
             case FailoverEvents.Taken taken:
@@ -142,7 +142,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
                 case PrimaryCommands.Break broken:
                     Break(broken.Reason);
                     return;
-                case BackupCommands.ServeAlone:
+                case PeerLinkEvents.ServeAlone:
                     ServeAlone();
                     break;
                 default:
@@ -182,7 +182,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             case BackupEvents.BackupPeersKnown known:
                 _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
                 break;
-            case BackupCommands.ServeAlone or FailoverEvents.Taken or FailoverEvents.GivenUp:
+            case PeerLinkEvents.ServeAlone or FailoverEvents.Taken or FailoverEvents.GivenUp:
                 // Already serving, broken, or switched to standalone mode.
                 break;
             case Tick or LookAround or NoteDelay or PrimaryCommands.Scrub or PrimaryCommands.Break or PrimaryCommands.TakeOver or FailoverEvents.Progress or PeerLinkEvents.Ended or PeerLinkEvents.Failed or Gateway.GatewayEvents.RegisterAnswered:

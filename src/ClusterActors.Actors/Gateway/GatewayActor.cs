@@ -1,7 +1,6 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Leadership;
@@ -197,7 +196,7 @@ internal sealed class GatewayActor : UntypedActor
         if (!linked.IsCshBBrain)
             _cshBBrain.Remove(linked.Manager);
         else if (_cshBBrain.Add(linked.Manager) && _dials.Keys.All(other => other == _self || _cshBBrain.Contains(other)))
-            _plan.Backup?.Tell(BackupCommands.ServeAlone.Instance);
+            _plan.Backup?.Tell(PeerLinkEvents.ServeAlone.Instance);
     }
 
     private void AskCluster(GatewayCommands.AskCluster ask)

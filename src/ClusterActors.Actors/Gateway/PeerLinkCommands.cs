@@ -57,6 +57,12 @@ public static class PeerLinkCommands
 /// </summary>
 public static class PeerLinkEvents
 {
+    /// <summary>All known managers are CshBBrain (Java) servers, so there will be no leader to confirm the primary.</summary>
+    internal sealed record ServeAlone : INoSerializationVerificationNeeded
+    {
+        public static ServeAlone Instance { get; } = new();
+    }
+
     /// <summary>
     /// Another worker wants a link for backup messages. The sender is that link, and gets <see cref="PeerLinkCommands.Accept"/> or
     /// <see cref="PeerLinkCommands.Refuse"/> within a few seconds.

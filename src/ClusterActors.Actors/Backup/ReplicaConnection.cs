@@ -1,0 +1,33 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Protocol;
+using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Data;
+using ClusterActors.Store.Log;
+
+namespace ClusterActors.Actors.Backup;
+
+/// <summary>The connection to a worker that holds, or will hold, a replica.</summary>
+internal sealed class ReplicaConnection
+{
+    /// <summary>The link; <see cref="ActorRefs.Nobody"/> while disconnected.</summary>
+    public IActorRef Link { get; set; } = ActorRefs.Nobody;
+
+    public bool IsDialing { get; set; }
+
+    /// <summary>The earliest time to dial again.</summary>
+    public TimeSpan DialAt { get; set; }
+
+    /// <summary>The snapshot that is being sent, if any.</summary>
+    public SnapshotSending? Snapshot { get; set; }
+
+    /// <summary>Resets the connection and abandons any snapshot.</summary>
+    public void Clear()
+    {
+        Snapshot?.Dispose();
+        Snapshot = null;
+        Link = ActorRefs.Nobody;
+        IsDialing = false;
+    }
+}

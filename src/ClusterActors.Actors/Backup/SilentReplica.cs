@@ -1,0 +1,47 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Protocol;
+using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Data;
+using ClusterActors.Store.Log;
+
+namespace ClusterActors.Actors.Backup;
+
+/// <summary>
+/// Decides what happens to a replica whose primary has long been silent. A replica that the register no longer names is
+/// deleted. Otherwise the origin is adopted, if that is configured. Not thread-safe.
+/// </summary>
+internal sealed class SilentReplica(ReplicaPlan plan, IActorRef self)
+{
+    /// <summary>How long the primary may be silent before a replica that the register does not name is deleted.</summary>
+    public static readonly TimeSpan ForgottenAfter = TimeSpan.FromMinutes(10);
+
+    private readonly PrimaryQuestions _register = new(plan.Gateway, plan.Origin, self);
+    private TimeSpan _askAt;
+
+    private TimeSpan AskAfter => plan.AdoptAfter is { } after && after < ForgottenAfter ? after : ForgottenAfter;
+
+    /// <summary>Reads the register when a check is due.</summary>
+    public void Look(ReplicaState state, TimeSpan now)
+    {
+        if (now < _askAt || SilenceOf(state, now) < AskAfter)
+            return;
+        _askAt = now + AskAfter;
+        _register.Read();
+    }
+
+    /// <summary>Handles the register's reply. Returns the event for the replica's supervisor, or null.</summary>
+    public object? Judge(object answer, ReplicaState state, TimeSpan now)
+    {
+        if (_register.AnswerIn(answer) is not RegisterAnswer.Found { Value.Active: { } active })
+            return null;
+        var silence = SilenceOf(state, now);
+        if (active.Set.Has(new ReplicaId(plan.Node, state.Store)))
+            return silence >= plan.AdoptAfter ? new ReplicaEvents.Orphaned(plan.Origin, active.Owner.Node) : null;
+        return silence >= ForgottenAfter ? new ReplicaEvents.Released(plan.Origin) : null;
+    }
+
+    private TimeSpan SilenceOf(ReplicaState state, TimeSpan now) => now - state.BoundUntil + plan.Rules.Lease;
+}
