@@ -27,7 +27,7 @@ static int Usage()
                ClusterActors.Benchmarks commands --port N --spare N [--rounds N] [--clients N]
                ClusterActors.Benchmarks threads --port N [--rounds N] [--seconds N] [--clients N]
                ClusterActors.Benchmarks authority [EVENT...] [--rounds N] [--pause N] [--load N] -- NODE run [OPTION...]
-        The measurements of whole servers are run by run.sh; see docs/benchmarks.md.
+        The measurements of whole servers are run by run.sh; see docs/contribute/benchmarking.md.
         """);
     return 2;
 }

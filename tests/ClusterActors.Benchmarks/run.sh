@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures whole servers and compares them with the goals; docs/benchmarks.md tells what and why.
+# Measures whole servers and compares them with the goals; docs/contribute/benchmarking.md tells what and why.
 # usage: run.sh [reports] [echo-loop] [echo-threads] [async] [websocket] [uwebsockets] [wss] [idle] [groups] [links] [commands] [threads]
 #               [authority] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [ready] [baseline]      (none named: all)
 # Exit status: 0 every goal was met, 1 one was missed, 2 something could not be measured.
@@ -179,7 +179,7 @@ websocket() {
 uwebsockets() { # against the fastest WebSocket server there is, which has to be built by hand
   local other_port other_pid depth
   if [[ -z $UWEBSOCKETS ]]; then
-    say '  skipped: set UWEBSOCKETS to a program that echoes on the port it is given (docs/benchmarks.md)'
+    say '  skipped: set UWEBSOCKETS to a program that echoes on the port it is given (docs/contribute/benchmarking.md)'
     return 0
   fi
   next_port; other_port=$last_port
