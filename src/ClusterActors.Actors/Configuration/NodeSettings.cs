@@ -352,10 +352,14 @@ public sealed record StoreSettings
     /// <summary>Free bytes on the disk below which no write is taken, 0 - 1 GiB. Key <c>reserve</c>.</summary>
     public required int Reserve { get; init; }
 
+    /// <summary>How long a disk operation may take before the worker stops getting clients, 3 s - 1 h; null: no limit. Key <c>stallTimeout</c>.</summary>
+    public TimeSpan? StallTimeout { get; init; }
+
     internal static StoreSettings Read(SettingsReader reader) => reader.Complete(new StoreSettings
     {
         SegmentSize = reader.Size("segmentSize", MinSegment, Most),
         Memory = reader.Size("memory", MinMemory, Most),
         Reserve = reader.Size("reserve", 0, Most),
+        StallTimeout = reader.TimeOrOff("stallTimeout", TimeSpan.FromSeconds(3), TimeSpan.FromHours(1)),
     });
 }

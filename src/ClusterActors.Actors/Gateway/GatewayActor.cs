@@ -172,6 +172,9 @@ internal sealed class GatewayActor : UntypedActor
             case PeerLinkCommands.Dial dial:
                 Sender.Tell(new PeerLinkEvents.Failed(dial.Address, "this server is leaving"));
                 break;
+            case ExchangeLinkCommands.Dial dial when _open is null:
+                Sender.Tell(new ExchangeLinkEvents.Failed(dial.To, "this server is leaving"));
+                break;
             case ExchangeLinkCommands.Dial dial:
                 _exchanges.Forward(dial);
                 break;

@@ -39,26 +39,31 @@ internal static class WorkerRegistration
         TimeProvider time)
     {
         var limits = settings.Worker.Limits;
-        var clients = new ConnectionLimit(settings.Worker.MaxClientCount)
-        {
-            RollCall = new RollCall(loops, time),
-            Newcomers = SettingsMapping.ToNewcomers(limits, loops, time),
-        };
+        var parts = NodeParts.Of(system);
+        var clients = parts.Clients;
         var reading = SettingsMapping.ToReading(limits, time);
-        var hubs = new Broadcaster(loops);
+        var hubs = parts.Broadcaster;
         var threads = new WorkerThreads();
         var log = Logging.GetLogger(system, handler.GetType());
         var failures = new BusinessFailures(log, handler.GetType().Name);
         var metrics = NodeMetrics.Of(system);
         NodeInstruments.ShowWorker(metrics.Meter, new WorkerFigures(clients, hubs.Total, threads, failures, Readiness.Of(system)));
-        var order = new DeliveryOrder(loops, hubs);
+        var order = parts.Order;
         var work = new HandlerWork(log, LogThrottle.Of(system), metrics.Meter);
         var dispatchers = ClientDispatcher.For(handler, settings.Worker.Execution);
-        var host = new BusinessHost(clients, order) { Node = settings.Node, Log = log, Stopping = WhenLeaving(system), Store = data };
+        var host = parts.Host;
+        host.Store = data;
+        var (budget, counters) = (new SendBudget(), new DeliveryCounters());
+        NodeInstruments.ShowDelivery(metrics.Meter, counters);
         var exchange = system.ActorOf(
             ExchangeActor.Props(new ExchangePlan
             {
                 Node = settings.Node,
+                IsAlone = !settings.ClustersSwitch,
+                Budget = budget,
+                Counters = counters,
+                ResendTimeout = settings.Worker.Groups.ResendTimeout,
+                ResendMemory = settings.Worker.Groups.ResendMemory,
                 Handler = handler,
                 Failures = failures,
                 ToClients = host.Publish,
@@ -67,8 +72,8 @@ internal static class WorkerRegistration
                 Time = time,
             }),
             "exchange");
-        host.Exchange = new ExchangeDoor(exchange);
-        host.Door = StartGroups(system, settings, handler, exchange, new GroupLanes(loops, hubs), order, time);
+        host.Exchange = new ExchangeDoor(exchange, budget, counters);
+        host.Door = StartGroups(system, settings, handler, exchange, new GroupLanes(loops, hubs), counters, order, time);
         handler.Start(host);
         var gatekeeper = GatekeeperOf(system, settings, handler, log, time);
         var plan = new WorkerPlan(
@@ -89,7 +94,10 @@ internal static class WorkerRegistration
             system.ActorOf(ProcessorActor.Props(() => loops.Rounds, new ProcessorLatency()), "processors");
         var search = system.ActorOf(ClientSearchActor.Props(loops, hubs, gateway.MaxMessageBytes / 2), "clients");
         var actor = system.ActorOf(WorkerActor.Props(plan, threads, startup), "worker");
-        return (new LeavingWorker(actor, work, [("messages to other workers", () => Task.CompletedTask)]), exchange, search);
+        List<(string, Func<Task>)> outputs = [("messages to other workers", host.Door.FlushAsync)];
+        if (data is not null)
+            outputs.Add(("writes", () => DataExtensions.WriteAsync(data, PrimaryWrite.Barrier)));
+        return (new LeavingWorker(actor, work, outputs), exchange, search);
 
         Props PortProps(IActorRef worker, int port)
         {
@@ -114,6 +122,7 @@ internal static class WorkerRegistration
                 Groups = host.Door,
                 Order = order,
                 Work = work,
+                Scopes = HandlerServices.ScopesOf(system),
             };
             var factory = new ClientFactory(context, wantsReserved: handler is DataHandler && settings.Worker.Execution != HandlerExecution.Threads);
             return PortActor.Props(
@@ -122,25 +131,28 @@ internal static class WorkerRegistration
     }
 
     private static GroupDoor StartGroups(
-        ActorSystem system, NodeSettings settings, IBusinessHandler handler, IActorRef exchange, GroupLanes clients, DeliveryOrder order, TimeProvider time)
+        ActorSystem system, NodeSettings settings, IBusinessHandler handler, IActorRef exchange, GroupLanes clients, DeliveryCounters counters, DeliveryOrder order, TimeProvider time)
     {
         var (bounds, mostBytes) = (settings.Worker.Groups, settings.Connection.MaxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, settings.Connection.MaxMessageBytes / 2));
-        var groups = system.ActorOf(
-            GroupsActor.Props(new GroupsPlan
-            {
-                Node = settings.Node,
-                Clients = clients,
-                IsAlone = !settings.ClustersSwitch,
-                Exchange = exchange,
-                TellsOldHandlers = handler is ChatHandler,
-                MostBytes = mostBytes,
-                KeptPerGroup = bounds.KeepMessages,
-                KeptBytes = bounds.KeepMemory,
-                Time = time,
-            }),
-            "groups");
+        var plan = new GroupsPlan
+        {
+            Node = settings.Node,
+            Clients = clients,
+            IsAlone = !settings.ClustersSwitch,
+            Exchange = exchange,
+            TellsOldHandlers = handler is ChatHandler,
+            MostBytes = mostBytes,
+            KeptPerGroup = bounds.KeepMessages,
+            KeptBytes = bounds.KeepMemory,
+            ResendTimeout = bounds.ResendTimeout,
+            ResendMemory = bounds.ResendMemory,
+            CloseOnGap = bounds.CloseOnGap,
+            Counters = counters,
+            Time = time,
+        };
+        var groups = system.ActorOf(GroupsActor.Props(plan), "groups");
         order.RunWithGroups = action => groups.Tell(new GroupCommands.RunInOrder(action), ActorRefs.NoSender);
-        return new GroupDoor(groups, new MembershipLimit(bounds.PerClient, bounds.Memberships), mostBytes, order);
+        return new GroupDoor(groups, new MembershipLimit(bounds.PerClient, bounds.Memberships), plan, order);
     }
 
     /// <summary>Business code may take its time, but a client waits for its answer no longer than it may take for the handshake.</summary>
@@ -153,18 +165,6 @@ internal static class WorkerRegistration
         return tokens is null && business is null
             ? null
             : new Gatekeeper(tokens, business, cookie, settings.Connection.HandshakeTimeout * PartOfHandshake, time, log);
-    }
-
-    /// <summary>Business code hears that the node leaves while its clients are still there.</summary>
-    private static CancellationToken WhenLeaving(ActorSystem system)
-    {
-        var leaving = new CancellationTokenSource();
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "tell-business-code", async () =>
-        {
-            await leaving.CancelAsync().ConfigureAwait(false);
-            return Akka.Done.Instance;
-        });
-        return leaving.Token;
     }
 
     /// <summary>Starts what keeps the worker's business data.</summary>

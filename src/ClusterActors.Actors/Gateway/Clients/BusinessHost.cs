@@ -14,6 +14,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order) : IBusinessHost, ILocalGroups
 {
     private const int MostUnderWay = 64;
+    private const string NotStarted = "This node has not started yet, or has no worker. Wait for IHostApplicationLifetime.ApplicationStarted.";
 
     private int _underWay;
 
@@ -26,7 +27,7 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
     public CancellationToken Stopping { get; init; }
 
     /// <summary>What the worker keeps; <see langword="null"/>: nothing.</summary>
-    public IDataStore? Store { get; init; }
+    public IDataStore? Store { get; set; }
 
     public IDataStore Data => Store ?? throw new InvalidOperationException(
         "This worker keeps no entries, because its handler does not say that it wants to: let its property UsesData return true.");
@@ -37,7 +38,7 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
     /// <summary>The way to the groups; set before business code starts.</summary>
     public GroupDoor? Door { get; set; }
 
-    public IGroups Groups => Door!;
+    public IGroups Groups => Door ?? throw new InvalidOperationException(NotStarted);
 
     public bool SendToAll(MessageKind kind, ReadOnlySpan<byte> payload)
     {
@@ -67,36 +68,47 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
 
     public bool SendToFleet(ExchangeMessage message)
     {
-        ArgumentNullException.ThrowIfNull(message);
+        if (Exchange is null)
+            return false;
+        var scope = HandlerScope.OfThisThread;
+        if (scope.Client is null)
+            return Exchange.Publish(message, ExchangeUse.Clients, scope.Owe, Publish);
 
-        // Last, since it can be refused, and then nobody is to have got it.
-        return Exchange!.Publish(message, ExchangeUse.Clients) && SendToOwn(message);
+        // The other workers first: if that is refused, no client gets the message.
+        return Exchange.Publish(message, ExchangeUse.Clients, scope.Owe) && SendToAll(message.Kind, message.Payload.Span);
     }
 
+    public ValueTask<bool> SendToFleetAsync(ExchangeMessage message, CancellationToken cancellation = default) =>
+        Exchange?.Budget.SendAsync(() => SendToFleet(message), cancellation) ?? new(false);
+
     public bool SendToGroup(string group, MessageKind kind, ReadOnlySpan<byte> payload, string? keepAs = null) =>
-        Door!.Send(GroupName.OfGroup(group), kind, payload, keepAs, HandlerScope.OfThisThread.Owe);
+        Door is not null && Door.Send(GroupName.OfGroup(group), kind, payload, keepAs, HandlerScope.OfThisThread.Owe);
 
     public bool SendToUser(string user, MessageKind kind, ReadOnlySpan<byte> payload) =>
-        Door!.Send(GroupName.OfUser(user), kind, payload, null, HandlerScope.OfThisThread.Owe);
+        Door is not null && Door.Send(GroupName.OfUser(user), kind, payload, null, HandlerScope.OfThisThread.Owe);
+
+    public ValueTask<bool> SendToGroupAsync(
+        string group, MessageKind kind, ReadOnlyMemory<byte> payload, string? keepAs = null, CancellationToken cancellation = default) =>
+        Door?.Budget.SendAsync(() => SendToGroup(group, kind, payload.Span, keepAs), cancellation) ?? new(false);
+
+    public ValueTask<bool> SendToUserAsync(string user, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
+        Door?.Budget.SendAsync(() => SendToUser(user, kind, payload.Span), cancellation) ?? new(false);
 
     public void SendToGroupHere(string group, string text, string id, string from) => Door!.SendHere(GroupName.OfGroup(group), text, id, from);
 
-    public bool TellWorkers(ExchangeMessage message) => Exchange!.Publish(message, ExchangeUse.Handler);
+    public bool TellWorkers(ExchangeMessage message) =>
+        Exchange is not null && Exchange.Publish(message, ExchangeUse.Handler, HandlerScope.OfThisThread.Owe);
 
-    public Task<ExchangeReply> ExchangeAsync(string to, ExchangeMessage message, TimeSpan? timeout = null) => Exchange!.SendAsync(to, message, timeout);
+    public ValueTask<bool> TellWorkersAsync(ExchangeMessage message, CancellationToken cancellation = default) =>
+        Exchange?.Budget.SendAsync(() => TellWorkers(message), cancellation) ?? new(false);
+
+    public Task<ExchangeReply> ExchangeAsync(string to, ExchangeMessage message, TimeSpan? timeout = null) =>
+        Exchange?.SendAsync(to, message, timeout) ?? Task.FromResult(ExchangeReply.Failed(FailureCode.Unreachable, NotStarted));
 
     /// <summary>Sends a message to every client, however many such messages are under way.</summary>
     /// <param name="message">It.</param>
     /// <param name="done">Called, on any thread, once it is on its way to all.</param>
     public void Publish(ExchangeMessage message, Action done) => Publish(ClientHandle.ToOpcode(message.Kind), message.Payload.Span, done);
-
-    private bool SendToOwn(ExchangeMessage message)
-    {
-        if (HandlerScope.OfThisThread.Client is not null)
-            return SendToAll(message.Kind, message.Payload.Span);
-        Publish(message, static () => { });
-        return true;
-    }
 
     private void Publish(Opcode opcode, ReadOnlySpan<byte> payload, Action done)
     {

@@ -35,10 +35,12 @@ internal sealed class DialActor : UntypedActor, IWithTimers
     private readonly Func<Connection, IActorRef, Props> _link;
     private readonly GatewayPlan _plan;
     private readonly bool _isForReserved;
+    private readonly int _firstAddress;
     private LinkEvents.Ended _end = Failure("this server is leaving");
 
-    public DialActor(HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayPlan plan, bool isForReserved)
+    public DialActor(HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayPlan plan, bool isForReserved, int firstAddress)
     {
+        _firstAddress = firstAddress;
         _isForReserved = isForReserved;
         _address = address;
         _link = link;
@@ -51,11 +53,13 @@ internal sealed class DialActor : UntypedActor, IWithTimers
     /// <param name="link">Props of the connection's actor, a <see cref="DialedActor"/>, for the actor that dials.</param>
     /// <param name="plan">The gateway.</param>
     /// <param name="isForReserved">Whether the reserved loop is to serve the link.</param>
-    public static Props Props(HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayPlan plan, bool isForReserved = false) =>
-        Akka.Actor.Props.Create(() => new DialActor(address, link, plan, isForReserved));
+    /// <param name="firstAddress">Index of the address to try first, if the name has several.</param>
+    public static Props Props(
+        HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayPlan plan, bool isForReserved = false, int firstAddress = 0) =>
+        Akka.Actor.Props.Create(() => new DialActor(address, link, plan, isForReserved, firstAddress));
 
     protected override void PreStart() =>
-        new Dialer(_plan.Settings.Listen, _plan.Time)
+        new Dialer(_plan.Settings.Listen, _plan.Time) { FirstAddress = _firstAddress }
             .ConnectAsync(_address.Host, _address.Port, _plan.Settings.HandshakeTimeout, _stopping.Token)
             .PipeTo(Self, success: socket => new Connected(socket), failure: error => Failure(Explain(error)));
 
@@ -174,13 +178,15 @@ internal sealed class PeerLinksActor : UntypedActor
                     dial.Address,
                     (connection, dialer) => PeerLinkActor.Props(connection, settings, dial, owner, dialer),
                     reason => owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason)),
+                    MostLinks,
                     dial.IsForReserved);
                 break;
             case ExchangeLinkCommands.Dial dial:
                 Dial(
                     dial.Address,
                     (connection, dialer) => ExchangeLinkActor.Props(connection, settings, dial.To, owner, dialer),
-                    reason => owner.Tell(new ExchangeLinkEvents.Failed(dial.To, reason)));
+                    reason => owner.Tell(new ExchangeLinkEvents.Failed(dial.To, reason)),
+                    2 * MostLinks); // one link for the exchange, one for groups
                 break;
             case LinkEvents.Opened:
                 _links[Sender] = null;
@@ -195,10 +201,10 @@ internal sealed class PeerLinksActor : UntypedActor
         }
     }
 
-    private void Dial(HostAndPort address, Func<Connection, IActorRef, Props> link, Action<string> fail, bool isForReserved = false)
+    private void Dial(HostAndPort address, Func<Connection, IActorRef, Props> link, Action<string> fail, int maxLinks, bool isForReserved = false)
     {
-        if (_links.Count >= MostLinks)
-            fail($"this server has dialed {MostLinks} links to other workers already, the most it may have");
+        if (_links.Count >= maxLinks)
+            fail($"this server has dialed {maxLinks} links to other workers already, the most it may have");
         else
             _links.Add(Context.ActorOf(DialActor.Props(address, link, _plan, isForReserved)), fail);
     }
