@@ -31,8 +31,10 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
 
         public async Task DisposeAsync()
         {
-            await Worker.DisposeAsync();
-            await Manager.DisposeAsync();
+            if (Worker is not null)
+                await Worker.DisposeAsync();
+            if (Manager is not null)
+                await Manager.DisposeAsync();
             _files.Delete(recursive: true);
         }
     }

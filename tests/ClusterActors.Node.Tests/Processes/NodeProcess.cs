@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors;
 using ClusterActors.Client;
 using ClusterActors.TestSupport;
 
@@ -60,6 +60,7 @@ public sealed partial class NodeProcess : IAsyncDisposable
     /// </summary>
     public static NodeProcess StartWithin(IReadOnlyList<string> outer, params string[] arguments)
     {
+        Requires.Linux("signals and /proc");
         var folder = arguments is ["run", ..] && Setting(arguments, "dataDirectory") is null ? new ScratchFolder() : null;
         string[] call =
         [
@@ -148,7 +149,11 @@ public sealed partial class NodeProcess : IAsyncDisposable
     }
 
     /// <summary>Sends a signal, such as <see cref="Signal.Terminate"/>.</summary>
-    public void Send(Signal signal) => Assert.Equal(0, Kill(_process.Id, (int)signal));
+    public void Send(Signal signal)
+    {
+        Requires.Linux("signals");
+        Assert.Equal(0, Kill(_process.Id, (int)signal));
+    }
 
     /// <summary>Stops it until <see cref="Signal.Continue"/>. A signal returns before the last thread has taken notice: what is sent to it after this finds none awake.</summary>
     public Task PauseAsync()

@@ -27,6 +27,6 @@ public sealed class ShippedConfigurationSpecs(ShippedConfigurationSpecs.Fixture 
 
         public async Task InitializeAsync() => Manager = await NodeProcess.RunManagerAsync();
 
-        public async Task DisposeAsync() => await Manager.DisposeAsync();
+        public Task DisposeAsync() => Manager?.DisposeAsync().AsTask() ?? Task.CompletedTask;
     }
 }

@@ -13,10 +13,15 @@ public sealed class OwnerFilesSpecs : IDisposable
     private const UnixFileMode OpenFile = OwnFile | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
     private const UnixFileMode OpenDirectory = OpenFile | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
-    private readonly TemporaryFiles _files = new();
+    private readonly TemporaryFiles _files;
 
     // As a shared directory that others may enter.
-    public OwnerFilesSpecs() => File.SetUnixFileMode(_files.Root, OpenDirectory);
+    public OwnerFilesSpecs()
+    {
+        Requires.Linux("file modes");
+        _files = new();
+        File.SetUnixFileMode(_files.Root, OpenDirectory);
+    }
 
     public void Dispose() => _files.Dispose();
 

@@ -50,8 +50,7 @@ public abstract class DialerSpecs(PollEngine engine) : TransportContract(engine)
     [Fact]
     public async Task The_runtime_does_not_watch_a_dialed_socket()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
+        Requires.Linux("/proc");
         using var socket = await DialAsync("127.0.0.1", ListenEcho().Endpoint.Port);
 
         // Each epoll instance lists the descriptors that it watches (proc_pid_fdinfo(5)).

@@ -3,10 +3,16 @@ namespace ClusterActors.Transport.Tests.Harness;
 /// <summary>What Linux knows about the process of the tests.</summary>
 internal static class ProcessFacts
 {
-    public static int Descriptors() => Directory.GetFiles("/proc/self/fd").Length;
+    public static int Descriptors() => Directory.GetFiles(Own("fd")).Length;
 
     /// <summary>Names of its threads, cut at 15 characters by the kernel.</summary>
-    public static IReadOnlyList<string> Threads() => Directory.GetDirectories("/proc/self/task").Select(NameOf).ToList();
+    public static IReadOnlyList<string> Threads() => Directory.GetDirectories(Own("task")).Select(NameOf).ToList();
+
+    private static string Own(string directory)
+    {
+        Requires.Linux("/proc");
+        return $"/proc/self/{directory}";
+    }
 
     private static string NameOf(string task)
     {

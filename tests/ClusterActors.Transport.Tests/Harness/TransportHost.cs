@@ -34,6 +34,8 @@ public sealed class TransportHost : IAsyncDisposable
 
     public static async Task<TransportHost> StartAsync(PollEngine engine, int loops = 1, ConnectionSettings? settings = null, bool reserves = false)
     {
+        if (engine == PollEngine.Epoll)
+            Requires.Linux("epoll");
         var host = new TransportHost(settings ?? new ConnectionSettings());
         host._io = host.System.ActorOf(IoActor.Props(host.Group, loops, engine, host.Time, reserves), "io");
         await host._io.Ask<IoActor.Ready>(IoActor.WhenReady.Instance, Eventually.Limit);

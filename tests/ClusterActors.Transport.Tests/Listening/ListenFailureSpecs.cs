@@ -53,6 +53,7 @@ public sealed class ListenFailureSpecs() : TransportContract(PollEngine.Auto)
     [SkippableFact]
     public async Task A_port_that_needs_privileges_is_said_to_need_them()
     {
+        Requires.Linux("privileged ports");
         var first = int.Parse(await File.ReadAllTextAsync("/proc/sys/net/ipv4/ip_unprivileged_port_start"), CultureInfo.InvariantCulture);
         Skip.If(first <= PrivilegedPort, "this system lets everybody listen on every port");
 

@@ -10,6 +10,7 @@ public sealed class ForeignLibrarySpecs : IDisposable
     [Fact]
     public async Task In_the_current_directory_it_is_not_loaded()
     {
+        Requires.Linux("shared libraries");
         var other = Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "libSystem.Native.so");
         foreach (var name in new[] { "librocksdb.so", "librocksdb-jemalloc.so" })
             File.Copy(other, Path.Combine(_folder.Path, name));
