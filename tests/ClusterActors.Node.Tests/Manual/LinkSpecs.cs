@@ -1,0 +1,70 @@
+using System.Text.RegularExpressions;
+using ClusterActors.Node.Tests.Processes;
+
+namespace ClusterActors.Node.Tests.Manual;
+
+/// <summary>Checks what the Markdown files refer to.</summary>
+public sealed partial class LinkSpecs
+{
+    [Fact]
+    public void Every_relative_link_and_anchor_resolves()
+    {
+        var broken = ManualPage.All.SelectMany(page => BrokenLinks(page).Select(link => $"{page.Path}: {link}")).ToList();
+
+        Assert.Contains(ManualPage.All, page => page.Links.Any());
+        Assert.True(broken.Count == 0, $"Broken links:\n{string.Join('\n', broken)}");
+    }
+
+    [Theory]
+    [InlineData("start/tutorial.md#3-make-a-test-token", false)]
+    [InlineData("#the-data-handler", false)]
+    [InlineData("../src", false)]
+    [InlineData("https://example.com/missing.md", false)]
+    [InlineData("missing.md", true)]
+    [InlineData("start/Tutorial.md", true)]
+    [InlineData("start/tutorial.md#missing", true)]
+    [InlineData("#missing", true)]
+    [InlineData("../..", true)]
+    public void The_check_finds_broken_links(string link, bool isBroken) =>
+        Assert.Equal(isBroken, BrokenLinks(new ManualPage("docs/page.md", $"# The `data` handler\n\n[text]({link})")).Any());
+
+    [Fact]
+    public void Every_test_that_the_delivery_guarantees_name_exists()
+    {
+        var named = ManualPage.At("docs/concepts/delivery-guarantees.md").CodeSpans
+            .Select(span => TestName().Match(span)).Where(match => match.Success).ToList();
+
+        // The tests are in several projects, so this reads their source.
+        var files = Directory.EnumerateFiles(Path.Combine(NodeProcess.Root, "tests"), "*Specs.cs", SearchOption.AllDirectories)
+            .ToLookup(Path.GetFileNameWithoutExtension);
+        var missing = named.Where(name => !files[name.Groups["class"].Value]
+            .Any(file => File.ReadAllText(file).Contains($" {name.Groups["method"].Value}(", StringComparison.Ordinal))).ToList();
+
+        Assert.NotEmpty(named);
+        Assert.True(missing.Count == 0, $"Missing tests:\n{string.Join('\n', missing)}");
+    }
+
+    private static IEnumerable<string> BrokenLinks(ManualPage page) =>
+        page.Links.Where(link => !Scheme().IsMatch(link) && !Resolves(page, Uri.UnescapeDataString(link).Split('#', 2)));
+
+    private static bool Resolves(ManualPage page, string[] link)
+    {
+        var target = page;
+        if (link[0].Length > 0)
+        {
+            var file = Path.GetFullPath(Path.Combine(NodeProcess.Root, page.Path, "..", link[0]));
+            var path = Path.GetRelativePath(NodeProcess.Root, file).Replace('\\', '/');
+            if (!path.EndsWith(".md", StringComparison.Ordinal))
+                return !path.StartsWith("..", StringComparison.Ordinal) && Path.Exists(file);
+            target = ManualPage.All.FirstOrDefault(other => other.Path == path);
+        }
+
+        return target is not null && (link is not [_, var anchor] || target.Anchors.Contains(anchor));
+    }
+
+    [GeneratedRegex("^[a-z]+:")]
+    private static partial Regex Scheme();
+
+    [GeneratedRegex(@"^(?<class>\w+Specs)\.(?<method>\w+)$")]
+    private static partial Regex TestName();
+}
