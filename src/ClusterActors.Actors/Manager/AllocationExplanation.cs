@@ -4,14 +4,10 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Manager;
 
-/// <summary>Says of a choice, and of each server, why it went as it did.</summary>
+/// <summary>Explains an allocation, server by server.</summary>
 internal static class AllocationExplanation
 {
-    /// <summary>One candidate per server, ordered by node id, judged at <paramref name="now"/> and before the allocation.</summary>
-    /// <param name="state">The state in which the choice was made.</param>
-    /// <param name="key">The key of the request, if it had one.</param>
-    /// <param name="choice">The choice, null when there was none.</param>
-    /// <param name="now">When it was made.</param>
+    /// <summary>Returns one candidate per server, ordered by node id, from the state before the allocation.</summary>
     public static ImmutableArray<AllocationCandidate> Of(ManagerState state, string? key, Choice? choice, TimeSpan now) =>
     [
         .. state.Registry.Servers
@@ -19,18 +15,17 @@ internal static class AllocationExplanation
             .Select(server => Candidate(server, state, key, choice, now)),
     ];
 
-    /// <summary>Why the chosen worker was chosen.</summary>
     public static string Why(Choice choice, ManagerSettings settings) => choice switch
     {
         { Ground: ChoiceGround.OnlyOne } => "chosen: the only one with room",
-        { Ground: ChoiceGround.Trial } => "chosen: to find out whether clients reach it again",
-        { Ground: ChoiceGround.Origin } => "chosen: it serves the data that was asked for",
+        { Ground: ChoiceGround.Trial } => "chosen: to test whether clients can reach it again",
+        { Ground: ChoiceGround.Origin } => "chosen: it serves the requested data",
         { Ground: ChoiceGround.Key } => "chosen: first with room in the order of this key",
         { Ground: ChoiceGround.Load, Other: { } other } => Invariant(
             $"chosen: lowest load of two picked ({choice.Chosen.Load(settings):0.00##} against {other.Load(settings):0.00##})"),
         { Ground: ChoiceGround.Cpu, Other: { } other } => Invariant(
             $"chosen: lowest CPU of two picked with equal load ({choice.Chosen.Report.CpuUsage:0.##} % against {other.Report.CpuUsage:0.##} %)"),
-        _ => "chosen: by lot of two picked with equal load and CPU",
+        _ => "chosen: at random from two picked with equal load and CPU",
     };
 
     private static AllocationCandidate Candidate(
@@ -46,7 +41,7 @@ internal static class AllocationExplanation
             server.Leases.Count,
             chosen,
             choice is not null && choice.Avoided.Contains(server.Node) && !chosen
-                ? "passed over: this client did not get to it"
+                ? "skipped: this client could not reach it"
                 : choice is not null && (chosen || standing == Standing.Eligible)
                 ? WhyEligible(server, state, key, choice, now)
                 : StandingReason.Of(server, state.Settings, now));
@@ -56,7 +51,7 @@ internal static class AllocationExplanation
     {
         var settings = state.Settings;
         if (choice.Ground == ChoiceGround.Origin)
-            return server.Node == choice.Chosen.Node ? Why(choice, settings) : "does not serve the data that was asked for";
+            return server.Node == choice.Chosen.Node ? Why(choice, settings) : "does not serve the requested data";
         if (server.Node == choice.Chosen.Node)
             return key is null || choice.Ground == ChoiceGround.Trial ? Why(choice, settings) : WhyKey(server, state, key, now);
         if (key is not null)
@@ -69,11 +64,11 @@ internal static class AllocationExplanation
                 $"picked, but its load is higher ({server.Load(settings):0.00##} against {choice.Chosen.Load(settings):0.00##})"),
             ChoiceGround.Cpu => Invariant(
                 $"picked, but its CPU is higher ({server.Report.CpuUsage:0.##} % against {choice.Chosen.Report.CpuUsage:0.##} %)"),
-            _ => "picked, but lost the lot",
+            _ => "picked, but lost the tie-break",
         };
     }
 
-    /// <summary>A key moves on while the workers before are up but full: say so, it looks like a lost stickiness otherwise.</summary>
+    /// <summary>Mentions full workers that rank higher for the key. Otherwise the move would look like lost affinity.</summary>
     private static string WhyKey(ServerEntry chosen, ManagerState state, string key, TimeSpan now)
     {
         var hash = Rendezvous.Hash(key);

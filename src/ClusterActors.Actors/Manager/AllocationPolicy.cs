@@ -5,32 +5,30 @@ using static ClusterActors.Actors.Manager.ManagerQueries;
 
 namespace ClusterActors.Actors.Manager;
 
-/// <summary>Which of the eligible workers a client is sent to.</summary>
+/// <summary>Chooses the worker for a client.</summary>
 /// <remarks>
-/// Without a key, two workers are drawn and the less loaded one is taken: the cost does not depend on the size of the fleet,
-/// and a burst of requests on the same reports does not all go to the one that was least loaded. A worker that turns out to be
-/// late is taken out of the eligible ones and the draw is repeated; its next report brings it back, and pays for that. Workers that clients do not
-/// seem to reach (<see cref="ClaimWatch"/>) come last, and are tried now and then.
+/// Without a key, it draws two workers and takes the less loaded one. The cost is independent of the fleet size, and a burst of
+/// requests between two reports does not all go to one worker. A drawn worker that turns out to be late is removed from the
+/// eligible set and the draw is repeated; its next report adds it again, which amortises the cost. Workers that clients do not
+/// seem to reach (<see cref="ClaimWatch"/>) come last, and are probed occasionally.
 /// </remarks>
 internal static class AllocationPolicy
 {
-    /// <summary>One request of so many tries a worker that clients do not seem to reach, if there is one.</summary>
+    /// <summary>On average, one in this many requests probes a doubtful worker.</summary>
     private const int RequestsPerTrial = 10;
 
     /// <summary>
-    /// The choice, or null when no worker has room, and the state in which workers found late are marked as such.
-    /// Leases must have been expired up to <paramref name="now"/>.
+    /// Returns the choice, or null if no worker has room, and the state with late workers marked. Leases must have been
+    /// expired up
+    /// to <paramref name="now"/>.
     /// </summary>
-    /// <param name="state">The state before.</param>
-    /// <param name="key">The key of the request, if it had one.</param>
-    /// <param name="avoided">Node ids of workers that the client did not get to: passed over as long as there is another one.</param>
-    /// <param name="impossible">Node ids of workers that cannot serve the client at all.</param>
-    /// <param name="now">On the manager's clock.</param>
-    /// <param name="random">Draws workers.</param>
+    /// <remarks>
+    /// Workers in <paramref name="avoided"/> are a last resort. Those in <paramref name="impossible"/> are never chosen.
+    /// </remarks>
     public static (ManagerState State, Choice? Choice) Choose(
         ManagerState state, string? key, ImmutableArray<string> avoided, ImmutableArray<string> impossible, TimeSpan now, Random random)
     {
-        // Whoever has failed once is not made to try for others.
+        // Do not use a client that has already failed once as a probe.
         if (avoided.IsEmpty && impossible.IsEmpty && state.Registry is { Doubtful.Count: > 0, Eligible.Count: > 0 } && random.Next(RequestsPerTrial) == 0)
         {
             (state, var trial) = Try(state, key, now, random);
@@ -38,7 +36,7 @@ internal static class AllocationPolicy
                 return (state, trial);
         }
 
-        // The best there is, and rather one that cannot be reached than none: it may be the client's own network that fails.
+        // A doubtful or avoided worker is better than none, because the fault may be in the client's network.
         Choice? choice = null;
         var either = avoided.AddRange(impossible);
         foreach (var (isDoubtful, without) in (ReadOnlySpan<(bool, ImmutableArray<string>)>)[(false, either), (true, either), (false, impossible), (true, impossible)])
@@ -51,7 +49,7 @@ internal static class AllocationPolicy
         return (state, choice is null ? null : choice with { Avoided = avoided });
     }
 
-    /// <summary>A doubtful worker for which no client is on its way; with a key, only if that would have it.</summary>
+    /// <summary>Picks a doubtful worker without outstanding leases. With a key, it must also rank highest for the key.</summary>
     private static (ManagerState State, Choice? Choice) Try(ManagerState state, string? key, TimeSpan now, Random random)
     {
         (state, var choice) = key is null ? Draw(state, isDoubtful: true, [], now, random) : Prefer(state, isDoubtful: true, Rendezvous.Hash(key), [], now);
@@ -90,7 +88,7 @@ internal static class AllocationPolicy
         return (state, null);
     }
 
-    /// <summary>A position other than the first, each with the same chance.</summary>
+    /// <summary>Returns a uniformly random position other than the first.</summary>
     private static int Second(int count, int first, Random random)
     {
         var second = random.Next(count - 1);
@@ -140,13 +138,12 @@ internal static class AllocationPolicy
 
 /// <summary>Answers a request for a worker with a lease or a refusal.</summary>
 /// <remarks>
-/// A lease counts against its worker from the moment it is given until a report lists it as claimed, by when the client is in
-/// that report's count, or until it expires. A CshBBrain server never lists any: there a client counts twice until
-/// the lease expires, which errs toward too few.
+/// A lease counts against its worker until it expires or a report lists it as claimed; that report already counts the client.
+/// CshBBrain servers never list leases, so their clients count twice until the lease expires, which errs toward fewer clients.
 /// </remarks>
 internal static class Allocation
 {
-    /// <summary>The longest key that is taken, in UTF-16 code units.</summary>
+    /// <summary>The maximum key length, in UTF-16 code units.</summary>
     public const int MaxKeyLength = 256;
 
     private static readonly ImmutableArray<Standing> ReasonsAgainst =
@@ -154,12 +151,8 @@ internal static class Allocation
         Standing.Full, Standing.Draining, Standing.Late, Standing.Unreachable, Standing.NoPort,
     ];
 
-    /// <summary>Decides one request. The work does not grow with the fleet unless a key, an origin or an explanation is asked for.</summary>
-    /// <param name="state">The state before.</param>
-    /// <param name="request">What is asked.</param>
-    /// <param name="now">On the manager's clock.</param>
-    /// <param name="random">Draws workers.</param>
-    /// <param name="newToken">Makes the token of a lease; called once if one is granted.</param>
+    /// <summary>Decides one request. The cost grows with the fleet only for a key, an origin or an explanation.</summary>
+    /// <remarks>Calls <paramref name="newToken"/> once if it grants a lease.</remarks>
     public static AllocationDecision Decide(
         ManagerState state, Allocate request, TimeSpan now, Random random, Func<string> newToken)
     {
@@ -197,9 +190,9 @@ internal static class Allocation
         registry.Eligible.All.Concat(registry.Doubtful.All).Select(worker => worker.Node).Where(node => registry.Find(node) is { IsSecure: false });
 
     private static string NoTls(ImmutableArray<string> without) =>
-        $"no worker can take a client that must come over TLS: {without[0]}{(without.Length > 1 ? " and others take" : " takes")} none (tls or publicAddress in the configuration of the worker)";
+        $"no worker can accept a client that requires TLS: {without[0]}{(without.Length > 1 ? " and others have" : " has")} no TLS port (set tls or publicAddress on the worker)";
 
-    /// <summary>Counts instead of looking: the registry keeps how many servers are of each standing.</summary>
+    /// <summary>Uses the registry's counts per standing, so it does not scan the servers.</summary>
     private static string WhyNone(ServerRegistry registry)
     {
         var reasons = ReasonsAgainst.Where(standing => registry.CountOf(standing) > 0).ToArray();
@@ -213,23 +206,20 @@ internal static class Allocation
     }
 }
 
-/// <summary>What became of a request for a worker.</summary>
-/// <param name="State">The state from then on.</param>
-/// <param name="Answer">For the one who asked.</param>
-/// <param name="Choice">Why this worker, when one was granted.</param>
+/// <summary>The next state and the reply for a request. <paramref name="Choice"/> is set if a worker was granted.</summary>
 internal sealed record AllocationDecision(ManagerState State, IAllocationAnswer Answer, Choice? Choice);
 
 /// <summary>Which worker was chosen, against which, and why.</summary>
 /// <param name="Chosen">The worker, as it was before the allocation.</param>
-/// <param name="Other">The other one of the two that were drawn; null when there was no second or a key decided.</param>
-/// <param name="Ground">What decided.</param>
+/// <param name="Other">The other drawn worker. Null if there was none or a key decided.</param>
+/// <param name="Ground">The deciding criterion.</param>
 internal sealed record Choice(ServerEntry Chosen, ServerEntry? Other, ChoiceGround Ground)
 {
-    /// <summary>Node ids of workers that the client did not get to, and that were passed over as long as there was another one.</summary>
+    /// <summary>Node ids of workers that the client could not reach. They were used only as a last resort.</summary>
     public ImmutableArray<string> Avoided { get; init; } = [];
 }
 
-/// <summary>What decided for a worker.</summary>
+/// <summary>The criterion that selected a worker.</summary>
 internal enum ChoiceGround
 {
     /// <summary>No other worker was eligible.</summary>
@@ -238,29 +228,28 @@ internal enum ChoiceGround
     /// <summary>Its load was lower.</summary>
     Load,
 
-    /// <summary>The loads were equal, its machine's CPU was less busy.</summary>
+    /// <summary>The loads were equal, and its machine's CPU usage was lower.</summary>
     Cpu,
 
-    /// <summary>Load and CPU were equal, or the CPU is not known of both.</summary>
+    /// <summary>Random tie-break: the loads were equal, and the CPU usage was equal or unknown.</summary>
     Lot,
 
     /// <summary>It has the highest score for the key of all workers with room.</summary>
     Key,
 
-    /// <summary>Clients did not seem to reach it: this one finds out whether they do.</summary>
+    /// <summary>Clients did not seem to reach it, and this client is a probe.</summary>
     Trial,
 
-    /// <summary>It serves the data that was asked for.</summary>
+    /// <summary>It serves the requested store.</summary>
     Origin,
 }
 
 /// <summary>
-/// The workers that were eligible when last looked at, by position, so that a draw costs the same in a fleet of two and of
-/// two thousand. Every change is O(log n); the order is of no meaning.
+/// The workers that were eligible at their last evaluation, indexed by position so that a random draw is cheap in any fleet.
+/// Every change is O(log n). The order has no meaning.
 /// </summary>
 internal sealed class EligibleWorkers
 {
-    /// <summary>None.</summary>
     public static readonly EligibleWorkers Empty = new([], ImmutableDictionary<string, int>.Empty);
 
     private readonly ImmutableList<ServerHash> _workers;
@@ -272,24 +261,20 @@ internal sealed class EligibleWorkers
         _positions = positions;
     }
 
-    /// <summary>How many there are.</summary>
     public int Count => _workers.Count;
 
-    /// <summary>All of them, with their part of the rendezvous score.</summary>
     public ImmutableList<ServerHash> All => _workers;
 
-    /// <summary>Node id at <paramref name="position"/>, from 0.</summary>
     public string this[int position] => _workers[position].Node;
 
-    /// <summary>Whether <paramref name="node"/> is one of them.</summary>
     public bool Contains(string node) => _positions.ContainsKey(node);
 
-    /// <summary>With the worker; unchanged when it is already there.</summary>
+    /// <summary>Adds a worker unless it is present.</summary>
     public EligibleWorkers Add(string node, ulong hash) => Contains(node)
         ? this
         : new(_workers.Add(new ServerHash(node, hash)), _positions.Add(node, _workers.Count));
 
-    /// <summary>Without the worker; unchanged when it is not there. The last one moves into its position.</summary>
+    /// <summary>Removes a worker if it is present. The last worker moves into its position.</summary>
     public EligibleWorkers Remove(string node)
     {
         if (!_positions.TryGetValue(node, out var position))
@@ -303,8 +288,8 @@ internal sealed class EligibleWorkers
 }
 
 /// <summary>
-/// Rendezvous (highest random weight) hashing: every worker has a score for every key, and the highest one has the key. When
-/// a worker goes only its own keys move, and every manager, whenever started, computes the same scores.
+/// Rendezvous (highest random weight) hashing: a key belongs to the worker with the highest score for it. When a worker leaves,
+/// only its own keys move. Every manager computes the same scores.
 /// </summary>
 internal static class Rendezvous
 {

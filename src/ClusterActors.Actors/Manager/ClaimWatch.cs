@@ -3,49 +3,46 @@ using ClusterActors.Actors.Gateway;
 
 namespace ClusterActors.Actors.Manager;
 
-/// <summary>A lease whose claim is awaited.</summary>
-/// <param name="Token">What the client presents.</param>
+/// <summary>A lease that its client has not presented yet.</summary>
+/// <param name="Token">The lease token.</param>
 /// <param name="Node">The worker.</param>
-/// <param name="From">Address of the client; empty when it is not known.</param>
-/// <param name="GivenAt">On the manager's clock.</param>
+/// <param name="From">The client's address, or empty if unknown.</param>
+/// <param name="GivenAt">When the lease was granted, on the manager's clock.</param>
 /// <param name="Skipped">Workers that were skipped for this lease because of earlier unclaimed leases.</param>
 internal readonly record struct AwaitedClaim(string Token, string Node, string From, TimeSpan GivenAt, ImmutableArray<string> Skipped);
 
-/// <summary>A worker that a client did not get to.</summary>
-/// <param name="Node">The worker.</param>
-/// <param name="At">When its lease should have been claimed.</param>
+/// <summary>A worker that a client did not reach. <paramref name="At"/> is when the claim became overdue.</summary>
 internal readonly record struct MissedWorker(string Node, TimeSpan At);
 
 /// <summary>
-/// Concludes from the leases that are claimed, and from those that are not, which workers clients can reach. A worker behind a firewall has open links
-/// and no clients: by its load alone it would be given to every client for ever.
+/// Infers from claimed and unclaimed leases which workers clients can reach. A worker behind a firewall has open links and no
+/// clients, so by load alone it would win every allocation.
 /// </summary>
 /// <remarks>
-/// <para>A claimed lease, or any other client that has come, is a sign: the worker is good again at once. A lease that is not claimed in time speaks against
-/// a worker only when other workers were reached meanwhile, since there are clients that ask and never come. Existing CshBBrain servers tell of no
-/// leases, so nothing is concluded about them.</para>
+/// <para>A claimed lease, or any other new client, clears a worker immediately. An overdue lease counts against a worker only if
+/// other workers were reached in the meantime, because some clients request a worker and never connect. CshBBrain servers do not
+/// report leases, so they are not evaluated.</para>
 /// <para>A client may retry without naming the worker that it could not reach (PROTOCOL.md section 4.2, <c>avoid</c>). So each unclaimed lease makes
 /// one later request from the same address skip that worker. It is only one request, because many clients can share an address. If the new lease
 /// is not claimed either, the next request skips both workers.</para>
 /// </remarks>
 internal sealed record ClaimWatch
 {
-    /// <summary>So many leases in a row that nobody claimed make a worker doubtful: one or two are clients that changed their mind.</summary>
+    /// <summary>Consecutive unclaimed leases that make a worker doubtful. One or two can be clients that gave up.</summary>
     public const int LeasesUntilDoubt = 3;
 
-    // Who asks from more addresses than these is not helped by memory; it bounds what strangers can have the manager keep.
+    // Bounds the memory that unauthenticated clients can use. Further addresses are not tracked.
     private const int MaxAddresses = 10_000;
 
     private const int MaxMissedPerAddress = 16;
 
     private static readonly TimeSpan RememberFor = TimeSpan.FromSeconds(30);
 
-    /// <summary>Nothing was given yet.</summary>
     public static readonly ClaimWatch Empty = new();
 
     private ImmutableQueue<AwaitedClaim> Awaited { get; init; } = [];
 
-    // By token: those of Awaited that were not claimed, with the address of the client.
+    // Maps the token of each unclaimed lease in Awaited to the client's address.
     private ImmutableDictionary<string, string> Open { get; init; } = ImmutableDictionary.Create<string, string>(StringComparer.Ordinal);
 
     private ImmutableDictionary<string, ImmutableArray<MissedWorker>> Missed { get; init; } =
@@ -53,10 +50,10 @@ internal sealed record ClaimWatch
 
     private TimeSpan? LastSign { get; init; }
 
-    /// <summary>Leases since the start that nobody claimed in time, of workers that would have told.</summary>
+    /// <summary>Total leases that were not claimed in time, on workers that report claims.</summary>
     public long UnclaimedCount { get; private init; }
 
-    /// <summary>With a lease that was just given.</summary>
+    /// <summary>Starts tracking a new lease.</summary>
     public ClaimWatch Await(AwaitedClaim claim) =>
         this with { Awaited = Awaited.Enqueue(claim), Open = Open.SetItem(claim.Token, claim.From) };
 
@@ -71,11 +68,7 @@ internal sealed record ClaimWatch
         return (this with { Missed = rest.IsEmpty ? Missed.Remove(from) : Missed.SetItem(from, rest) }, [.. used.Select(worker => worker.Node)]);
     }
 
-    /// <summary>Takes what a report tells of clients that have come.</summary>
-    /// <param name="state">The state before.</param>
-    /// <param name="known">The worker as it was; null when it is new.</param>
-    /// <param name="entry">The worker with its new report.</param>
-    /// <param name="now">On the manager's clock.</param>
+    /// <summary>Applies the claims and new clients of a report. <paramref name="known"/> is the previous entry, if any.</summary>
     public static (ManagerState State, ServerEntry Entry) Take(ManagerState state, ServerEntry? known, ServerEntry entry, TimeSpan now)
     {
         var watch = state.Claims;
@@ -91,7 +84,7 @@ internal sealed record ClaimWatch
         if (!ReferenceEquals(watch, state.Claims))
             state = state with { Claims = watch };
 
-        // Whoever starts anew, or is found elsewhere, may have been mended.
+        // A restart or a new address may have fixed the problem.
         if (entry.UnclaimedSince is null || !(hasSign || IsElsewhere(known, entry)))
             return (state, entry);
         if (hasSign && entry.IsDoubtful)
@@ -99,7 +92,7 @@ internal sealed record ClaimWatch
         return (state, entry with { Unclaimed = 0, UnclaimedSince = null });
     }
 
-    /// <summary>Judges the leases that should have been claimed by now. Amortised O(log n) per lease ever given.</summary>
+    /// <summary>Evaluates the leases whose claims are overdue. Amortised O(log n) per lease.</summary>
     public static ManagerState Expire(ManagerState state, TimeSpan now)
     {
         while (!state.Claims.Awaited.IsEmpty
@@ -124,7 +117,7 @@ internal sealed record ClaimWatch
         return old.Length == 0 ? this : this with { Missed = Missed.RemoveRange(old) };
     }
 
-    /// <summary>A worker that was not heard of since cannot have told of the claim.</summary>
+    /// <summary>A worker that has not reported since the grant cannot have reported the claim.</summary>
     private static bool MayConclude(ServerEntry worker, AwaitedClaim claim, ManagerSettings settings, TimeSpan now) =>
         worker is { Presence: Presence.Linked, Server.Kind: PeerKind.ClusterActors }
         && worker.Silence(now) <= settings.LateAfter(PeerKind.ClusterActors)
@@ -158,7 +151,7 @@ internal sealed record ClaimWatch
         return rest.IsEmpty ? missed.Remove(from) : missed.SetItem(from, rest);
     }
 
-    /// <summary>Also clients that have come without a lease.</summary>
+    /// <summary>Includes clients that connected without a lease.</summary>
     private static bool HasNewClients(ServerEntry? known, ServerEntry entry) => (known?.Report, entry.Report) switch
     {
         (null, var first) => first.ClientCount > 0,

@@ -5,23 +5,16 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Manager;
 
-/// <summary>
-/// The newest events of the fleet as this manager saw them (PROTOCOL.md section 4.3, <c>events</c>). They are for people to read: nothing is decided by them.
-/// Immutable.
-/// </summary>
+/// <summary>The recent fleet events that this manager saw (PROTOCOL.md section 4.3). They are for display only.</summary>
 internal sealed record FleetEvents
 {
-    /// <summary>So many are remembered.</summary>
     public const int Most = 200;
 
-    /// <summary>Nothing happened yet.</summary>
     public static readonly FleetEvents Empty = new();
 
     private ImmutableList<FleetEvent> Events { get; init; } = [];
 
-    /// <summary>With what was noted at a moment; the oldest are forgotten for it.</summary>
-    /// <param name="notices">What was noted, in order.</param>
-    /// <param name="at">When, by the clock of the day.</param>
+    /// <summary>Adds the events among the notices with a wall-clock time, and drops the oldest beyond the limit.</summary>
     public FleetEvents Add(ImmutableList<ManagerNotice> notices, DateTimeOffset at)
     {
         var events = Events;
@@ -35,7 +28,7 @@ internal sealed record FleetEvents
         return ReferenceEquals(events, Events) ? this : this with { Events = events };
     }
 
-    /// <summary>The newest, up to <paramref name="count"/> of them, the oldest first.</summary>
+    /// <summary>Returns the last <paramref name="count"/> events, oldest first.</summary>
     public ImmutableArray<FleetEvent> Newest(int count) => [.. Events.Skip(Math.Max(0, Events.Count - count))];
 
     private static FleetEvent? EventOf(ManagerNotice notice, long time) => notice switch
@@ -58,31 +51,27 @@ internal sealed record FleetEvents
 
     private static string Sentence(ManagerNotice.StateChanged changed) => changed.State switch
     {
-        ServerState.Up when changed.From == ServerState.Draining => $"{changed.Node} takes clients",
+        ServerState.Up when changed.From == ServerState.Draining => $"{changed.Node} accepts clients",
         ServerState.Up => $"{changed.Node} is up again: {changed.Reason}",
         ServerState.Unreachable or ServerState.Gone => $"{changed.Node} is {changed.State.ToString().ToLowerInvariant()}: {changed.Cause}",
         _ => $"{changed.Node} is {changed.Reason}",
     };
 }
 
-/// <summary>What a worker tells of itself in its reports, and what becomes of business data.</summary>
+/// <summary>Derives fleet events from reports: commands, and state changes of stores.</summary>
 internal static class ReportedEvents
 {
-    /// <summary>Notes what happened between two reports of a server.</summary>
-    /// <param name="state">The state before.</param>
-    /// <param name="node">Its node id.</param>
-    /// <param name="before">What it reported last; null when it is new.</param>
-    /// <param name="report">What it reports now.</param>
+    /// <summary>Records the events between two reports of a server. <paramref name="before"/> is null for a new server.</summary>
     public static ManagerState Note(ManagerState state, string node, ServerReport? before, ServerReport report)
     {
-        // Only its own doings are its to tell.
+        // A worker may report only its own commands and refusals.
         foreach (var told in report.Events)
         {
             if (told.Kind is FleetEventKind.Command or FleetEventKind.Refused)
                 state = state.Note(new ManagerNotice.Happened(told.Kind, node, told.Text) { By = told.By });
         }
 
-        // What a manager hears of for the first time has not changed.
+        // A first report is not a change.
         if (before is null || ReferenceEquals(before.Origins, report.Origins))
             return state;
         foreach (var data in report.Origins)
@@ -100,8 +89,8 @@ internal static class ReportedEvents
         return (before?.State, data.State) switch
         {
             var (old, now) when old == now => null,
-            (OriginState.Serving, OriginState.Degraded) => new(FleetEventKind.Degraded, node, $"The data of {origin} has fewer copies than are wanted{Why(data)}"),
-            (OriginState.Degraded, OriginState.Serving) => new(FleetEventKind.Serving, node, $"The data of {origin} has all its copies"),
+            (OriginState.Serving, OriginState.Degraded) => new(FleetEventKind.Degraded, node, $"The data of {origin} has fewer replicas than configured{Why(data)}"),
+            (OriginState.Degraded, OriginState.Serving) => new(FleetEventKind.Serving, node, $"The data of {origin} has all its replicas"),
             (_, OriginState.Broken) => new(FleetEventKind.Broken, node, $"The data of {origin} is damaged and not served{Why(data)}"),
             (OriginState.Elsewhere, OriginState.Serving or OriginState.Degraded) => new(FleetEventKind.Adopted, node, $"{node} serves its own data again"),
             (_, OriginState.Serving or OriginState.Degraded) when data.Origin != node => new(FleetEventKind.Adopted, node, $"{node} serves the data of {origin} now"),
@@ -112,15 +101,10 @@ internal static class ReportedEvents
     private static string Why(OriginView data) => data.Why is { } why ? $": {Wording.WithoutControls(why)}" : "";
 }
 
-/// <summary>Who held management authority when a manager last looked.</summary>
-/// <param name="Node">Node id of the newest holder.</param>
-/// <param name="Epoch">Its epoch.</param>
-/// <param name="IsThere">Whether it held it then.</param>
+/// <summary>The most recent leader. <paramref name="IsThere"/> is whether it was still the leader at the last check.</summary>
 internal sealed record SeenLeader(string Node, long Epoch, bool IsThere)
 {
-    /// <summary>Notes that management authority has another holder, or none any more.</summary>
-    /// <param name="state">The state before.</param>
-    /// <param name="gate">What this node knows of authority.</param>
+    /// <summary>Records an event if the leader has changed or is lost.</summary>
     public static ManagerState Look(ManagerState state, LeadershipGate gate)
     {
         if (gate.Newest is not { } newest)
@@ -134,12 +118,12 @@ internal sealed record SeenLeader(string Node, long Epoch, bool IsThere)
             var seen = new SeenLeader(newest.NodeOf(holder.Node), holder.Epoch, IsThere: true);
             var after = known is null || known.Node == seen.Node ? "" : $", after {known.Node}";
             return (state with { Leader = seen }).Note(new ManagerNotice.Happened(
-                FleetEventKind.Authority, seen.Node, FormattableString.Invariant($"{seen.Node} holds management authority at epoch {seen.Epoch}{after}")));
+                FleetEventKind.Authority, seen.Node, FormattableString.Invariant($"{seen.Node} is the leader at epoch {seen.Epoch}{after}")));
         }
 
         return known is not { IsThere: true }
             ? state
             : (state with { Leader = known with { IsThere = false } }).Note(new ManagerNotice.Happened(
-                FleetEventKind.NoAuthority, known.Node, $"Nobody holds management authority: {NoLeader.Why(newest, now)}"));
+                FleetEventKind.NoAuthority, known.Node, $"There is no leader: {NoLeader.Why(newest, now)}"));
     }
 }

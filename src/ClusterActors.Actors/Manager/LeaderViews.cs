@@ -9,10 +9,10 @@ using static ClusterActors.Actors.Manager.ManagerQueries;
 
 namespace ClusterActors.Actors.Manager;
 
-/// <summary>Shows management authority as this node knows it (PROTOCOL.md section 4.3).</summary>
+/// <summary>Builds this node's view of leadership (PROTOCOL.md section 4.3).</summary>
 internal static class LeaderViews
 {
-    /// <summary>The holder, if one is alive as far as can be told from here: node id, epoch, and the rest.</summary>
+    /// <summary>Returns the leader's node id (empty if no live leader is known), the epoch and the details.</summary>
     public static (string Node, long Epoch, HolderView View) Of(LeadershipGate gate)
     {
         var now = gate.Now;
@@ -64,10 +64,10 @@ internal static class LeaderViews
     private static long Milliseconds(TimeSpan time) => (long)time.TotalMilliseconds;
 }
 
-/// <summary>Shows the registry (PROTOCOL.md section 4, action 9).</summary>
+/// <summary>Builds the view of the registry (PROTOCOL.md section 4, action 9).</summary>
 internal static class FleetViews
 {
-    /// <summary>Every server as it is at <paramref name="now"/>, ordered by node id, and who holds management authority.</summary>
+    /// <summary>Returns the leader and every server at <paramref name="now"/>, ordered by node id.</summary>
     public static FleetView Of(ManagerState state, TimeSpan now, LeadershipGate gate)
     {
         var (authority, epoch, holder) = LeaderViews.Of(gate);
@@ -99,33 +99,32 @@ internal static class FleetViews
     };
 }
 
-/// <summary>Which worker serves the data that began at a worker, as far as the newest reports tell.</summary>
+/// <summary>Finds the primary of a worker's local store in the latest reports.</summary>
 internal static class DataOwners
 {
     private sealed record Told(ServerEntry Server, OriginView Data);
 
-    /// <summary>The worker that serves it and has room; null when there is none.</summary>
-    /// <param name="state">Leases must have been expired up to <paramref name="now"/>.</param>
-    /// <param name="origin">Node id of the worker at which the data began.</param>
-    /// <param name="now">On the manager's clock.</param>
+    /// <summary>
+    /// Returns the primary if it has room, otherwise null. Leases must have been expired up to <paramref name="now"/>.
+    /// </summary>
     public static Choice? Choose(ManagerState state, string origin, TimeSpan now) =>
         Tell(state, origin, now).FirstOrDefault(told => Serves(told) && TakesClients(told.Server, state.Settings, now)) is { } owner
             ? new Choice(owner.Server, null, ChoiceGround.Origin)
             : null;
 
-    /// <summary>Why there is none, in a sentence without its full stop.</summary>
+    /// <summary>Explains why no worker was chosen, without a final period.</summary>
     public static string WhyNone(ManagerState state, string origin, TimeSpan now) => Tell(state, origin, now).FirstOrDefault() switch
     {
-        null => $"no worker that this manager knows has data of {origin}; 'backup status' shows what there is",
+        null => $"this manager knows of no store named {origin}; 'backup status' lists the stores",
         { Data.State: OriginState.Elsewhere, Data.Owner: var owner } =>
-            $"{owner ?? "another worker"} owns the data of {origin}, and this manager does not hear of it from there; see 'backup status {origin}'",
+            $"{owner ?? "another worker"} is the primary for {origin} but has not reported that to this manager; see 'backup status {origin}'",
         var told when Serves(told) =>
-            $"{told.Server.Node} has the data of {origin} and takes no client now: {StandingReason.Of(told.Server, state.Settings, now)}"
-            + (IsSilent(told.Server, state.Settings, now) ? $"; 'backup adopt {origin} --by NODE' has another worker take it over" : ""),
+            $"{told.Server.Node} has the data of {origin} but accepts no clients now: {StandingReason.Of(told.Server, state.Settings, now)}"
+            + (IsSilent(told.Server, state.Settings, now) ? $"; 'backup adopt {origin} --by NODE' moves it to another worker" : ""),
         var told => $"the data of {origin} is {told.Data.State.ToWord()} at {told.Server.Node}{(told.Data.Why is { } why ? $": {why}" : "")}; see 'backup status {origin}'",
     };
 
-    /// <summary>Everybody who tells of it: who has it and is heard of first, then who serves it best, then who told last.</summary>
+    /// <summary>Lists the reports on a store: reachable servers that have it first, then by best state, then newest.</summary>
     private static IEnumerable<Told> Tell(ManagerState state, string origin, TimeSpan now) =>
         from server in state.Registry.Servers
         from data in server.Report.Origins
@@ -134,8 +133,9 @@ internal static class DataOwners
         select new Told(server, data);
 
     /// <summary>
-    /// Also a worker that drains because its own data is not served there: the data that is wanted is nowhere else. One that an operator drains sends
-    /// them away like everybody.
+    /// Includes a worker that drains only because its own store is not served there, since the requested store is available
+    /// nowhere
+    /// else. A worker that an operator has drained accepts no clients.
     /// </summary>
     private static bool TakesClients(ServerEntry server, ManagerSettings settings, TimeSpan now)
     {
@@ -147,21 +147,21 @@ internal static class DataOwners
     private static bool IsSilent(ServerEntry server, ManagerSettings settings, TimeSpan now) =>
         server.Judge(settings, now) is Standing.Late or Standing.Unreachable or Standing.Gone;
 
-    // An owner that takes no writes may be read all the same.
+    // A primary that rejects writes still serves reads.
     private static bool Serves(Told told) =>
         told.Data.State is OriginState.Serving or OriginState.Degraded || (told.Data.State == OriginState.Waiting && told.Data.Owner == told.Server.Node);
 }
 
-/// <summary>Says which workers live, so that whoever owns data can choose those that keep copies of it (PROTOCOL.md section 4.9).</summary>
+/// <summary>Lists the live workers, from which a primary chooses its replicas (PROTOCOL.md section 4.9).</summary>
 internal static class LivingWorkers
 {
-    /// <summary>Most workers of an answer.</summary>
+    /// <summary>The maximum number of workers in a reply.</summary>
     public const int Most = 256;
 
-    /// <summary>How long a manager runs until everybody has had the time to link to it.</summary>
+    /// <summary>The uptime after which all workers have had time to connect to this manager.</summary>
     public static readonly TimeSpan SettledAfter = TimeSpan.FromSeconds(10);
 
-    /// <summary>The workers that are up, late or draining at <paramref name="now"/>, as far as they can be dialed by others.</summary>
+    /// <summary>Returns the workers that are up, late or draining and have an address that others can dial.</summary>
     public static Workers Of(ManagerState state, ListWorkers request, TimeSpan now, LeadershipGate gate)
     {
         var origin = Rendezvous.Hash(request.Origin);
@@ -182,7 +182,7 @@ internal static class LivingWorkers
         && server.Server.Kind == PeerKind.ClusterActors
         && server.Judge(settings, now).ToState() is ServerState.Up or ServerState.Late or ServerState.Draining;
 
-    /// <summary>What servers call themselves, by node id. That is how others dial them; where a link came from need not be.</summary>
+    /// <summary>Maps node ids to advertised addresses. Unlike the source address of a link, these can be dialed.</summary>
     private static ILookup<string, string> NamesOf(LeadershipGate gate)
     {
         IEnumerable<KeyValuePair<string, string>> names = gate.Newest is { } newest
@@ -194,14 +194,14 @@ internal static class LivingWorkers
         return names.ToLookup(name => name.Key, name => name.Value, StringComparer.Ordinal);
     }
 
-    // Of two servers of one node id it is the one that is in the registry. The other one must not get what is meant for it.
+    // If two servers share a node id, use the one in the registry. The other must not receive its data.
     private static string? AddressOf(ServerEntry server, ILookup<string, string> names)
     {
         var (own, told) = (AddressOf(server.Server), names[server.Node]);
         return own is not null && told.Contains(own) ? own : told.FirstOrDefault() ?? own;
     }
 
-    // What a server said of itself in its handshake may be anything.
+    // The address from a handshake may be invalid.
     private static string? AddressOf(LinkedServer server)
     {
         var host = server.Ip.Contains(':', StringComparison.Ordinal) ? $"[{server.Ip}]" : server.Ip;

@@ -14,14 +14,13 @@ using static ClusterActors.Actors.Manager.ManagerQueries;
 namespace ClusterActors.Actors.Manager;
 
 /// <summary>
-/// Keeps the registry of servers, allocates workers to clients, and passes operators' commands on to workers. Applies what the pure
-/// functions decide, and logs.
+/// Maintains the registry of servers, allocates workers to clients, and forwards operators' commands to workers. Pure functions
+/// make the decisions; this actor applies and logs them.
 /// </summary>
 /// <remarks>
-/// <para>It has no children. A decision that throws leaves the state as it was before the message, so whoever supervises this
-/// actor may resume it and lose only that message. A restart empties the registry: it is warm again one report interval
-/// later, and until then allocation is refused, but the leases given out before are forgotten.</para>
-/// <para>It is in one state for all its life; it ends when it is stopped.</para>
+/// It has no children and a single behaviour. A decision that throws leaves the state unchanged, so the supervisor can resume the
+/// actor and lose only that message. A restart empties the registry and forgets all leases. Allocation is then refused until the
+/// servers report again, within one report interval.
 /// </remarks>
 internal sealed class ManagerActor : UntypedActor, IWithTimers
 {
@@ -73,12 +72,11 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
 
     private TimeSpan Now => _time.GetElapsedTime(_startedAt);
 
-    /// <summary>How to start a manager.</summary>
-    /// <param name="settings">What it is configured with.</param>
-    /// <param name="time">Its clock; only events have the time of day, so setting it changes nothing that is decided.</param>
-    /// <param name="random">Draws workers. Used by this actor alone unless it is safe to share.</param>
-    /// <param name="gate">Says whether this node may act as holder of management authority.</param>
-    /// <param name="authority">Sends commands, as long as it may.</param>
+    /// <summary>Creates the props of a manager.</summary>
+    /// <remarks>
+    /// Only events use the time of day, so clock changes affect no decision. Share <paramref name="random"/> only if it is
+    /// thread-safe.
+    /// </remarks>
     public static Props Props(ManagerSettings settings, TimeProvider time, Random random, LeadershipGate gate, IActorRef authority) =>
         Akka.Actor.Props.Create(() => new ManagerActor(settings, time, random, gate, authority));
 
@@ -142,7 +140,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
 
     private void TakeReports(ImmutableArray<ReportFrom> reports)
     {
-        // Together, so that the loop of the links wakes once for them.
+        // Send the receipts together, so that the links' event loop wakes only once.
         var receipts = new List<IReportReceipt>(reports.Length);
         var taken = 0;
         try
@@ -158,7 +156,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
             for (var i = 0; i < receipts.Count; i++)
                 reports[i].Link.Tell(receipts[i]);
 
-            // A report at which this fails costs itself alone.
+            // If a report throws, lose only that report.
             if (taken < reports.Length)
                 Self.Tell(new ReportsGathered(reports[taken..]));
         }
@@ -193,7 +191,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
         Advance(CommandAnswers.Lose(_state, closed, Now));
     }
 
-    /// <summary>A timer that runs is due before anything that began after it was started.</summary>
+    /// <summary>Applies a step. A running timer is kept, because it is due before any command that started later.</summary>
     private void Advance(CommandStep step)
     {
         Apply(step.State);
@@ -230,10 +228,10 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
     }
 }
 
-/// <summary>Takes the end of a link into the registry.</summary>
+/// <summary>Applies a closed link to the registry.</summary>
 internal static class Departures
 {
-    /// <summary>The server is gone or unreachable, unless another link owns its entry by now.</summary>
+    /// <summary>Marks the server as gone or unreachable, unless another link now owns its entry.</summary>
     public static ManagerState Close(ManagerState state, LinkClosed message, TimeSpan now)
     {
         state = SilentServers.Remove(state, message.Link);
@@ -253,14 +251,11 @@ internal static class Departures
     }
 }
 
-/// <summary>What the passing of time alone does to the registry.</summary>
-/// <remarks>
-/// No decision waits for it: allocation and views judge a server at the moment they look. It is there for the log and
-/// for memory.
-/// </remarks>
+/// <summary>Updates the registry as time passes.</summary>
+/// <remarks>This only serves the log and frees memory. Allocation and views evaluate each server when they read it.</remarks>
 internal static class Housekeeping
 {
-    /// <summary>Judges every server again and drops what is gone for longer than is kept.</summary>
+    /// <summary>Re-evaluates every server, and drops those that have been gone for longer than the retention time.</summary>
     public static ManagerState Tick(ManagerState state, TimeSpan now)
     {
         var next = state.ExpireLeases(now);
@@ -274,7 +269,7 @@ internal static class Housekeeping
         return next;
     }
 
-    /// <summary>Drops the server that is gone the longest if the registry is full; with none gone, nothing.</summary>
+    /// <summary>If the registry is full, drops the server that has been gone the longest, if any.</summary>
     public static ManagerState MakeRoom(ManagerState state, TimeSpan now)
     {
         if (state.Registry.Count < state.Settings.MaxServers)
@@ -289,18 +284,15 @@ internal static class Housekeeping
         server.Judge(settings, now) == Standing.Gone;
 }
 
-/// <summary>
-/// What an operator should know of a server beside its state (PROTOCOL.md section 4.3, <c>notes</c>): a mark of a word or two for a table, a colon, and a sentence.
-/// </summary>
+/// <summary>Builds a server's warnings (PROTOCOL.md section 4.3, <c>notes</c>): a short label, a colon and a sentence.</summary>
 internal static class ServerNotes
 {
-    /// <summary>The notes at <paramref name="now"/>; none where everything is as it should be.</summary>
     public static IEnumerable<string> Of(ServerEntry server, ManagerSettings settings, TimeSpan now, LeadershipGate gate)
     {
         if (server is { Presence: Presence.Linked, Server.Kind: PeerKind.CshBBrain } && gate.Epoch is null)
         {
-            yield return "no clients: an existing CshBBrain (Java) server, which reports to this manager alone, and this one does not hold management authority. "
-                + $"Configure the address of the holder, {gate.Holder?.Node ?? "not known yet"}, as its manager and restart it";
+            yield return "no clients: this CshBBrain (Java) server reports only to this manager, which is not the leader. "
+                + $"Configure the address of the leader, {gate.Holder?.Node ?? "not known yet"}, as its manager and restart it";
         }
 
         if (server.Judge(settings, now) == Standing.Draining
@@ -309,10 +301,10 @@ internal static class ServerNotes
         if (Namesakes.Describe(server) is { } other)
             yield return $"duplicate: {other}";
         else if (server.ContestLoggedAt is { } at && now - at < ReportIntake.ComplaintInterval)
-            yield return $"duplicate: two servers are called {server.Node}, and their places are mixed up: give each a name of its own (node)";
+            yield return $"duplicate: two servers use the node id {server.Node}, so their client counts are mixed up: give each a unique id (node)";
         if (server.IsDoubtful && server.Judge(settings, now) is Standing.Doubtful or Standing.Full)
             yield return $"unreached: {StandingReason.OfDoubt(server)}";
         else if (server is { Unclaimed: > 0, Report.ClientTotal: 0 } && server.Judge(settings, now) is Standing.Eligible or Standing.Full)
-            yield return $"no client yet: who was sent to it has not come: can clients reach {StandingReason.Address(server)}?";
+            yield return $"no client yet: no client that was sent to it has connected: can clients reach {StandingReason.Address(server)}?";
     }
 }

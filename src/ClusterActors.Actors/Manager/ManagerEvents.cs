@@ -5,46 +5,46 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Manager;
 
-/// <summary>What happened to servers and their links: from the gateway to the manager, and the manager's receipts.</summary>
+/// <summary>Events about servers and links that the gateway sends to the manager, and the manager's receipts.</summary>
 public static class ManagerEvents
 {
-    /// <summary>Marks what the manager is told.</summary>
+    /// <summary>Marks an event that is sent to the manager.</summary>
     public interface IManagerEvent;
 
-    /// <summary>Marks the receipt of a report. The gateway has at most one report without receipt in flight per link.</summary>
+    /// <summary>Marks the receipt for a report. The gateway has at most one unacknowledged report per link.</summary>
     public interface IReportReceipt
     {
-        /// <summary>The link that the report came in on.</summary>
+        /// <summary>The link on which the report arrived.</summary>
         LinkId Link { get; }
     }
 
     /// <summary>A server reported (action 1, PROTOCOL.md section 4). Answered with an <see cref="IReportReceipt"/>.</summary>
-    /// <param name="Server">Who, as the gateway knows it.</param>
-    /// <param name="Report">What it said.</param>
+    /// <param name="Server">The server, as the gateway knows it.</param>
+    /// <param name="Report">The report.</param>
     public sealed record ServerReported(LinkedServer Server, ServerReport Report) : IManagerEvent;
 
-    /// <summary>A report, and who is to have its receipt.</summary>
+    /// <summary>A report and the actor that gets its receipt.</summary>
     internal readonly record struct ReportFrom(ServerReported Reported, IActorRef Link);
 
-    /// <summary>Servers reported, one after the other. Each report is answered with an <see cref="IReportReceipt"/>.</summary>
+    /// <summary>A batch of reports in order. Each is answered with an <see cref="IReportReceipt"/>.</summary>
     internal sealed record ReportsGathered(ImmutableArray<ReportFrom> Reports) : IManagerEvent, INoSerializationVerificationNeeded;
 
-    /// <summary>A server is linked that has not reported for a moment, as existing CshBBrain servers do not in their first minute. Not answered.</summary>
-    /// <param name="Server">Who, as the gateway knows it.</param>
+    /// <summary>A server is connected but has not reported yet, as CshBBrain servers do for a minute. Not answered.</summary>
+    /// <param name="Server">The server, as the gateway knows it.</param>
     public sealed record ServerLinked(LinkedServer Server) : IManagerEvent;
 
     /// <summary>A link is closed; no report follows on it. Not answered.</summary>
-    /// <param name="Link">Which one.</param>
-    /// <param name="Left">The server said goodbye: it is gone at once. Otherwise it is unreachable.</param>
-    /// <param name="Reason">Why, in words, for the log and for explanations.</param>
+    /// <param name="Link">The closed link.</param>
+    /// <param name="Left">True if the server left gracefully and is gone immediately. Otherwise it is unreachable.</param>
+    /// <param name="Reason">A human-readable reason, for the log and for explanations.</param>
     public sealed record LinkClosed(LinkId Link, bool Left, string Reason) : IManagerEvent;
 
     /// <summary>A server replied to the command it was sent last (<see cref="Gateway.LinkCommands.Send"/>). Not answered.</summary>
-    /// <param name="Link">The link that the reply came in on.</param>
-    /// <param name="Reply">What it said.</param>
+    /// <param name="Link">The link on which the reply arrived.</param>
+    /// <param name="Reply">The reply.</param>
     public sealed record CommandAnswered(LinkId Link, Reply Reply) : IManagerEvent, INoSerializationVerificationNeeded;
 
-    /// <summary>Marks news of the Akka.Cluster about a server, which may be one that has not reported. Not answered.</summary>
+    /// <summary>Marks an Akka.Cluster membership event. The server may not have reported yet. Not answered.</summary>
     public interface IMemberEvent : IManagerEvent
     {
         /// <summary>Its node id.</summary>
@@ -63,68 +63,67 @@ public static class ManagerEvents
     /// <param name="Node">Its node id.</param>
     public sealed record MemberLeaving(string Node) : IMemberEvent;
 
-    /// <summary>A server is no member any more, and nothing is known of it but what its link says.</summary>
+    /// <summary>A server is no longer a member. Only its link now determines its state.</summary>
     /// <param name="Node">Its node id.</param>
     public sealed record MemberGone(string Node) : IMemberEvent;
 
     /// <summary>The report is in the registry.</summary>
-    /// <param name="Link">The link that the report came in on.</param>
+    /// <param name="Link">The link on which the report arrived.</param>
     public sealed record ReportTaken(LinkId Link) : IReportReceipt
     {
-        /// <summary>What the operator of the server should know, for its log; null: nothing.</summary>
+        /// <summary>A warning for the server's own log, or null.</summary>
         public string? Warning { get; init; }
 
-        /// <summary>Whether another living server of the same node id was here first: then this one owns no data.</summary>
+        /// <summary>
+        /// Whether another live server registered the same node id first. If so, this server is primary for no store.
+        /// </summary>
         public bool IsSecond { get; init; }
     }
 
-    /// <summary>The report was not taken and changed nothing.</summary>
-    /// <param name="Link">The link that the report came in on.</param>
-    /// <param name="Code">
-    /// A code of PROTOCOL.md section 3: <c>no-capacity</c> when the registry is full, <c>bad-request</c> for a node id that
-    /// cannot be one.
-    /// </param>
+    /// <summary>The report was rejected and changed nothing.</summary>
+    /// <param name="Link">The link on which the report arrived.</param>
+    /// <param name="Code"><c>no-capacity</c> if the registry is full, or <c>bad-request</c> for an invalid node id.</param>
     /// <param name="Reason">A sentence for the peer and the log.</param>
     public sealed record ReportRefused(LinkId Link, string Code, string Reason) : IReportReceipt;
 }
 
-/// <summary>What can be asked of the manager, and its answers.</summary>
+/// <summary>Queries to the manager, and their replies.</summary>
 public static class ManagerQueries
 {
-    /// <summary>Marks a question to the manager.</summary>
+    /// <summary>Marks a query to the manager.</summary>
     public interface IManagerQuery;
 
     /// <summary>Marks the answers to <see cref="Allocate"/>.</summary>
     public interface IAllocationAnswer
     {
-        /// <summary>One element per server of the registry, ordered by node id; empty unless it was asked for.</summary>
+        /// <summary>One element per registered server, ordered by node id. Empty unless an explanation was requested.</summary>
         ImmutableArray<AllocationCandidate> Explain { get; }
     }
 
-    /// <summary>Which worker and port shall a client connect to: action 0 (PROTOCOL.md section 4).</summary>
+    /// <summary>Requests a worker and port for a client: action 0 (PROTOCOL.md section 4).</summary>
     /// <param name="Key">Clients with the same key get the same worker while it is up and has room; null or empty: none.</param>
-    /// <param name="Explain">Say of each server why it was or was not chosen. Costs a look at every server.</param>
+    /// <param name="Explain">Whether to explain why each server was or was not chosen. This scans every server.</param>
     public sealed record Allocate(string? Key, bool Explain) : IManagerQuery
     {
-        /// <summary>Node id of the worker at which data began: whoever serves that now is meant, whatever the key; null: any worker.</summary>
+        /// <summary>The name of a local store. Selects its current primary, regardless of the key. Null for any worker.</summary>
         public string? Origin { get; init; }
 
-        /// <summary>Node ids of workers that the client was sent to lately and could not connect to.</summary>
+        /// <summary>Node ids of workers that the client recently failed to connect to.</summary>
         public ImmutableArray<string> Avoid { get; init; } = [];
 
-        /// <summary>Whether only a port will do that clients reach over TLS.</summary>
+        /// <summary>Whether the client requires a TLS port.</summary>
         public bool IsSecure { get; init; }
 
         /// <summary>Address of the client, without its port; empty when it is not known.</summary>
         public string From { get; init; } = "";
     }
 
-    /// <summary>A place on a worker, held for the client until it connects or the lease expires.</summary>
+    /// <summary>A connection slot on a worker, reserved until the client connects or the lease expires.</summary>
     /// <param name="Node">Node id of the worker.</param>
     /// <param name="Ip">Its address.</param>
-    /// <param name="Port">One of its open business ports.</param>
+    /// <param name="Port">One of its open client ports.</param>
     /// <param name="Lease">Token of 22 characters that the client presents when it connects.</param>
-    /// <param name="Expires">How long the place is held, from now.</param>
+    /// <param name="Expires">How long the slot stays reserved, from now.</param>
     /// <param name="Explain">See <see cref="IAllocationAnswer.Explain"/>.</param>
     public sealed record AllocationGranted(
         string Node,
@@ -134,55 +133,57 @@ public static class ManagerQueries
         TimeSpan Expires,
         ImmutableArray<AllocationCandidate> Explain) : IAllocationAnswer
     {
-        /// <summary>The epoch of management authority under which it was given. It may leave as long as this node may act at it.</summary>
+        /// <summary>
+        /// The leadership epoch of the grant. The reply may be sent only while this node is the leader at this epoch.
+        /// </summary>
         public long Epoch { get; init; }
 
-        /// <summary>Where a client from outside connects; null where that is <see cref="Ip"/> and <see cref="Port"/>.</summary>
+        /// <summary>The URL for external clients, or null if they use <see cref="Ip"/> and <see cref="Port"/>.</summary>
         public string? Url { get; init; }
     }
 
-    /// <summary>This manager may not allocate at the moment: it does not hold management authority.</summary>
+    /// <summary>This manager cannot allocate, because it is not the leader.</summary>
     public sealed record NotAuthority : IAllocationAnswer
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The singleton instance.</summary>
         public static NotAuthority Instance { get; } = new();
 
         /// <inheritdoc/>
         public ImmutableArray<AllocationCandidate> Explain => [];
     }
 
-    /// <summary>No place was given.</summary>
+    /// <summary>No connection slot was granted.</summary>
     /// <param name="Code">
     /// A code of PROTOCOL.md section 3: <c>no-capacity</c>, or <c>bad-request</c> for a key that is too long.
     /// </param>
-    /// <param name="Message">A sentence that says how many workers there are and why none took the client.</param>
+    /// <param name="Message">How many workers there are, and why none can accept the client.</param>
     /// <param name="Explain">See <see cref="IAllocationAnswer.Explain"/>.</param>
     public sealed record AllocationRefused(string Code, string Message, ImmutableArray<AllocationCandidate> Explain)
         : IAllocationAnswer;
 
-    /// <summary>Which servers are there: action 9 (PROTOCOL.md section 4). Answered with <see cref="FleetView"/>.</summary>
+    /// <summary>Requests the list of servers: action 9 (PROTOCOL.md section 4). Answered with <see cref="FleetView"/>.</summary>
     public sealed record ViewFleet : IManagerQuery
     {
-        /// <summary>How many of the newest events are wanted.</summary>
+        /// <summary>The number of recent events to include.</summary>
         public int Events { get; init; }
     }
 
     /// <summary>Every server of the registry as this manager sees it now.</summary>
     /// <param name="Manager">Node id of this manager.</param>
-    /// <param name="Authority">Node id of the holder of management authority; empty when there is none.</param>
-    /// <param name="Epoch">Epoch of that authority, 0 when there is none.</param>
+    /// <param name="Authority">Node id of the leader, or empty if there is none.</param>
+    /// <param name="Epoch">The leader's epoch, or 0 if there is none.</param>
     /// <param name="Servers">Ordered by node id.</param>
-    /// <param name="Holder">What this manager knows of the holder and the voters.</param>
+    /// <param name="Holder">Details of the leader and the voters.</param>
     public sealed record FleetView(string Manager, string Authority, long Epoch, ImmutableArray<ServerView> Servers, HolderView Holder)
     {
-        /// <summary>The newest events, as many as were asked for, the oldest first.</summary>
+        /// <summary>The requested number of recent events, oldest first.</summary>
         public ImmutableArray<FleetEvent> Events { get; init; } = [];
     }
 
-    /// <summary>What a manager knows of management authority.</summary>
-    /// <param name="Address">Cluster address of the holder; null when there is none.</param>
-    /// <param name="SinceMs">For how many milliseconds this manager knows it as that; null when there is none.</param>
-    /// <param name="Why">Why there is none; null when there is one.</param>
+    /// <summary>A manager's view of leadership.</summary>
+    /// <param name="Address">Cluster address of the leader, or null if there is none.</param>
+    /// <param name="SinceMs">Milliseconds since this manager learned of the leader, or null if there is none.</param>
+    /// <param name="Why">Why there is no leader, or null if there is one.</param>
     /// <param name="Voters">Every voter.</param>
     public sealed record HolderView(string? Address, long? SinceMs, string? Why, ImmutableArray<VoterView> Voters)
     {
@@ -190,21 +191,27 @@ public static class ManagerQueries
         public static HolderView None { get; } = new(null, null, null, []);
     }
 
-    /// <summary>Which workers live: action 73 (PROTOCOL.md section 4.9). Answered with <see cref="Workers"/>, or <see cref="NotAuthority"/>.</summary>
-    /// <param name="Origin">Whose data it is about.</param>
+    /// <summary>
+    /// Requests the live workers: action 73 (PROTOCOL.md section 4.9). Answered with <see cref="Workers"/> or
+    /// <see cref="NotAuthority"/>.
+    /// </summary>
+    /// <param name="Origin">The name of the store that needs replicas.</param>
     public sealed record ListWorkers(string Origin) : IManagerQuery;
 
-    /// <summary>The workers that live.</summary>
-    /// <param name="Settled">Whether every worker has had the time to link.</param>
+    /// <summary>The live workers.</summary>
+    /// <param name="Settled">Whether every worker has had time to connect to this manager.</param>
     /// <param name="Living">Node ids with the cluster addresses of the workers.</param>
     public sealed record Workers(bool Settled, ImmutableArray<KeyValuePair<string, string>> Living) : INoSerializationVerificationNeeded;
 
-    /// <summary>A worker is to change something: actions 2-5, 7, 8, 10, 11 (PROTOCOL.md section 4.4). Answered with <see cref="CommandAnswer"/>.</summary>
-    /// <param name="Request">The command, with the node it is meant for.</param>
-    /// <param name="From">Address of the operator, without his port.</param>
+    /// <summary>
+    /// A command for a worker: actions 2-5, 7, 8, 10, 11 (PROTOCOL.md section 4.4). Answered with
+    /// <see cref="CommandAnswer"/>.
+    /// </summary>
+    /// <param name="Request">The command and its target node.</param>
+    /// <param name="From">The operator's address, without the port.</param>
     public sealed record Command(CommandRequest Request, string From) : IManagerQuery, INoSerializationVerificationNeeded;
 
-    /// <summary>How a command ended: what the worker said, or why it was not done. Comes within twice the command timeout.</summary>
-    /// <param name="Reply">Without the mark of the request.</param>
+    /// <summary>The worker's reply to a command, or why the command failed. Arrives within twice the command timeout.</summary>
+    /// <param name="Reply">The reply, without the request's <c>seq</c>.</param>
     public sealed record CommandAnswer(Reply Reply) : INoSerializationVerificationNeeded;
 }

@@ -3,7 +3,7 @@ using static ClusterActors.Actors.Manager.ManagerQueries;
 
 namespace ClusterActors.Actors.Manager;
 
-/// <summary>What a manager has counted, and the newest it knows of its servers. Written by the manager alone, read on any thread.</summary>
+/// <summary>The manager's counters and latest state, for metrics. Only the manager writes them; any thread can read.</summary>
 internal sealed class ManagerFigures
 {
     private ManagerState? _state;
@@ -12,35 +12,33 @@ internal sealed class ManagerFigures
     private long _wrong;
     private long _withoutAuthority;
 
-    /// <summary>Whether the node manages.</summary>
+    /// <summary>Whether this node is a manager.</summary>
     public bool IsThere => Volatile.Read(ref _state) is not null;
 
-    /// <summary>Requests for a worker that got one.</summary>
+    /// <summary>Allocation requests that were granted.</summary>
     public long Granted => Volatile.Read(ref _granted);
 
     /// <summary>Requests for which no worker had room.</summary>
     public long WithoutCapacity => Volatile.Read(ref _withoutCapacity);
 
-    /// <summary>Requests that could not be understood.</summary>
+    /// <summary>Invalid requests.</summary>
     public long Wrong => Volatile.Read(ref _wrong);
 
-    /// <summary>Requests that came while another server held management authority, or none.</summary>
+    /// <summary>Requests that arrived while this node was not the leader.</summary>
     public long WithoutAuthority => Volatile.Read(ref _withoutAuthority);
 
-    /// <summary>Leases that nobody claimed in time; null at a node that does not manage.</summary>
+    /// <summary>Leases that were not claimed in time. Null unless this node is a manager.</summary>
     public long? UnclaimedLeases => Volatile.Read(ref _state)?.Claims.UnclaimedCount;
 
-    /// <summary>Clients of all servers whose reports come, or came a moment ago; null at a node that does not manage.</summary>
+    /// <summary>Total clients of the servers that are not unreachable or gone. Null unless this node is a manager.</summary>
     public long? ClientCount => Sum(server => server.Standing < Standing.Unreachable, (server, _) => Math.Max(0, server.Report.ClientCount));
 
-    /// <summary>Clients that the workers take together which are up; null at a node that does not manage.</summary>
+    /// <summary>Total capacity of the workers that are up. Null unless this node is a manager.</summary>
     public long? ClientLimit => Sum(
         server => server.Standing is Standing.Eligible or Standing.Doubtful or Standing.Full, (server, settings) => server.Capacity(settings));
 
-    /// <summary>Makes a state the newest.</summary>
     public void Publish(ManagerState state) => Volatile.Write(ref _state, state);
 
-    /// <summary>Counts the answer to a request for a worker.</summary>
     public void Count(IAllocationAnswer answer)
     {
         switch (answer)
@@ -60,7 +58,6 @@ internal sealed class ManagerFigures
         }
     }
 
-    /// <summary>How many servers are in a state.</summary>
     public int ServersIn(ServerState state) => Volatile.Read(ref _state) is { } newest
         ? Enum.GetValues<Standing>().Where(standing => standing.ToState() == state).Sum(newest.Registry.CountOf)
         : 0;

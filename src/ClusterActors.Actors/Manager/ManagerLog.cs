@@ -10,7 +10,6 @@ namespace ClusterActors.Actors.Manager;
 /// <summary>Every line that the manager logs.</summary>
 internal static class ManagerLog
 {
-    /// <summary>Logs what happened in a decision.</summary>
     public static void Write(ILoggingAdapter log, ManagerNotice notice, LogThrottle throttle)
     {
         switch (notice)
@@ -29,13 +28,13 @@ internal static class ManagerLog
                 break;
             case ManagerNotice.Contested contested:
                 log.Warning(
-                    "two servers report as {Node}, on link {Link} and on link {Other}: give each its own node id; their places are mixed up until then",
+                    "two servers report as {Node}, on link {Link} and on link {Other}: give each its own node id; their client counts are mixed up until then",
                     contested.Node, contested.Link, contested.Other);
                 break;
             case ManagerNotice.Unreached unreached:
                 log.Warning(
-                    "clients do not seem to reach server {Node} at {Address}: none of its last leases was claimed, while others were. It is tried with a few until one gets there; "
-                    + "look at its host and port, at firewalls and at published ports",
+                    "clients do not seem to reach server {Node} at {Address}: none of its last leases was claimed, while others were. It gets only a few clients until one connects; "
+                    + "check its host and port, firewalls and published ports",
                     unreached.Node, StandingReason.Address(unreached.Ip, unreached.Port));
                 break;
             case ManagerNotice.ReachedAgain reached:
@@ -43,7 +42,7 @@ internal static class ManagerLog
                 break;
             case ManagerNotice.Duplicate two:
                 log.Warning(
-                    "two servers are called {Node}, at {First} and at {Second}: the first was here before and stays, the second gets no clients and no commands until it has another name (node)",
+                    "two servers use the node id {Node}, at {First} and at {Second}: the second gets no clients and no commands until you give it another id (node)",
                     two.Node, Namesakes.AddressOf(two.First), Namesakes.AddressOf(two.Second));
                 break;
             case ManagerNotice.Dropped dropped:
@@ -60,20 +59,20 @@ internal static class ManagerLog
                 break;
             case ManagerNotice.CannotFollow stays:
                 log.Warning(
-                    "{Node} on link {Link} is an existing CshBBrain (Java) server and reports to this manager alone, which does not hold management authority: it gets no clients and no commands. "
-                    + "Configure the address of the holder, {Holder}, as its manager and restart it",
+                    "{Node} on link {Link} is a CshBBrain (Java) server and reports only to this manager, which is not the leader: it gets no clients and no commands. "
+                    + "Configure the address of the leader, {Holder}, as its manager and restart it",
                     stays.Node, stays.Link, stays.Holder ?? "not known yet");
                 break;
             case ManagerNotice.SilentLinked silent:
-                log.Info("an existing CshBBrain (Java) server at {Ip} is linked on link {Link}; it reports for the first time after a minute, and gets clients then", silent.Server.Ip, silent.Server.Link);
+                log.Info("a CshBBrain (Java) server at {Ip} connected on link {Link}; it gets clients after its first report, which takes a minute", silent.Server.Ip, silent.Server.Link);
                 break;
             case ManagerNotice.ReplyDropped dropped:
-                log.Debug("a reply on link {Link} with seq {Seq} answers no command that is under way", dropped.Link, Uri.EscapeDataString(dropped.Seq ?? ""));
+                log.Debug("a reply on link {Link} with seq {Seq} matches no command in flight", dropped.Link, Uri.EscapeDataString(dropped.Seq ?? ""));
                 break;
         }
     }
 
-    /// <summary>Logs an allocation. The key is escaped: it comes from a client and could hold a line end.</summary>
+    /// <summary>Logs an allocation. The key comes from a client and is escaped, because it could contain a line break.</summary>
     public static void Write(ILoggingAdapter log, Allocate request, AllocationDecision decision)
     {
         var key = request.Key is { Length: <= Allocation.MaxKeyLength } text ? Uri.EscapeDataString(text) : "";
@@ -91,99 +90,64 @@ internal static class ManagerLog
     }
 }
 
-/// <summary>Something that happened in a decision and is worth a line in the log.</summary>
+/// <summary>An occurrence during a decision, to be logged or listed as a fleet event.</summary>
 internal abstract record ManagerNotice
 {
     private ManagerNotice()
     {
     }
 
-    /// <summary>A server is in another state than when last looked at.</summary>
-    /// <param name="Node">Its node id.</param>
-    /// <param name="Link">The link that owns its entry.</param>
-    /// <param name="From">Its state before; null when it is new.</param>
-    /// <param name="State">Its state now.</param>
-    /// <param name="Reason">In words.</param>
+    /// <summary>A server changed its state. <paramref name="From"/> is null for a new server.</summary>
     public sealed record StateChanged(string Node, LinkId Link, ServerState? From, ServerState State, string Reason) : ManagerNotice
     {
-        /// <summary>Of a server that cannot be reached: why, without since when.</summary>
+        /// <summary>Why the server is unreachable, without the duration.</summary>
         public string Cause { get; init; } = "";
     }
 
-    /// <summary>Something for the list of events alone: others have it in their logs.</summary>
-    /// <param name="Kind">What kind of thing.</param>
-    /// <param name="Node">Node id of the server that it is about.</param>
-    /// <param name="Text">In a sentence.</param>
+    /// <summary>A fleet event that the manager does not log, because another component does.</summary>
     public sealed record Happened(FleetEventKind Kind, string Node, string Text) : ManagerNotice
     {
-        /// <summary>Who ordered it; null for what nobody did.</summary>
+        /// <summary>The operator who caused the event, if any.</summary>
         public string? By { get; init; }
     }
 
-    /// <summary>A report of a node id came on another link than the one before, which is still open.</summary>
-    /// <param name="Node">The node id.</param>
-    /// <param name="Link">The link that owns the entry from now on.</param>
-    /// <param name="Before">The link that owned it.</param>
+    /// <summary>A node id reported on a new link, which now owns its entry, while the previous link is still open.</summary>
     public sealed record TakenOver(string Node, LinkId Link, LinkId Before) : ManagerNotice;
 
-    /// <summary>Two live links take a node id from each other in turn: two servers are configured with one id.</summary>
-    /// <param name="Node">The node id.</param>
-    /// <param name="Link">The link that took it back.</param>
-    /// <param name="Other">The link that had it.</param>
+    /// <summary>Two live links report the same node id in turn, so two servers are configured with that id.</summary>
     public sealed record Contested(string Node, LinkId Link, LinkId Other) : ManagerNotice;
 
-    /// <summary>Clients do not seem to reach a worker: nobody claims its leases, while others' are claimed.</summary>
-    /// <param name="Node">Its node id.</param>
-    /// <param name="Link">Its link.</param>
-    /// <param name="Ip">Address that clients are told.</param>
-    /// <param name="Port">A business port of it.</param>
+    /// <summary>
+    /// Clients do not seem to reach a worker: its leases stay unclaimed while those of other workers are claimed.
+    /// </summary>
     public sealed record Unreached(string Node, LinkId Link, string Ip, int Port) : ManagerNotice;
 
-    /// <summary>A client has come to a worker that none seemed to reach.</summary>
-    /// <param name="Node">Its node id.</param>
-    /// <param name="Link">Its link.</param>
+    /// <summary>A client has connected to a doubtful worker.</summary>
     public sealed record ReachedAgain(string Node, LinkId Link) : ManagerNotice;
 
-    /// <summary>Two living servers have one node id; the reports of the second are not taken.</summary>
-    /// <param name="Node">The node id.</param>
-    /// <param name="First">The one that was there first.</param>
-    /// <param name="Second">The other one.</param>
+    /// <summary>Two live servers share a node id. The reports of the second are ignored.</summary>
     public sealed record Duplicate(string Node, LinkedServer First, LinkedServer Second) : ManagerNotice;
 
-    /// <summary>A server that was gone is no longer in the registry.</summary>
-    /// <param name="Node">Its node id.</param>
-    /// <param name="Link">The link it last had.</param>
+    /// <summary>A gone server was removed from the registry.</summary>
     public sealed record Dropped(string Node, LinkId Link) : ManagerNotice;
 
-    /// <summary>A server found no place in the registry.</summary>
-    /// <param name="Node">Its node id.</param>
-    /// <param name="Link">Its link.</param>
+    /// <summary>A server was rejected because the registry is full.</summary>
     public sealed record RegistryFull(string Node, LinkId Link) : ManagerNotice;
 
-    /// <summary>A command went to its worker.</summary>
-    /// <param name="Command">Which one.</param>
-    /// <param name="Link">The link it went to.</param>
+    /// <summary>A command was sent to its worker.</summary>
     public sealed record CommandSent(OrderedCommand Command, LinkId Link) : ManagerNotice;
 
-    /// <summary>A command was answered to the one who ordered it.</summary>
-    /// <param name="Command">Which one.</param>
-    /// <param name="Reply">The answer.</param>
-    /// <param name="Elapsed">Time since it was ordered.</param>
-    /// <param name="IsOfWorker">Whether the answer is in the words of the worker, not of this manager.</param>
+    /// <summary>A command completed. <paramref name="IsOfWorker"/> is true if the reply's text comes from the worker.</summary>
     public sealed record CommandEnded(OrderedCommand Command, Reply Reply, TimeSpan Elapsed, bool IsOfWorker = false) : ManagerNotice;
 
-    /// <summary>An existing CshBBrain server reports here and cannot follow management authority to another manager.</summary>
-    /// <param name="Node">Its node id.</param>
-    /// <param name="Link">Its link.</param>
-    /// <param name="Holder">Address of the manager that may command now; null when none is known.</param>
+    /// <summary>
+    /// A CshBBrain server reports to this manager and cannot follow the leader, whose address is null if unknown.
+    /// </summary>
     public sealed record CannotFollow(string Node, LinkId Link, string? Holder) : ManagerNotice;
 
-    /// <summary>An existing CshBBrain server is linked, and reports a minute later.</summary>
-    /// <param name="Server">What is known of it.</param>
+    /// <summary>A CshBBrain server has connected, and will report in a minute.</summary>
     public sealed record SilentLinked(LinkedServer Server) : ManagerNotice;
 
-    /// <summary>A worker answered something that it is not asked, or no longer.</summary>
-    /// <param name="Link">Its link.</param>
-    /// <param name="Seq">The mark of its reply, if any.</param>
+    /// <summary>A worker's reply matches no command in flight.</summary>
     public sealed record ReplyDropped(LinkId Link, string? Seq) : ManagerNotice;
 }

@@ -8,62 +8,51 @@ using static ClusterActors.Actors.Manager.ManagerEvents;
 namespace ClusterActors.Actors.Manager;
 
 /// <summary>
-/// Everything the manager knows. Immutable; the functions that decide (<see cref="ReportIntake"/>, <see cref="Departures"/>,
-/// <see cref="Allocation"/>, <see cref="CommandOrders"/>, <see cref="CommandAnswers"/>, <see cref="Housekeeping"/>) turn one state and a message into the next.
+/// The manager's immutable state. <see cref="ReportIntake"/>, <see cref="Departures"/>, <see cref="Allocation"/>,
+/// <see cref="CommandOrders"/>, <see cref="CommandAnswers"/> and <see cref="Housekeeping"/> compute the next state from a
+/// message.
 /// </summary>
-/// <remarks>
-/// Every time is on the manager's clock: time since the manager started, which does not jump when the time of day is set.
-/// It never runs backwards from one call to the next.
-/// </remarks>
+/// <remarks>All times are on the manager's clock, which is the monotonic time since the manager started.</remarks>
 internal sealed record ManagerState
 {
-    /// <summary>What the manager is configured with.</summary>
     public required ManagerSettings Settings { get; init; }
 
-    /// <summary>The servers.</summary>
     public ServerRegistry Registry { get; init; } = ServerRegistry.Empty;
 
-    /// <summary>The servers that are members of the Akka.Cluster, by node id; of some there may be no report yet.</summary>
+    /// <summary>The Akka.Cluster members by node id. Some may not have reported yet.</summary>
     public ImmutableDictionary<string, Membership> Members { get; init; } =
         ImmutableDictionary.Create<string, Membership>(StringComparer.Ordinal);
 
-    /// <summary>
-    /// Every lease given out in the last lease time, in order of expiry. Whether one is outstanding is what
-    /// <see cref="ServerEntry.Leases"/> says.
-    /// </summary>
+    /// <summary>All unexpired leases in order of expiry. <see cref="ServerEntry.Leases"/> has the outstanding ones.</summary>
     public ImmutableQueue<Lease> LeasesByExpiry { get; init; } = [];
 
-    /// <summary>Servers that are linked and have not reported, by link, and since when.</summary>
+    /// <summary>Servers that are connected but have not reported.</summary>
     public ImmutableDictionary<LinkId, SilentServer> Silent { get; init; } = ImmutableDictionary<LinkId, SilentServer>.Empty;
 
-    /// <summary>What is concluded from leases that are claimed or not.</summary>
     public ClaimWatch Claims { get; init; } = ClaimWatch.Empty;
 
-    /// <summary>Commands that are not answered yet, by the link of the worker they are for.</summary>
+    /// <summary>Pending commands, by the link of their worker.</summary>
     public ImmutableDictionary<LinkId, CommandQueue> Commands { get; init; } = ImmutableDictionary<LinkId, CommandQueue>.Empty;
 
-    /// <summary>What happened and was not logged yet, in order.</summary>
+    /// <summary>Notices that are not logged yet, in order.</summary>
     public ImmutableList<ManagerNotice> Notices { get; init; } = [];
 
-    /// <summary>What happened lately, for people to see.</summary>
     public FleetEvents Events { get; init; } = FleetEvents.Empty;
 
-    /// <summary>Who held management authority when last looked at; null before anybody did.</summary>
+    /// <summary>The leader at the last check, or null before the first leader.</summary>
     public SeenLeader? Leader { get; init; }
 
     /// <summary>When it was last logged that the registry is full.</summary>
     public TimeSpan? FullLoggedAt { get; init; }
 
-    /// <summary>With one more thing to log.</summary>
     public ManagerState Note(ManagerNotice notice) => this with { Notices = Notices.Add(notice) };
 
-    /// <summary>With nothing to log.</summary>
     public ManagerState WithoutNotices() => Notices.IsEmpty ? this : this with { Notices = [] };
 
-    /// <summary>With what is to be logged among the events, at a moment by the clock of the day.</summary>
+    /// <summary>Adds the pending notices to the fleet events, with a wall-clock time.</summary>
     public ManagerState Remember(DateTimeOffset at) => Notices.IsEmpty ? this : this with { Events = Events.Add(Notices, at) };
 
-    /// <summary>With the entry, judged at <paramref name="now"/>; a change of its state is noted.</summary>
+    /// <summary>Evaluates and stores an entry, and adds a notice if its state changed.</summary>
     public ManagerState Put(ServerEntry entry, TimeSpan now)
     {
         var standing = entry.Judge(Settings, now);
@@ -82,20 +71,15 @@ internal sealed record ManagerState
             { Cause = StandingReason.OfAbsence(judged) });
     }
 
-    /// <summary>With the server judged again if time alone has changed its standing.</summary>
+    /// <summary>Updates an entry if elapsed time has changed its standing.</summary>
     public ManagerState Refresh(ServerEntry entry, TimeSpan now) =>
         entry.Judge(Settings, now) == entry.Standing ? this : Put(entry, now);
 
-    /// <summary>Without a server that is gone.</summary>
+    /// <summary>Removes a server that is gone.</summary>
     public ManagerState Drop(ServerEntry entry) =>
         (this with { Registry = Registry.Remove(entry) }).Note(new ManagerNotice.Dropped(entry.Node, entry.Server.Link));
 
-    /// <summary>With a place on the worker held under <paramref name="token"/>.</summary>
-    /// <param name="worker">The worker.</param>
-    /// <param name="token">What the client presents.</param>
-    /// <param name="from">Address of the client; empty when it is not known.</param>
-    /// <param name="skipped">Workers that were skipped because of unclaimed leases of that address.</param>
-    /// <param name="now">On the manager's clock.</param>
+    /// <summary>Reserves a connection slot on a worker, and starts tracking the lease (<see cref="AwaitedClaim"/>).</summary>
     public ManagerState Hold(ServerEntry worker, string token, string from, ImmutableArray<string> skipped, TimeSpan now)
     {
         var lease = new Lease(token, worker.Node, now + Settings.LeaseTime);
@@ -103,7 +87,7 @@ internal sealed record ManagerState
             .Put(worker with { Leases = worker.Leases.Add(token), Rotation = worker.Rotation + 1 }, now);
     }
 
-    /// <summary>With the places free again whose lease has expired. Amortised O(1) per lease ever given.</summary>
+    /// <summary>Frees the slots of expired leases. Amortised O(1) per lease.</summary>
     public ManagerState ExpireLeases(TimeSpan now)
     {
         var next = ClaimWatch.Expire(this, now);
@@ -117,55 +101,55 @@ internal sealed record ManagerState
     }
 }
 
-/// <summary>What the manager is configured with. The defaults are in <c>reference.hocon</c>.</summary>
+/// <summary>The manager's settings. The defaults are in <c>reference.hocon</c>.</summary>
 public sealed record ManagerSettings
 {
     /// <summary>A server that is silent for more than this many report intervals is late.</summary>
     public const int IntervalsUntilLate = 3;
 
-    /// <summary>Commands that wait for one worker at most, behind the one that is under way.</summary>
+    /// <summary>The maximum number of queued commands per worker, in addition to the one in flight.</summary>
     public const int MaxWaitingCommands = 64;
 
     /// <summary>Node id of this manager.</summary>
     public required string Node { get; init; }
 
-    /// <summary>Random id of this start of the server, as its own reports carry it; null while it is not known.</summary>
+    /// <summary>The random id of this run of the server, as in its own reports. Null until it is known.</summary>
     public string? Run { get; init; }
 
-    /// <summary>How long a place is held for a client that has not connected yet. <c>allocation.leaseTime</c>.</summary>
+    /// <summary>How long a connection slot stays reserved for a client. <c>allocation.leaseTime</c>.</summary>
     public required TimeSpan LeaseTime { get; init; }
 
-    /// <summary>How often servers report, and how often this manager looks for changes to log. <c>report.interval</c>.</summary>
+    /// <summary>How often servers report, and how often this manager checks for changes to log. <c>report.interval</c>.</summary>
     public required TimeSpan ReportInterval { get; init; }
 
     /// <summary>Silence after which a CshBBrain server is late (PROTOCOL.md section 5). <c>compat.lateAfter</c>.</summary>
     public required TimeSpan CshBBrainLateAfter { get; init; }
 
-    /// <summary>Clients that a server takes at most when its reports do not say. <c>compat.maxClientCount</c>.</summary>
+    /// <summary>The client limit of a server that does not report one. <c>compat.maxClientCount</c>.</summary>
     public required int CshBBrainMaxClientCount { get; init; }
 
-    /// <summary>A server that is unreachable for longer than this is taken to have left.</summary>
+    /// <summary>A server that is unreachable for longer than this counts as gone.</summary>
     public required TimeSpan ForgetAfter { get; init; }
 
     /// <summary>A server that is gone for longer than this is no longer listed.</summary>
     public required TimeSpan KeepGone { get; init; }
 
-    /// <summary>Servers in the registry at most, the gone ones included.</summary>
+    /// <summary>The maximum number of servers in the registry, including gone ones.</summary>
     public required int MaxServers { get; init; }
 
     /// <summary>How long a command may wait for its turn, and how long a worker may take to answer it. <c>manager.commandTimeout</c>.</summary>
     public required TimeSpan CommandTimeout { get; init; }
 
     /// <summary>The longest silence at which a server of that kind is not yet late.</summary>
-    /// <param name="kind">What the server is.</param>
+    /// <param name="kind">The kind of server.</param>
     public TimeSpan LateAfter(PeerKind kind) =>
         kind == PeerKind.CshBBrain ? CshBBrainLateAfter : ReportInterval * IntervalsUntilLate;
 }
 
-/// <summary>Takes what the Akka.Cluster says of a server into the registry.</summary>
+/// <summary>Applies Akka.Cluster membership events to the registry.</summary>
 internal static class MemberNews
 {
-    /// <summary>The server is marked at once; one that has not reported yet is marked when it does.</summary>
+    /// <summary>Updates the server immediately, or at its first report if it has not reported yet.</summary>
     public static ManagerState Apply(ManagerState state, IMemberEvent news, TimeSpan now)
     {
         var membership = new Membership(StateOf(news), now);
@@ -187,19 +171,16 @@ internal static class MemberNews
     };
 }
 
-/// <summary>What the Akka.Cluster says of a server.</summary>
-/// <param name="State">Its state there.</param>
-/// <param name="Since">When it was told so.</param>
+/// <summary>A server's Akka.Cluster membership state, and when the manager learned of it.</summary>
 internal sealed record Membership(MemberState State, TimeSpan Since)
 {
-    /// <summary>It is no member.</summary>
     public static Membership None { get; } = new(MemberState.None, TimeSpan.Zero);
 }
 
-/// <summary>What a change of the holder of management authority means for the servers of the registry.</summary>
+/// <summary>Finds the servers that cannot follow a change of leader.</summary>
 internal static class LeaderNews
 {
-    /// <summary>Existing CshBBrain servers report to one manager and stay with it (PROTOCOL.md section 5): the operator has to be told.</summary>
+    /// <summary>Warns about each CshBBrain server, because it stays with one manager (PROTOCOL.md section 5).</summary>
     public static IEnumerable<ManagerNotice> Of(ManagerState state, LeadershipEvents.LeaderChanged changed) => changed.IsSelf
         ? []
         : state.Registry.Servers
@@ -207,7 +188,7 @@ internal static class LeaderNews
             .OrderBy(server => server.Node, StringComparer.Ordinal)
             .Select(server => new ManagerNotice.CannotFollow(server.Node, server.Server.Link, changed.Holder));
 
-    /// <summary>The same for such a server that reports for the first time, to a manager that may not command; null for all others.</summary>
+    /// <summary>Warns if a CshBBrain server sends its first report to a manager that is not the leader.</summary>
     public static ManagerNotice? Of(ManagerState state, ManagerEvents.ServerReported reported, LeadershipGate gate) =>
         reported.Server.Kind == PeerKind.CshBBrain && state.Registry.NodeOf(reported.Server.Link) is null && gate.Epoch is null
             ? new ManagerNotice.CannotFollow(ReportIntake.NodeOf(reported), reported.Server.Link, gate.Holder?.Node)

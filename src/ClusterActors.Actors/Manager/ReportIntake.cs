@@ -5,23 +5,24 @@ using static ClusterActors.Actors.Manager.ManagerEvents;
 
 namespace ClusterActors.Actors.Manager;
 
-/// <summary>Takes a report into the registry.</summary>
+/// <summary>Applies a report to the registry.</summary>
 /// <remarks>
-/// The link that reported last owns the entry. Nothing is ever closed over a node id: a server that reconnects has two links
-/// for a while. Two servers that have the same one are told apart by the ids of their starts (<see cref="Namesakes"/>); of servers that tell none, only
-/// an older link that is still alive and takes its id back shows it.
+/// The link that reported last owns the entry. A duplicate node id never closes a link, because a reconnecting server has two
+/// links for a while. Servers that share a node id are distinguished by their run ids (<see cref="Namesakes"/>). Without run
+/// ids, a
+/// duplicate is detected only when an older link is still alive and takes the id back.
 /// </remarks>
 internal static class ReportIntake
 {
-    /// <summary>The longest node id that is taken, in UTF-16 code units.</summary>
+    /// <summary>The maximum length of a node id, in UTF-16 code units.</summary>
     public const int MaxNodeLength = 128;
 
-    /// <summary>The same complaint is logged once in this time.</summary>
+    /// <summary>The minimum interval between repeats of a warning.</summary>
     public static readonly TimeSpan ComplaintInterval = TimeSpan.FromMinutes(1);
 
     private static readonly SearchValues<char> ControlCharacters = SearchValues.Create([.. Enumerable.Range(0, 0x100).Select(code => (char)code).Where(char.IsControl)]);
 
-    /// <summary>The state with the report, or the same state and why not.</summary>
+    /// <summary>Returns the next state and a receipt, or the same state and a refusal.</summary>
     public static (ManagerState State, IReportReceipt Receipt) Take(ManagerState state, ServerReported message, TimeSpan now)
     {
         var link = message.Server.Link;
@@ -77,7 +78,7 @@ internal static class ReportIntake
         ReportedAt = now,
     };
 
-    /// <summary>A link that reports another id than before leaves no server behind under the old one.</summary>
+    /// <summary>When a link reports a new node id, marks the server under the old id as having left.</summary>
     private static ManagerState Rename(ManagerState state, LinkId link, string node, TimeSpan now)
     {
         if (state.Registry.NodeOf(link) is not { } before)

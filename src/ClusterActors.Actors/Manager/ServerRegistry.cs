@@ -8,12 +8,11 @@ using static ClusterActors.Actors.Manager.ManagerEvents;
 namespace ClusterActors.Actors.Manager;
 
 /// <summary>
-/// The servers by node id, with indexes that are kept with every change: node by link, eligible and doubtful workers, and how many
-/// servers are of each standing. Immutable; every change is O(log n).
+/// The servers by node id, with indexes for node by link, eligible and doubtful workers, and counts per standing. Immutable;
+/// every change is O(log n).
 /// </summary>
 internal sealed record ServerRegistry
 {
-    /// <summary>No server.</summary>
     public static readonly ServerRegistry Empty = new();
 
     private ImmutableDictionary<string, ServerEntry> Entries { get; init; } =
@@ -23,28 +22,27 @@ internal sealed record ServerRegistry
 
     private ImmutableArray<int> Counts { get; init; } = [.. new int[Enum.GetValues<Standing>().Length]];
 
-    /// <summary>The workers that were eligible when last looked at.</summary>
+    /// <summary>The workers that were eligible at their last evaluation.</summary>
     public EligibleWorkers Eligible { get; private init; } = EligibleWorkers.Empty;
 
     /// <summary>The workers with room that clients do not seem to reach.</summary>
     public EligibleWorkers Doubtful { get; private init; } = EligibleWorkers.Empty;
 
-    /// <summary>Servers in the registry, the gone ones included.</summary>
+    /// <summary>The number of servers, including gone ones.</summary>
     public int Count => Entries.Count;
 
     /// <summary>Every server, in no particular order.</summary>
     public IEnumerable<ServerEntry> Servers => Entries.Values;
 
-    /// <summary>The server with that node id, or null.</summary>
     public ServerEntry? Find(string node) => Entries.GetValueOrDefault(node);
 
     /// <summary>The node id that a live link reported last, or null when it has not reported.</summary>
     public string? NodeOf(LinkId link) => NodesByLink.GetValueOrDefault(link);
 
-    /// <summary>How many servers are of that standing, as last looked at.</summary>
+    /// <summary>Counts the servers that had this standing at their last evaluation.</summary>
     public int CountOf(Standing standing) => Counts[(int)standing];
 
-    /// <summary>With the entry in the place of the one that has its node id, if any.</summary>
+    /// <summary>Adds or replaces an entry.</summary>
     public ServerRegistry Put(ServerEntry entry)
     {
         var before = Find(entry.Node)?.Standing;
@@ -63,7 +61,7 @@ internal sealed record ServerRegistry
         };
     }
 
-    /// <summary>Without the server. Its links, if any are live, may bring it back.</summary>
+    /// <summary>Removes a server. A report on a live link can add it again.</summary>
     public ServerRegistry Remove(ServerEntry entry) => this with
     {
         Entries = Entries.Remove(entry.Node),
@@ -72,11 +70,11 @@ internal sealed record ServerRegistry
         Doubtful = Doubtful.Remove(entry.Node),
     };
 
-    /// <summary>With <paramref name="node"/> as what the live link reported last.</summary>
+    /// <summary>Records the node id that a live link reported last.</summary>
     public ServerRegistry Bind(LinkId link, string node) =>
         NodeOf(link) == node ? this : this with { NodesByLink = NodesByLink.SetItem(link, node) };
 
-    /// <summary>Without the link, which is closed.</summary>
+    /// <summary>Removes a closed link.</summary>
     public ServerRegistry Unbind(LinkId link) => this with { NodesByLink = NodesByLink.Remove(link) };
 
     private static ImmutableArray<int> Move(ImmutableArray<int> counts, Standing? less, Standing? more)
@@ -90,8 +88,7 @@ internal sealed record ServerRegistry
     }
 }
 
-/// <summary>One server of the registry: its newest report, its link, and the leases given out for it.</summary>
-/// <remarks>All times are on the manager's clock: time since it started, unmoved by changes of the time of day.</remarks>
+/// <summary>A registered server: its latest report, its link and its leases. Times are on the manager's clock.</summary>
 internal sealed record ServerEntry
 {
     /// <summary>Node id: from the report, or address and port for a server that reports none.</summary>
@@ -100,43 +97,39 @@ internal sealed record ServerEntry
     /// <summary>The server's own part of the rendezvous score.</summary>
     public required ulong Hash { get; init; }
 
-    /// <summary>The link whose report was the newest, and what is known of its far end.</summary>
+    /// <summary>The link of the latest report, and its peer.</summary>
     public required LinkedServer Server { get; init; }
 
-    /// <summary>The newest report.</summary>
     public required ServerReport Report { get; init; }
 
-    /// <summary>When the newest report came.</summary>
     public required TimeSpan ReportedAt { get; init; }
 
-    /// <summary>Whether <see cref="Server"/>'s link is there.</summary>
     public Presence Presence { get; init; } = Presence.Linked;
 
-    /// <summary>What the Akka.Cluster says of it.</summary>
     public Membership Membership { get; init; } = Membership.None;
 
-    /// <summary>When the first of those reports came that have come on time since then, up to the newest.</summary>
+    /// <summary>When the current unbroken series of on-time reports began.</summary>
     public TimeSpan OnTimeSince { get; init; }
 
-    /// <summary>When the link was lost or the server left; without meaning while it is linked.</summary>
+    /// <summary>When the link was lost or the server left. Meaningless while it is linked.</summary>
     public TimeSpan AwaySince { get; init; }
 
-    /// <summary>Why the link is closed, in words; empty while it is linked.</summary>
+    /// <summary>Why the link closed. Empty while it is linked.</summary>
     public string AwayReason { get; init; } = "";
 
     /// <summary>Tokens given out for this server, neither claimed nor expired.</summary>
     public ImmutableHashSet<string> Leases { get; init; } = [];
 
-    /// <summary>Leases in a row that nobody claimed while other workers were reached; 0 since the last client that came.</summary>
+    /// <summary>Consecutive unclaimed leases while other workers were reached. A new client resets it.</summary>
     public int Unclaimed { get; init; }
 
-    /// <summary>When the first lease was given that nobody claimed in time since the last client came; null when there is none.</summary>
+    /// <summary>When the first of the unclaimed leases since the last new client was granted, or null.</summary>
     public TimeSpan? UnclaimedSince { get; init; }
 
-    /// <summary>Allocations made so far: which of several ports is next.</summary>
+    /// <summary>The number of allocations so far, used to rotate through the ports.</summary>
     public int Rotation { get; init; }
 
-    /// <summary>What <see cref="Judge"/> said when the entry was last put into the registry.</summary>
+    /// <summary>The result of <see cref="Judge"/> when the entry was last stored.</summary>
     public Standing Standing { get; init; }
 
     /// <summary>Another server that reports under this node id; null when there is none.</summary>
@@ -148,29 +141,28 @@ internal sealed record ServerEntry
     /// <summary>Whether clients do not seem to reach it.</summary>
     public bool IsDoubtful => Unclaimed >= ClaimWatch.LeasesUntilDoubt;
 
-    /// <summary>1 worker, 2 manager, 3 both. A server that does not say is a worker.</summary>
+    /// <summary>1 worker, 2 manager, 3 both. A server that reports no role is a worker.</summary>
     public int Role => Report.Role ?? 1;
 
-    /// <summary>Clients the server has plus the places held for clients to come.</summary>
+    /// <summary>Connected clients plus reserved slots.</summary>
     public int Taken => Math.Max(0, Report.ClientCount) + Leases.Count;
 
-    /// <summary>Clients the server accepts at most.</summary>
     public int Capacity(ManagerSettings settings) =>
         Math.Max(0, Report.MaxClientCount ?? settings.CshBBrainMaxClientCount);
 
-    /// <summary>Share of the capacity that is taken; 1 and more is full.</summary>
+    /// <summary>The used share of the capacity. 1 or more means full.</summary>
     public double Load(ManagerSettings settings) =>
         Capacity(settings) is > 0 and var capacity ? (double)Taken / capacity : 1;
 
-    /// <summary>The business port for the next client, 0 when none is open.</summary>
+    /// <summary>The port for the next client, or 0 if none is open.</summary>
     public int NextPort =>
         Report.Ports.Count > 0 ? Report.Ports[Rotation % Report.Ports.Count] : Report.Port;
 
-    /// <summary>Whether clients reach one of its business ports over TLS.</summary>
+    /// <summary>Whether clients can reach one of its ports over TLS.</summary>
     public bool IsSecure => Report.Urls.Any(ClientUrl.IsEncrypted);
 
-    /// <summary>The business port for the next client, and where a client from outside connects to it; null where that is address and port alone.</summary>
-    /// <param name="isSecure">Whether it must be one that clients reach over TLS, of which there is one then.</param>
+    /// <summary>Returns the port for the next client and its public URL, if it has one.</summary>
+    /// <param name="isSecure">Whether TLS is required. If so, the server must have a TLS port.</param>
     public (int Port, string? Url) NextDoor(bool isSecure)
     {
         if (Report.Urls.Count == 0 || Report.Urls.Count != Report.Ports.Count)
@@ -182,15 +174,16 @@ internal sealed record ServerEntry
     /// <summary>Age of the newest report.</summary>
     public TimeSpan Silence(TimeSpan now) => now - ReportedAt;
 
-    /// <summary>When the server became gone, or would have to be called so if it does not come back.</summary>
+    /// <summary>Returns when the server became gone, or when it will if it does not return.</summary>
     public TimeSpan GoneSince(ManagerSettings settings) =>
         Presence == Presence.Left ? AwaySince : AwaySince + settings.ForgetAfter;
 
     /// <summary>
-    /// Whether the Akka.Cluster's word that it cannot be reached weighs more than the open link. A link of a machine that is cut off stays
-    /// open for a while, and a last report may still be on the way. But reports that have come on time for as long as it takes to call a
-    /// server late come from one that works: then it is only its Akka.Remote port that is out of reach, and taking
-    /// clients from it would do harm for nothing.
+    /// Returns whether Akka.Cluster's "unreachable" overrides the open link. The link to a partitioned machine stays open
+    /// for a while,
+    /// and a last report may still arrive. But if reports stay on time for the whole late threshold, the server works and
+    /// only its
+    /// Akka.Remote port is unreachable, so it keeps getting clients.
     /// </summary>
     public bool IsDoubted(ManagerSettings settings)
     {
@@ -216,15 +209,14 @@ internal sealed record ServerEntry
     };
 }
 
-/// <summary>A place on a worker that is held for a client.</summary>
-/// <param name="Token">What the client presents.</param>
-/// <param name="Node">The worker.</param>
-/// <param name="ExpiresAt">On the manager's clock; at this moment the place is free again.</param>
+/// <summary>A connection slot on a worker, reserved until <paramref name="ExpiresAt"/> on the manager's clock.</summary>
 internal readonly record struct Lease(string Token, string Node, TimeSpan ExpiresAt)
 {
     private const int TokenBytes = 16;
 
-    /// <summary>A token not to be guessed: 128 random bits in base64url without padding (RFC 4648 section 5), 22 characters.</summary>
+    /// <summary>
+    /// Creates an unguessable token: 128 random bits in unpadded base64url (RFC 4648 section 5), 22 characters.
+    /// </summary>
     public static string NewToken()
     {
         Span<byte> bits = stackalloc byte[TokenBytes];
@@ -233,58 +225,60 @@ internal readonly record struct Lease(string Token, string Node, TimeSpan Expire
     }
 }
 
-/// <summary>Whether a server's link is there.</summary>
+/// <summary>The state of a server's link.</summary>
 internal enum Presence
 {
     /// <summary>Its link is open.</summary>
     Linked,
 
-    /// <summary>Its link closed without a goodbye.</summary>
+    /// <summary>Its link closed unexpectedly.</summary>
     Lost,
 
-    /// <summary>It said goodbye, or it was away for so long that it is taken to have left.</summary>
+    /// <summary>It left gracefully, or was unreachable for too long.</summary>
     Left,
 }
 
-/// <summary>A worker and its part of the rendezvous score.</summary>
-/// <param name="Node">Node id.</param>
-/// <param name="Hash"><see cref="Rendezvous.Hash"/> of the node id, computed once.</param>
+/// <summary>A worker and the cached <see cref="Rendezvous.Hash"/> of its node id.</summary>
 internal readonly record struct ServerHash(string Node, ulong Hash);
 
-/// <summary>What the gateway knows of the server at the far end of a link, before and beside its reports.</summary>
-/// <param name="Link">The link that the server's reports come in on.</param>
-/// <param name="Kind">Decides how long it may be silent before it is late.</param>
-/// <param name="Ip">Address that other servers and clients are told.</param>
-/// <param name="ClustersPort">Its cluster port; 0 when it told none (PROTOCOL.md section 5).</param>
+/// <summary>What the gateway knows about the peer of a link, apart from its reports.</summary>
+/// <param name="Link">The link on which the server reports.</param>
+/// <param name="Kind">The kind of server, which determines how long it may be silent before it is late.</param>
+/// <param name="Ip">The address that is advertised to other servers and clients.</param>
+/// <param name="ClustersPort">Its cluster port, or 0 if it sent none (PROTOCOL.md section 5).</param>
 public sealed record LinkedServer(LinkId Link, PeerKind Kind, string Ip, int ClustersPort);
 
-/// <summary>Another server that reports under the node id of a server that is there.</summary>
-/// <param name="Server">What is known of it.</param>
-/// <param name="Run">The id of its start; null for a server that tells none.</param>
-/// <param name="Since">When it was first heard of.</param>
-/// <param name="SeenAt">When it was last heard of.</param>
+/// <summary>
+/// A second server that reports under a registered node id. <paramref name="Run"/> is null if it sends no run id.
+/// </summary>
 internal sealed record Namesake(LinkedServer Server, string? Run, TimeSpan Since, TimeSpan SeenAt)
 {
-    /// <summary>When it was last logged; null while it is not certain that both live.</summary>
+    /// <summary>When the duplicate was last logged. Null until both servers are known to be alive.</summary>
     public TimeSpan? LoggedAt { get; init; }
 
-    /// <summary>When the server that was there first was last told.</summary>
+    /// <summary>When the first server was last warned.</summary>
     public TimeSpan? ToldAt { get; init; }
 }
 
 /// <summary>
-/// Keeps two servers of one node id apart. Each start of a server has an id of its own, which its reports carry; a server that dials a manager by two addresses
-/// has one. So a report of another start means that the server has started anew, or that there are two of them. Both live if the first one reports again after
-/// the second was heard of: then the first keeps its place, and the reports of the second are not taken. If it does not, the second takes its place as soon as the first is late.
+/// Distinguishes two servers that share a node id. Reports carry a run id, which is unique to each start of a server, even if it
+/// dials a manager at two addresses. A different run id therefore means a restart or a duplicate. If the first server
+/// reports again
+/// after the second appeared, both are alive: the first keeps its entry, and the second's reports are ignored. Otherwise the
+/// second
+/// takes over as soon as the first is late.
 /// </summary>
 /// <remarks>
-/// The link of the second stays open: it may be the older one, which was asleep while another took its place, and learns over that link that it does not own its data any more.
+/// The second server's link stays open. It may be the older server, paused while it was replaced, and it must learn over
+/// that link that it is no longer the primary.
 /// </remarks>
 internal static class Namesakes
 {
     private static readonly TimeSpan RememberFor = TimeSpan.FromMinutes(1);
 
-    /// <summary>What becomes of a report that does not come from the server that is there; null when it does, or that is late or gone.</summary>
+    /// <summary>
+    /// Handles a report from a duplicate. Returns null if it comes from the registered server, or that one is late or gone.
+    /// </summary>
     public static (ManagerState State, IReportReceipt Receipt)? Judge(ManagerState state, ServerEntry? known, ServerReported message, TimeSpan now)
     {
         if (known is not { Presence: Presence.Linked }
@@ -307,14 +301,14 @@ internal static class Namesakes
             new ReportTaken(message.Server.Link)
             {
                 IsSecond = true,
-                Warning = $"another server is called {known.Node} too, at {AddressOf(known.Server)}, and was here first. This one gets no clients and no commands: give it another name (node)",
+                Warning = $"the server at {AddressOf(known.Server)} already uses the node id {known.Node}. This server gets no clients and no commands: give it another id (node)",
             });
     }
 
-    /// <summary>The receipt for the server that was there first: now and then it is told of the other one.</summary>
+    /// <summary>Creates the receipt for the registered server, with a periodic warning about the duplicate.</summary>
     public static (ServerEntry Entry, ReportTaken Receipt) Tell(ServerEntry entry, TimeSpan now)
     {
-        // It has taken the place of the one that was there first.
+        // The duplicate has replaced the first server.
         if (entry.Namesake is { } former && former.Run == entry.Report.Run)
             entry = entry with { Namesake = null };
         var receipt = new ReportTaken(entry.Server.Link);
@@ -327,12 +321,11 @@ internal static class Namesakes
             : (entry with { Namesake = namesake with { ToldAt = now } }, receipt with { Warning = Describe(entry) });
     }
 
-    /// <summary>What people should know of the other one; null when there is none.</summary>
+    /// <summary>Returns the warning about a server's duplicate, or null if it has none.</summary>
     public static string? Describe(ServerEntry server) => server.Namesake is { LoggedAt: not null } namesake
-        ? $"another server is called {server.Node} too, at {AddressOf(namesake.Server)}, and gets no clients and no commands: give it another name (node)"
+        ? $"the server at {AddressOf(namesake.Server)} also uses the node id {server.Node}, and gets no clients and no commands: give it another id (node)"
         : null;
 
-    /// <summary>Where a server is, for people.</summary>
     public static string AddressOf(LinkedServer server) => StandingReason.Address(server.Ip, server.ClustersPort);
 
     private static bool IsFresh(Namesake namesake, TimeSpan now) => now - namesake.SeenAt < RememberFor;

@@ -5,25 +5,25 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Manager;
 
-/// <summary>Whether a server can be allocated to and, if not, the first reason that stands in the way.</summary>
+/// <summary>Whether a server can be allocated to and, if not, the first reason against it.</summary>
 internal enum Standing
 {
-    /// <summary>Up, with an open business port and room for at least one more client.</summary>
+    /// <summary>Up, with an open client port and room for at least one more client.</summary>
     Eligible,
 
-    /// <summary>Like <see cref="Eligible"/>, but clients do not seem to reach it: it is tried with a few only.</summary>
+    /// <summary>Like <see cref="Eligible"/>, but clients do not seem to reach it. It gets only a few, as probes.</summary>
     Doubtful,
 
     /// <summary>Up; its clients and outstanding leases reach its limit.</summary>
     Full,
 
-    /// <summary>Up; no business port is open.</summary>
+    /// <summary>Up; no client port is open.</summary>
     NoPort,
 
-    /// <summary>Up; its role is to manage, it takes no clients.</summary>
+    /// <summary>Up; a dedicated manager, which accepts no clients.</summary>
     ManagerOnly,
 
-    /// <summary>Its report says that it is being drained.</summary>
+    /// <summary>It reports that it is draining.</summary>
     Draining,
 
     /// <summary>Linked, but silent for too long.</summary>
@@ -36,7 +36,7 @@ internal enum Standing
     Gone,
 }
 
-/// <summary>What a <see cref="Standing"/> is on the wire and in words.</summary>
+/// <summary>Converts a <see cref="Standing"/> to its wire state and to text.</summary>
 internal static class StandingExtensions
 {
     /// <summary>The state that views show (PROTOCOL.md section 4, action 9).</summary>
@@ -65,19 +65,19 @@ internal static class StandingExtensions
     };
 }
 
-/// <summary>Says in words why a server is what it is, for the log and for explanations.</summary>
+/// <summary>Explains a server's standing, for the log and for allocation explanations.</summary>
 internal static class StandingReason
 {
-    /// <summary>The reason at <paramref name="now"/>, with the numbers that decided.</summary>
+    /// <summary>Returns the reason at <paramref name="now"/>, with the relevant numbers.</summary>
     public static string Of(ServerEntry server, ManagerSettings settings, TimeSpan now) =>
         server.Judge(settings, now) switch
         {
             Standing.Eligible => "reports on time and has room",
             Standing.Doubtful => OfDoubt(server),
             Standing.Full => string.Create(CultureInfo.InvariantCulture, $"full ({server.Taken} of {server.Capacity(settings)})"),
-            Standing.NoPort => "no business port is open",
-            Standing.ManagerOnly => "a manager only: takes no clients",
-            Standing.Draining => "draining: takes no new clients",
+            Standing.NoPort => "no client port is open",
+            Standing.ManagerOnly => "dedicated manager: accepts no clients",
+            Standing.Draining => "draining: accepts no new clients",
             Standing.Late => $"late: last report {Seconds(server.Silence(now))} ago",
             Standing.Unreachable when server.Presence == Presence.Linked =>
                 $"unreachable for {Seconds(now - server.Membership.Since)}: {OfAbsence(server)}",
@@ -85,19 +85,16 @@ internal static class StandingReason
             _ => $"gone, link closed {Seconds(now - server.AwaySince)} ago: {server.AwayReason}",
         };
 
-    /// <summary>Why a server that is not there cannot be reached.</summary>
     public static string OfAbsence(ServerEntry server) =>
-        server.Presence == Presence.Linked ? "the other members of the Akka.Cluster do not hear from it" : server.AwayReason;
+        server.Presence == Presence.Linked ? "the other members of the Akka.Cluster cannot reach it" : server.AwayReason;
 
-    /// <summary>Why a server gets few clients that none seems to reach.</summary>
     public static string OfDoubt(ServerEntry server) => string.Create(
         CultureInfo.InvariantCulture,
-        $"none of its last {server.Unclaimed} leases was claimed, so it is tried with a few clients only: can they reach {Address(server)}?");
+        $"none of its last {server.Unclaimed} leases was claimed, so it gets only a few clients: can they reach {Address(server)}?");
 
-    /// <summary>Where clients are sent.</summary>
+    /// <summary>Returns the address that clients are sent to.</summary>
     public static string Address(ServerEntry server) => Address(server.Server.Ip, server.NextPort);
 
-    /// <summary>An address as people write it.</summary>
     public static string Address(string ip, int port) =>
         string.Create(CultureInfo.InvariantCulture, $"{(ip.Contains(':', StringComparison.Ordinal) ? $"[{ip}]" : ip)}:{port}");
 
@@ -105,36 +102,33 @@ internal static class StandingReason
         string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.0} s");
 }
 
-/// <summary>A server that is linked and has not reported.</summary>
-/// <param name="Server">What is known of it.</param>
-/// <param name="Since">On the manager's clock.</param>
+/// <summary>A server that is connected but has not reported. <paramref name="Since"/> is on the manager's clock.</summary>
 internal sealed record SilentServer(LinkedServer Server, TimeSpan Since);
 
 /// <summary>
-/// Existing CshBBrain servers report for the first time a minute after they have linked (PROTOCOL.md section 5). Until then they have no name and take no part,
-/// but an operator who has just started one wants to see that it is there.
+/// CshBBrain servers first report a minute after they connect (PROTOCOL.md section 5). Until then they have no node id and get
+/// no clients, but an operator who has just started one wants to see it.
 /// </summary>
 internal static class SilentServers
 {
-    /// <summary>With a server that is linked.</summary>
     public static ManagerState Add(ManagerState state, LinkedServer server, TimeSpan now) =>
         state.Silent.Count >= state.Settings.MaxServers || state.Registry.NodeOf(server.Link) is not null
             ? state
             : (state with { Silent = state.Silent.SetItem(server.Link, new SilentServer(server, now)) }).Note(new ManagerNotice.SilentLinked(server));
 
-    /// <summary>Without one that has reported, or is gone.</summary>
+    /// <summary>Removes a server that has reported or disconnected.</summary>
     public static ManagerState Remove(ManagerState state, LinkId link) =>
         state.Silent.ContainsKey(link) ? state with { Silent = state.Silent.Remove(link) } : state;
 
-    /// <summary>How they are shown: named by address and link, and not on time.</summary>
+    /// <summary>Shows each server as late, named by its address and link.</summary>
     public static IEnumerable<ServerView> Views(ManagerState state, TimeSpan now) => state.Silent.Values.Select(silent =>
     {
         var age = now - silent.Since;
 
-        // The first version that knows clusters links and says nothing more.
+        // The first CshBBrain version with cluster support connects and never reports.
         var outlook = age > state.Settings.LateAfter(PeerKind.CshBBrain)
             ? "It should have reported after a minute, and gets no clients until it does; version 2.0.0 never does"
-            : "It reports for the first time after a minute, and gets clients then";
+            : "It gets clients after its first report, which takes a minute";
         return new ServerView(
             string.Create(CultureInfo.InvariantCulture, $"{silent.Server.Ip} link {silent.Server.Link}"),
             ServerState.Late,
@@ -144,7 +138,7 @@ internal static class SilentServers
             (long)age.TotalMilliseconds,
             new ServerReport())
         {
-            Notes = [string.Create(CultureInfo.InvariantCulture, $"no report yet: an existing CshBBrain (Java) server, linked for {age.TotalSeconds:0} s. {outlook}")],
+            Notes = [string.Create(CultureInfo.InvariantCulture, $"no report yet: a CshBBrain (Java) server, linked for {age.TotalSeconds:0} s. {outlook}")],
         };
     });
 }

@@ -114,7 +114,7 @@ public sealed class ClaimWatchSpecs
         Assert.Equal(1, given);
         var view = _manager.View().Servers.Single(server => server.Node == "far");
         Assert.Equal(ServerState.Up, view.State);
-        Assert.Matches(@"^unreached: none of its last \d+ leases was claimed, so it is tried with a few clients only: can they reach 10\.0\.0\.1:9090\?$", Assert.Single(view.Notes));
+        Assert.Matches(@"^unreached: none of its last \d+ leases was claimed, so it gets only a few clients: can they reach 10\.0\.0\.1:9090\?$", Assert.Single(view.Notes));
         Assert.Empty(_manager.View().Servers.Single(server => server.Node == "near").Notes);
     }
 
@@ -130,7 +130,7 @@ public sealed class ClaimWatchSpecs
         Pass(4);
 
         Assert.Equal(
-            "no client yet: who was sent to it has not come: can clients reach 10.0.0.1:9090?",
+            "no client yet: no client that was sent to it has connected: can clients reach 10.0.0.1:9090?",
             Assert.Single(_manager.View().Servers.Single(server => server.Node == "far").Notes));
         Assert.Empty(_manager.View().Servers.Single(server => server.Node == "near").Notes);
     }

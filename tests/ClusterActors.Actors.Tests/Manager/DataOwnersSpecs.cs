@@ -22,7 +22,7 @@ public class DataOwnersSpecs
             Assert.Equal("w-2", _manager.Grant($"key {i}", origin: "w-1").Node);
         Assert.Equal(5, _manager.Entry("w-2").Leases.Count);
         Assert.Equal(
-            [("w-1", "does not serve the data that was asked for"), ("w-2", "chosen: it serves the data that was asked for"), ("w-3", "does not serve the data that was asked for")],
+            [("w-1", "does not serve the requested data"), ("w-2", "chosen: it serves the requested data"), ("w-3", "does not serve the requested data")],
             _manager.Grant(explain: true, origin: "w-1").Explain.Select(candidate => (candidate.Node, candidate.Reason)));
     }
 
@@ -41,7 +41,7 @@ public class DataOwnersSpecs
     public void Are_sent_to_a_worker_that_drains_only_because_its_own_data_is_elsewhere()
     {
         _manager.Report(2, With(With(AWorker("w-2"), OriginState.Serving, "w-2"), OriginState.Serving) with { Draining = true });
-        Refuses("w-2 has the data of w-1 and takes no client now: draining: takes no new clients");
+        Refuses("w-2 has the data of w-1 but accepts no clients now: draining: accepts no new clients");
 
         _manager.Report(2, With(With(AWorker("w-2"), OriginState.Elsewhere, "w-2", owner: "w-3"), OriginState.Serving) with { Draining = true });
         Assert.Equal("w-2", _manager.Grant(origin: "w-1").Node);
@@ -51,19 +51,19 @@ public class DataOwnersSpecs
     [Fact]
     public void Are_told_why_there_is_no_worker_for_them()
     {
-        Refuses("no worker that this manager knows has data of w-1; 'backup status' shows what there is");
+        Refuses("this manager knows of no store named w-1; 'backup status' lists the stores");
 
         _manager.Report(1, With(AWorker("w-1"), OriginState.Elsewhere, owner: "w-2"));
-        Refuses("w-2 owns the data of w-1, and this manager does not hear of it from there; see 'backup status w-1'");
+        Refuses("w-2 is the primary for w-1 but has not reported that to this manager; see 'backup status w-1'");
 
         _manager.Report(2, With(AWorker("w-2"), OriginState.Restoring, why: "it asks the copies"));
         Refuses("the data of w-1 is restoring at w-2: it asks the copies; see 'backup status w-1'");
 
         _manager.Report(2, With(AWorker("w-2", clients: 50), OriginState.Serving));
-        Refuses("w-2 has the data of w-1 and takes no client now: full (50 of 50)");
+        Refuses("w-2 has the data of w-1 but accepts no clients now: full (50 of 50)");
 
         _manager.Close(2);
-        Refuses("w-2 has the data of w-1 and takes no client now: unreachable for 0.0 s: connection reset; 'backup adopt w-1 --by NODE' has another worker take it over");
+        Refuses("w-2 has the data of w-1 but accepts no clients now: unreachable for 0.0 s: connection reset; 'backup adopt w-1 --by NODE' moves it to another worker");
     }
 
     private void Refuses(string sentence)

@@ -44,7 +44,7 @@ public class ExplanationSpecs
             _manager.Report(2, AWorker("b"));
 
             Assert.Equal(
-                ["chosen: by lot of two picked with equal load and CPU", "picked, but lost the lot"],
+                ["chosen: at random from two picked with equal load and CPU", "picked, but lost the tie-break"],
                 Reasons(_manager.Grant(explain: true).Explain).Select(reason => reason.Reason).Order());
         }
 
@@ -100,10 +100,10 @@ public class ExplanationSpecs
                     ("a-late", "late: last report 4.2 s ago"),
                     ("b-left", "gone, link closed 3.2 s ago: said goodbye"),
                     ("c-lost", "unreachable for 3.2 s: connection reset"),
-                    ("d-draining", "draining: takes no new clients"),
+                    ("d-draining", "draining: accepts no new clients"),
                     ("e-full", "full (50 of 50)"),
-                    ("f-closed", "no business port is open"),
-                    ("g-manager", "a manager only: takes no clients"),
+                    ("f-closed", "no client port is open"),
+                    ("g-manager", "dedicated manager: accepts no clients"),
                     ("h-only", "chosen: the only one with room"),
                 ],
                 Reasons(manager.Grant(explain: true).Explain));

@@ -33,8 +33,8 @@ public class FleetEventsSpecs
             [
                 (FleetEventKind.Came, "w-1 reports to this manager: reports on time and has room"),
                 (FleetEventKind.Late, "w-1 is late: last report 4.0 s ago"),
-                (FleetEventKind.Draining, "w-1 is draining: takes no new clients"),
-                (FleetEventKind.Up, "w-1 takes clients"),
+                (FleetEventKind.Draining, "w-1 is draining: accepts no new clients"),
+                (FleetEventKind.Up, "w-1 accepts clients"),
                 (FleetEventKind.Unreachable, "w-1 is unreachable: connection lost"),
                 (FleetEventKind.Gone, "w-1 is gone: connection lost"),
             ],
@@ -70,8 +70,8 @@ public class FleetEventsSpecs
 
         Assert.Equal(
             [
-                (FleetEventKind.Serving, "The data of w-1 has all its copies"),
-                (FleetEventKind.Degraded, "The data of w-1 has fewer copies than are wanted: w-2 is away"),
+                (FleetEventKind.Serving, "The data of w-1 has all its replicas"),
+                (FleetEventKind.Degraded, "The data of w-1 has fewer replicas than configured: w-2 is away"),
                 (FleetEventKind.Broken, "The data of w-1 is damaged and not served"),
                 (FleetEventKind.Adopted, "w-1 serves the data of w-3 now"),
             ],
@@ -105,7 +105,7 @@ public class FleetEventsSpecs
 
         var events = state.Remember(DateTimeOffset.UnixEpoch).Events.Newest(9);
         Assert.Equal([(FleetEventKind.Authority, "n0"), (FleetEventKind.NoAuthority, "n0")], events.Select(happened => (happened.Kind, happened.Node)));
-        Assert.Equal("n0 holds management authority at epoch 1", events[0].Text);
-        Assert.StartsWith("Nobody holds management authority: 1 of 3 voters can be reached", events[1].Text, StringComparison.Ordinal);
+        Assert.Equal("n0 is the leader at epoch 1", events[0].Text);
+        Assert.StartsWith("There is no leader: 1 of 3 voters can be reached", events[1].Text, StringComparison.Ordinal);
     }
 }

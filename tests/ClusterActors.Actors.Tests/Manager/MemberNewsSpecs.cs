@@ -42,7 +42,7 @@ public class MemberNewsSpecs
         Assert.Equal(MemberState.Unreachable, MemberOf("a"));
         Assert.Equal("no-capacity", _manager.Refusal().Code);
         var changed = _manager.TakeNotices().OfType<ManagerNotice.StateChanged>().Last();
-        Assert.Equal("unreachable for 0.0 s: the other members of the Akka.Cluster do not hear from it", changed.Reason);
+        Assert.Equal("unreachable for 0.0 s: the other members of the Akka.Cluster cannot reach it", changed.Reason);
     }
 
     [Fact]

@@ -20,15 +20,15 @@ public sealed class NamesakesSpecs
         First();
 
         Assert.Equal(
-            "another server is called ubuntu too, at 10.0.0.1:9292, and was here first. This one gets no clients and no commands: give it another name (node)",
+            "the server at 10.0.0.1:9292 already uses the node id ubuntu. This server gets no clients and no commands: give it another id (node)",
             Second().Warning);
-        Assert.Equal("another server is called ubuntu too, at 10.0.0.2:9292, and gets no clients and no commands: give it another name (node)", First().Warning);
+        Assert.Equal("the server at 10.0.0.2:9292 also uses the node id ubuntu, and gets no clients and no commands: give it another id (node)", First().Warning);
         Assert.Null(First().Warning);
         Assert.Null(Second().Warning);
         Assert.Contains(_manager.TakeNotices(), notice => notice is ManagerNotice.Duplicate { Node: "ubuntu", First.Ip: "10.0.0.1", Second.Ip: "10.0.0.2" });
         var view = Assert.Single(_manager.View().Servers);
         Assert.Equal("10.0.0.1", view.Ip);
-        Assert.Equal("duplicate: another server is called ubuntu too, at 10.0.0.2:9292, and gets no clients and no commands: give it another name (node)", Assert.Single(view.Notes));
+        Assert.Equal("duplicate: the server at 10.0.0.2:9292 also uses the node id ubuntu, and gets no clients and no commands: give it another id (node)", Assert.Single(view.Notes));
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class NamesakesSpecs
         _manager.Advance(1);
         _manager.Report(5, AWorker("ubuntu") with { Run = "manager" });
 
-        Assert.Contains("at 10.0.0.5:9292, and was here first", First().Warning, StringComparison.Ordinal);
+        Assert.Contains("at 10.0.0.5:9292 already uses the node id", First().Warning, StringComparison.Ordinal);
     }
 
     private ReportTaken First() => Assert.IsType<ReportTaken>(_manager.Report(1, AWorker("ubuntu") with { Run = "first" }));

@@ -48,7 +48,7 @@ public class PublicAddressSpecs
 
         var refused = Assert.IsType<AllocationRefused>(_manager.Ask(Secure));
 
-        Assert.Equal("no worker can take a client that must come over TLS: a takes none (tls or publicAddress in the configuration of the worker)", refused.Message);
+        Assert.Equal("no worker can accept a client that requires TLS: a has no TLS port (set tls or publicAddress on the worker)", refused.Message);
     }
 
     [Fact]

@@ -8,13 +8,13 @@ using static ClusterActors.Actors.Manager.ManagerEvents;
 
 namespace ClusterActors.Actors.Manager.Commands;
 
-/// <summary>Brings commands to their end: by the worker's reply, by the end of its link, or by the passing of time.</summary>
+/// <summary>Completes commands when the worker replies, its link closes, or the timeout expires.</summary>
 internal static class CommandAnswers
 {
     // A message has at most 64 parameters (PROTOCOL.md section 3), and node is added.
     private const int MostValues = 58;
 
-    /// <summary>A reply came. Only the one to the command that is under way counts; a worker may answer one that was given up.</summary>
+    /// <summary>Handles a reply to the command in flight. Drops late replies to commands that timed out.</summary>
     public static CommandStep HandleAnswer(ManagerState state, CommandAnswered answered, TimeSpan now)
     {
         var (link, reply) = answered;
@@ -26,7 +26,7 @@ internal static class CommandAnswers
             .Next(link, queue.Waiting, now);
     }
 
-    /// <summary>A link is closed: nothing that went to it, or was to go to it, is answered by it.</summary>
+    /// <summary>Fails the command in flight and the queued commands of a closed link.</summary>
     public static CommandStep Lose(ManagerState state, LinkClosed closed, TimeSpan now)
     {
         if (!state.Commands.TryGetValue(closed.Link, out var queue))
@@ -40,7 +40,9 @@ internal static class CommandAnswers
         return step;
     }
 
-    /// <summary>Ends what takes too long: a command waits and is under way for <see cref="ManagerSettings.CommandTimeout"/> each.</summary>
+    /// <summary>
+    /// Fails overdue commands. <see cref="ManagerSettings.CommandTimeout"/> applies separately to queueing and to execution.
+    /// </summary>
     public static CommandStep Expire(ManagerState state, TimeSpan now)
     {
         var step = CommandStep.Of(state);
@@ -53,7 +55,7 @@ internal static class CommandAnswers
         return step;
     }
 
-    /// <summary>When <see cref="Expire(ManagerState, TimeSpan)"/> will find something next, on the manager's clock.</summary>
+    /// <summary>Returns the time of the next timeout, on the manager's clock.</summary>
     public static TimeSpan? NextDue(ManagerState state) => state.Commands.IsEmpty
         ? null
         : state.Commands.Values.Min(queue => queue.DueAt(state.Settings.CommandTimeout));
@@ -67,7 +69,7 @@ internal static class CommandAnswers
         {
             step = step.End(
                 waiting[0],
-                Reply.Failed(FailureCode.Timeout, $"the command waited {limit} behind others for {waiting[0].Node} and was not sent"),
+                Reply.Failed(FailureCode.Timeout, $"the command waited {limit} in the queue for {waiting[0].Node} and was not sent"),
                 now);
             waiting = waiting.RemoveAt(0);
         }
@@ -80,7 +82,7 @@ internal static class CommandAnswers
             .Next(link, waiting, now);
     }
 
-    /// <summary>A drain holds from its answer on, not only from the next report.</summary>
+    /// <summary>Applies a drain as soon as the worker confirms it, without waiting for the next report.</summary>
     private static ManagerState Adopt(ManagerState state, LinkId link, OrderedCommand command, Reply reply, TimeSpan now)
     {
         if (!reply.IsDone
@@ -101,22 +103,17 @@ internal static class CommandAnswers
     };
 
     private static string MayBeDone(OrderedCommand command) => command.Request.Seq is { } seq
-        ? $"the command may still be executed: the same again with seq {seq} asks for its outcome"
+        ? $"the command may still be executed: repeat it with seq {seq} to get its outcome"
         : "the command may still be executed";
 }
 
-/// <summary>Takes a command of an operator: refuses it, sends it, or lets it wait behind another one (PROTOCOL.md section 4.4).</summary>
+/// <summary>Refuses, sends or queues an operator's command (PROTOCOL.md section 4.4).</summary>
 internal static class CommandOrders
 {
-    /// <summary>Who orders a command when he does not say.</summary>
+    /// <summary>The operator name of a command that has none.</summary>
     public const string Anonymous = "anonymous";
 
-    /// <summary>Decides about one order.</summary>
-    /// <param name="state">The state before.</param>
-    /// <param name="order">What is ordered, and from where.</param>
-    /// <param name="ticket">Tells who waits for the answer; never used twice.</param>
-    /// <param name="now">On the manager's clock.</param>
-    /// <param name="newSeq">Makes the seq of a command that has none.</param>
+    /// <summary>Handles one command. <paramref name="ticket"/> is a unique id for the caller that waits for the reply.</summary>
     public static CommandStep Enqueue(ManagerState state, ManagerQueries.Command order, long ticket, TimeSpan now, Func<string> newSeq)
     {
         var request = order.Request;
@@ -134,12 +131,7 @@ internal static class CommandOrders
         return CommandStep.Of(state with { Commands = state.Commands.SetItem(server.Link, queue) });
     }
 
-    /// <summary>Refuses an order that this manager may not take.</summary>
-    /// <param name="state">The state before.</param>
-    /// <param name="order">What is ordered, and from where.</param>
-    /// <param name="ticket">Tells who waits for the answer; never used twice.</param>
-    /// <param name="refusal">The answer.</param>
-    /// <param name="now">On the manager's clock.</param>
+    /// <summary>Refuses a command that this manager may not accept.</summary>
     public static CommandStep Refuse(ManagerState state, ManagerQueries.Command order, long ticket, Reply refusal, TimeSpan now)
     {
         var request = order.Request;
@@ -157,20 +149,19 @@ internal static class CommandOrders
             };
 
     private static Reply Full(string node) => Reply.Failed(FailureCode.NoCapacity, string.Create(
-        CultureInfo.InvariantCulture, $"{ManagerSettings.MaxWaitingCommands} commands wait for {node} already; it was not sent, try again later"));
+        CultureInfo.InvariantCulture, $"{ManagerSettings.MaxWaitingCommands} commands are already queued for {node}; this one was not sent, try again later"));
 }
 
-/// <summary>The audit trail of the manager: every command with who sent it, to whom, the old and the new value, and how long it took.</summary>
+/// <summary>The manager's audit trail: each command with its sender, target, old and new value, and duration.</summary>
 internal static class CommandLog
 {
     private const string None = "none";
 
-    /// <summary>Logs that a command went to its worker.</summary>
     public static void Write(ILoggingAdapter log, ManagerNotice.CommandSent sent) =>
         log.Info("audit: {Command} for {Node} by {By} from {From}, seq {Seq}: sent on link {Link}",
             sent.Command.Request.Command.ToWords(), Node(sent.Command), Wording.Name(sent.Command.By), sent.Command.From, Seq(sent.Command), sent.Link);
 
-    /// <summary>Logs how a command ended. What is done has a line each; refusals that repeat are counted.</summary>
+    /// <summary>Logs the outcome of a command. Every success gets a line, and repeated refusals are throttled.</summary>
     public static void Write(ILoggingAdapter log, ManagerNotice.CommandEnded ended, LogThrottle throttle)
     {
         var (command, reply) = (ended.Command, ended.Reply);

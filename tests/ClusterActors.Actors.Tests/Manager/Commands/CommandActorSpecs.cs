@@ -62,7 +62,7 @@ public class CommandActorSpecs
             Advance(TimeSpan.FromSeconds(5));
             Assert.Equal("timeout", (await ExpectMsgAsync<CommandAnswer>()).Reply.Code);
 
-            await EventFilter.Debug(contains: "a reply on link 1 with seq t_1 answers no command that is under way").ExpectOneAsync(() =>
+            await EventFilter.Debug(contains: "a reply on link 1 with seq t_1 matches no command in flight").ExpectOneAsync(() =>
             {
                 Manager.Tell(new CommandAnswered(Link, Reply.Done() with { Seq = "t_1" }), link);
                 return Task.CompletedTask;

@@ -160,7 +160,7 @@ public class CommandAnswerSpecs
 
             var reply = _manager.TakeAnswer();
             Assert.Equal(
-                ("timeout", "w-1 did not answer within 5 s; the command may still be executed: the same again with seq t_1 asks for its outcome"),
+                ("timeout", "w-1 did not answer within 5 s; the command may still be executed: repeat it with seq t_1 to get its outcome"),
                 (reply.Code, reply.Msg));
             Assert.Empty(_manager.State.Commands);
         }
@@ -226,7 +226,7 @@ public class CommandAnswerSpecs
             _manager.Expire(); // c has waited for 5 s, b is out for 4 s
 
             var reply = _manager.TakeAnswer();
-            Assert.Equal(("timeout", "the command waited 5 s behind others for w-1 and was not sent"), (reply.Code, reply.Msg));
+            Assert.Equal(("timeout", "the command waited 5 s in the queue for w-1 and was not sent"), (reply.Code, reply.Msg));
             Assert.Equal("b", Assert.Single(_manager.State.Commands.Values).UnderWay.Request.Seq);
             Assert.Empty(_manager.TakeSent());
         }
@@ -287,7 +287,7 @@ public class CommandAnswerSpecs
             Assert.Equal([1L, 2], answers.Select(answer => answer.Ticket));
             Assert.All(answers, answer => Assert.Equal("unreachable", answer.Reply.Code));
             Assert.Equal(
-                "the link of w-1 was lost before it answered (connection reset); the command may still be executed: the same again with seq a asks for its outcome",
+                "the link of w-1 was lost before it answered (connection reset); the command may still be executed: repeat it with seq a to get its outcome",
                 answers[0].Reply.Msg);
             Assert.Equal("the link of w-1 was lost (connection reset); the command was not sent", answers[1].Reply.Msg);
             Assert.Empty(_manager.State.Commands);

@@ -108,7 +108,7 @@ public class CommandOrderSpecs
 
             var (answered, reply) = Assert.Single(_manager.TakeAnswers());
             Assert.Equal((ticket, "no-capacity"), (answered, reply.Code));
-            Assert.Equal("64 commands wait for w-1 already; it was not sent, try again later", reply.Msg);
+            Assert.Equal("64 commands are already queued for w-1; this one was not sent, try again later", reply.Msg);
             Assert.Equal(64, Assert.Single(_manager.State.Commands.Values).Waiting.Count);
         }
     }
@@ -123,7 +123,7 @@ public class CommandOrderSpecs
             _manager.Order(null, AddTwo);
 
             var reply = _manager.TakeAnswer();
-            Assert.Equal(("bad-request", "node is missing: it must be the node id of the worker that is meant"), (reply.Code, reply.Msg));
+            Assert.Equal(("bad-request", "node is missing: it must be the node id of the target worker"), (reply.Code, reply.Msg));
         }
 
         [Fact]
@@ -136,9 +136,9 @@ public class CommandOrderSpecs
         }
 
         [Theory]
-        [InlineData(2, "known are w-1, w-2")]
-        [InlineData(5, "known are w-1, w-2, w-3, w-4, w-5")]
-        [InlineData(7, "known are w-1, w-2, w-3, w-4, w-5 and 2 more")]
+        [InlineData(2, "known servers: w-1, w-2")]
+        [InlineData(5, "known servers: w-1, w-2, w-3, w-4, w-5")]
+        [InlineData(7, "known servers: w-1, w-2, w-3, w-4, w-5 and 2 more")]
         public void To_an_unknown_node_names_a_few_that_are_known(int count, string words)
         {
             for (var i = count; i > 0; i--)
@@ -188,13 +188,13 @@ public class CommandOrderSpecs
         public static TheoryData<ServerCommand, string> Refused => new()
         {
             { new ServerCommand.AddThreads(1), "error storm" },
-            { new ServerCommand.RemoveThreads(1), "does nothing" },
-            { new ServerCommand.RemoveReaderWriters(1), "does nothing" },
-            { new ServerCommand.OpenPort(9091), "does not know" },
-            { new ServerCommand.ClosePort(9091, 3), "does not know" },
-            { new ServerCommand.Drain(true), "does not know" },
-            { new ServerCommand.Drain(false), "does not know" },
-            { new ServerCommand.Backup(BackupOrder.Scrub, null, false), "does not know" },
+            { new ServerCommand.RemoveThreads(1), "does not execute it" },
+            { new ServerCommand.RemoveReaderWriters(1), "does not execute it" },
+            { new ServerCommand.OpenPort(9091), "ignores this command" },
+            { new ServerCommand.ClosePort(9091, 3), "ignores this command" },
+            { new ServerCommand.Drain(true), "ignores this command" },
+            { new ServerCommand.Drain(false), "ignores this command" },
+            { new ServerCommand.Backup(BackupOrder.Scrub, null, false), "ignores this command" },
         };
 
         [Theory]
@@ -205,7 +205,7 @@ public class CommandOrderSpecs
 
             var reply = _manager.TakeAnswer();
             Assert.Equal("unknown-action", reply.Code);
-            Assert.Contains($"{Java} is an existing CshBBrain (Java) server: ", reply.Msg, StringComparison.Ordinal);
+            Assert.Contains($"{Java} is a CshBBrain (Java) server: ", reply.Msg, StringComparison.Ordinal);
             Assert.Contains(reason, reply.Msg, StringComparison.Ordinal);
             Assert.Empty(_manager.TakeSent());
         }
