@@ -12,15 +12,15 @@ using ClusterActors.Transport.Dialing;
 namespace ClusterActors.Client;
 
 /// <summary>
-/// The dialer's side of one connection: handshake, then frames (PROTOCOL.md sections 1 and 2). Pings and closes of the far
-/// end are answered while receiving. One send and one receive may be under way at the same time.
+/// The dialing side of a connection: the handshake, then frames (PROTOCOL.md sections 1 and 2). Receiving also answers the peer's
+/// pings and close frames. One send and one receive can run concurrently.
 /// </summary>
 internal sealed class FramedConnection : IAsyncDisposable
 {
     // TCP_USER_TIMEOUT, tcp(7): .NET has no name for it.
     private const int TcpUserTimeout = 18;
 
-    // A machine that has gone without a word is noticed after about so long, whether something was sent to it or not.
+    // A dead machine is detected after about this time, whether or not data was sent to it.
     private const int GoneAfterSeconds = 20;
 
     private readonly FrameReader _frames;
@@ -43,22 +43,25 @@ internal sealed class FramedConnection : IAsyncDisposable
         Local = new IPEndPoint(address, local.Port);
     }
 
-    /// <summary>This side's address and port.</summary>
     public IPEndPoint Local { get; }
 
-    /// <summary>By what the far end's certificate is known to both: its SHA-256 in base64. Empty where nothing is encrypted (PROTOCOL.md section 6).</summary>
+    /// <summary>
+    /// The base64 SHA-256 of the peer's certificate, for channel binding. Empty without TLS (PROTOCOL.md section 6).
+    /// </summary>
     public string Binding { get; private set; } = "";
 
-    /// <summary>Whether the far end is an existing CshBBrain server (PROTOCOL.md section 5).</summary>
+    /// <summary>Whether the peer is a CshBBrain server (PROTOCOL.md section 5).</summary>
     public bool IsCshBBrain { get; set; }
 
-    /// <summary>Whether it was opened as a WebSocket (PROTOCOL.md section 7), where what a client sends is masked.</summary>
+    /// <summary>Whether this is a WebSocket (PROTOCOL.md section 7), on which outgoing frames are masked.</summary>
     public bool IsWebSocket { get; set; }
 
-    /// <summary>Over how long the far end wants its clients to spread their return, should they lose it (section 7.1); zero until it says so.</summary>
+    /// <summary>
+    /// The period over which the peer wants clients to spread their reconnects (section 7.1). Zero until it sends one.
+    /// </summary>
     public TimeSpan ReturnSpread { get; private set; }
 
-    /// <summary>How many looks in a row have found that nothing has come: <see cref="LookForSilence"/>.</summary>
+    /// <summary>Consecutive calls of <see cref="LookForSilence"/> that found no new data.</summary>
     public int SilentLooks { get; set; }
 
     /// <summary>Bytes that arrived ahead of the first frame, for the handshake.</summary>
@@ -83,21 +86,22 @@ internal sealed class FramedConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Encrypts what follows. Any certificate is taken: the handshake proves whose it is (PROTOCOL.md section 6).</summary>
-    /// <exception cref="LinkException">The far end does not encrypt.</exception>
+    /// <summary>
+    /// Starts TLS and accepts any certificate. The handshake then authenticates the peer (PROTOCOL.md section 6).
+    /// </summary>
+    /// <exception cref="LinkException">The peer does not use TLS.</exception>
     public async Task EncryptAsync(CancellationToken cancellation)
     {
         var options = Options("");
         options.RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null;
-        var certificate = await EncryptAsync(options, _ => "does not encrypt what it says: it has no secret, or is an existing CshBBrain (Java) server", cancellation);
+        var certificate = await EncryptAsync(options, _ => "does not use TLS: it has no secret, or is a CshBBrain (Java) server", cancellation);
         Binding = Convert.ToBase64String(SHA256.HashData(certificate.GetRawCertData()));
     }
 
-    /// <summary>Encrypts what follows, with a far end whose certificate this machine trusts.</summary>
-    /// <param name="host">Whose certificate it must be.</param>
-    /// <param name="configure">Has the last word on how.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <exception cref="LinkException">The far end does not encrypt, or is not trusted.</exception>
+    /// <summary>
+    /// Starts TLS and requires a trusted certificate for the host. <paramref name="configure"/> can override the options.
+    /// </summary>
+    /// <exception cref="LinkException">The peer does not use TLS, or is not trusted.</exception>
     public Task EncryptAsync(string host, Action<SslClientAuthenticationOptions>? configure, CancellationToken cancellation)
     {
         var options = Options(host);
@@ -114,7 +118,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         return WriteAsync(bytes.WrittenMemory, cancellation);
     }
 
-    /// <summary>Asks for a WebSocket, in one write too.</summary>
+    /// <summary>Sends a WebSocket upgrade request in one write.</summary>
     public Task SendRequestAsync(WebSocketRequest request, CancellationToken cancellation)
     {
         var bytes = new ArrayBufferWriter<byte>();
@@ -133,7 +137,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         return WriteAsync(bytes.WrittenMemory, cancellation);
     }
 
-    /// <summary>Sends a frame that is written already.</summary>
+    /// <summary>Sends an encoded frame.</summary>
     public Task SendFrameAsync(ReadOnlyMemory<byte> frame, CancellationToken cancellation) => WriteAsync(frame, cancellation);
 
     /// <summary>Receives more bytes into <see cref="Received"/>.</summary>
@@ -147,7 +151,7 @@ internal sealed class FramedConnection : IAsyncDisposable
             _received.Filled(count);
             SilentLooks = 0;
 
-            // A stream that this side has left may end as if the far end had closed it.
+            // A locally disposed stream can look as if the peer had closed it.
             if (count == 0 && _givenUp is not null)
                 throw new IOException(_givenUp);
             return count > 0;
@@ -158,12 +162,14 @@ internal sealed class FramedConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Looks whether anything has come since the last look. Only while a message is waited for: otherwise nobody reads what comes.</summary>
-    /// <returns>How many looks in a row have found nothing.</returns>
+    /// <summary>
+    /// Returns the number of consecutive checks without new data. Counts only while a receive is pending, since nothing is
+    /// read otherwise.
+    /// </summary>
     public int LookForSilence() => SilentLooks = _isAwaited ? SilentLooks + 1 : 0;
 
-    /// <summary>Ends the connection, whatever is under way on it, which fails for this reason. May be called on any thread.</summary>
-    /// <param name="reason">In words that follow the address of the far end.</param>
+    /// <summary>Closes the connection and fails pending operations. Thread-safe.</summary>
+    /// <param name="reason">The error, as text that follows the peer's address.</param>
     public void GiveUp(string reason)
     {
         _givenUp = reason;
@@ -171,7 +177,8 @@ internal sealed class FramedConnection : IAsyncDisposable
     }
 
     /// <summary>Receives the next message.</summary>
-    /// <exception cref="LinkException">The far end closed, broke off or broke the protocol.</exception>
+    /// <exception cref="LinkException">The peer closed the connection or violated the protocol, or the connection
+    /// broke.</exception>
     public async Task<WorkerMessage> ReceiveAsync(CancellationToken cancellation)
     {
         while (true)
@@ -193,16 +200,16 @@ internal sealed class FramedConnection : IAsyncDisposable
                     throw new LinkException($"closed the connection{Words(next.Code, next.Reason)}");
                 case FrameEventKind.Violation:
                     await EndAsync(next.Code);
-                    throw new LinkException($"broke the protocol: {next.Reason}");
+                    throw new LinkException($"violated the protocol: {next.Reason}");
                 case FrameEventKind.NeedMore when !await AwaitAsync(cancellation):
                     _ended = true;
                     throw new LinkException(
-                        _received.Unread.IsEmpty && !_frames.IsInsideMessage ? "closed the connection" : "broke off in the middle of a message");
+                        _received.Unread.IsEmpty && !_frames.IsInsideMessage ? "closed the connection" : "closed the connection in the middle of a message");
             }
         }
     }
 
-    /// <summary>Drops the connection without a word.</summary>
+    /// <summary>Closes the connection without a close frame.</summary>
     public void Abort()
     {
         _ended = true;
@@ -210,10 +217,10 @@ internal sealed class FramedConnection : IAsyncDisposable
         _stream.Dispose();
     }
 
-    /// <summary>Closes: sends a close frame and waits a moment for the far end's (PROTOCOL.md section 2).</summary>
+    /// <summary>Sends a close frame and waits briefly for the peer's (PROTOCOL.md section 2).</summary>
     public async ValueTask DisposeAsync()
     {
-        // Existing CshBBrain servers take a close frame of a WebSocket for a message.
+        // CshBBrain servers treat a WebSocket close frame as a message.
         if (!_ended && _givenUp is null && !(IsWebSocket && IsCshBBrain))
             await CloseAsync();
         Abort();
@@ -226,12 +233,12 @@ internal sealed class FramedConnection : IAsyncDisposable
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, GoneAfterSeconds / 10);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 5);
 
-        // Keep-alive is silent while something waits to be acknowledged.
+        // Keep-alive probes are not sent while data is unacknowledged.
         if (OperatingSystem.IsLinux())
             socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeout, BitConverter.GetBytes(GoneAfterSeconds * 1000));
     }
 
-    // Otherwise .NET fetches, and waits for, whatever the certificate names.
+    // Otherwise .NET downloads, and waits for, the URLs in the certificate.
     private static SslClientAuthenticationOptions Options(string host) => new()
     {
         TargetHost = host,
@@ -266,7 +273,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         }
         catch (Exception failure) when (failure is LinkException or OperationCanceledException)
         {
-            // Nobody is left to be polite to.
+            // The peer is already gone.
         }
     }
 
@@ -280,7 +287,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         }
         catch (Exception failure) when (failure is LinkException or OperationCanceledException)
         {
-            // What ended the connection is told; that its answer was not taken adds nothing.
+            // The caller reports why the connection ended. A failed close frame adds nothing.
         }
     }
 
@@ -320,14 +327,14 @@ internal sealed class FramedConnection : IAsyncDisposable
     private LinkException Broken(Exception failure)
     {
         _ended = true;
-        return new LinkException(_givenUp ?? (failure is ObjectDisposedException ? "was left by this side" : SocketWords.Of(failure)));
+        return new LinkException(_givenUp ?? (failure is ObjectDisposedException ? "was disconnected by this client" : SocketWords.Of(failure)));
     }
 
     private (FrameEventKind Kind, byte[] Payload, int Code, string? Reason) NextFrame()
     {
         var found = _frames.Read(_received.Unread, out var consumed);
 
-        // The payload lies in the buffer, which is about to move on.
+        // Copy the payload, because the buffer is about to be reused.
         var payload = found.Payload.ToArray();
         _received.Consume(consumed);
         return (found.Kind, payload, found.CloseCode, found.Reason);
@@ -337,7 +344,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         (code == CloseCode.None ? "" : $" with code {code}") + (reason is null ? "" : $": {reason}");
 }
 
-/// <summary>Bytes that arrived and were not consumed yet. It grows with what arrives, not with what a header announces.</summary>
+/// <summary>Buffers received bytes. It grows with the data that arrives, not with the length that a header announces.</summary>
 internal sealed class ReceiveBuffer
 {
     private const int InitialSize = 4096;
@@ -346,10 +353,9 @@ internal sealed class ReceiveBuffer
     private int _start;
     private int _end;
 
-    /// <summary>What was not consumed.</summary>
     public Span<byte> Unread => _bytes.AsSpan(_start, _end - _start);
 
-    /// <summary>Room for more, at least one byte.</summary>
+    /// <summary>Returns free space of at least one byte.</summary>
     public Memory<byte> Room()
     {
         if (_end == _bytes.Length && _start > 0)
@@ -363,7 +369,7 @@ internal sealed class ReceiveBuffer
         return _bytes.AsMemory(_end);
     }
 
-    /// <summary>Counts what was put into <see cref="Room"/>.</summary>
+    /// <summary>Commits bytes that were written to <see cref="Room"/>.</summary>
     public void Filled(int count) => _end += count;
 
     /// <summary>Drops bytes from the front.</summary>

@@ -12,14 +12,12 @@ using ClusterActors.Transport.Dialing;
 namespace ClusterActors.Client;
 
 /// <summary>
-/// Opens connections and shakes hands (PROTOCOL.md section 1). A far end that leaves our handshake unanswered is dialed in a second form beside the first:
-/// managers as existing CshBBrain servers know it (section 5), which cannot prove anything, and workers as a WebSocket (section 7). The first that is
-/// answered is taken.
+/// Opens connections and performs the handshake (PROTOCOL.md section 1). If the peer does not answer, a second connection tries
+/// another handshake concurrently: the unauthenticated CshBBrain one for managers (section 5), or WebSocket for workers
+/// (section 7).
+/// The first to be answered wins.
 /// </summary>
-/// <param name="settings">Times.</param>
-/// <param name="maxMessageBytes">Largest message that is taken.</param>
-/// <param name="time">Their clock.</param>
-/// <param name="key">By what both sides prove who they are (section 6); <see langword="null"/>: neither does.</param>
+/// <remarks>With a <paramref name="key"/>, both sides authenticate (section 6).</remarks>
 internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, TimeProvider time, AccessKey? key = null)
 {
     private enum Form
@@ -30,19 +28,19 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         WebSocket,
     }
 
-    /// <summary>What a client shows to a worker: its place there, and who it is.</summary>
+    /// <summary>The credentials that a client presents to a worker.</summary>
     private readonly record struct Claim(string? Lease, string? Token)
     {
         public static Claim None => default;
     }
 
-    // What a dial has come to, in words that "within 5 s" can follow.
+    // The step that a dial is waiting for, as text that "within 5 s" can follow.
     private sealed class Progress
     {
-        public string Missing { get; set; } = "took no connection";
+        public string Missing { get; set; } = "did not accept the connection";
     }
 
-    // More addresses than a client meets; so many are kept so that it does not grow for ever.
+    // Bounds the set of WebSocket-only addresses. A client normally sees far fewer.
     private const int MostRemembered = 1000;
 
     // Long enough for a healthy manager to complete an encrypted handshake.
@@ -54,20 +52,15 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     /// <summary>Returns the addresses of a manager's host, in the order in which to try them.</summary>
     public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = AddressRace.ResolveAsync;
 
-    /// <summary>Dials a cluster port.</summary>
-    /// <param name="address">The far end.</param>
-    /// <param name="limit">How long all steps may take together.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    /// <exception cref="LinkException">There is no connection to be had.</exception>
+    /// <summary>Dials a cluster port. <paramref name="limit"/> covers all steps.</summary>
+    /// <exception cref="LinkException">The connection or the handshake failed.</exception>
     public Task<FramedConnection> DialAsync(ServerAddress address, TimeSpan limit, CancellationToken cancellation) =>
         WithinAsync(limit, (progress, end) => DialManagerAsync(address, limit, progress, end), cancellation);
 
-    /// <summary>Dials a business port, or what stands before it.</summary>
-    /// <param name="worker">The worker.</param>
-    /// <param name="lease">The allocation to claim, if any.</param>
-    /// <param name="limit">How long all steps may take together.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    /// <exception cref="LinkException">There is no connection to be had.</exception>
+    /// <summary>
+    /// Dials a client port or its proxy, and presents the lease, if any. <paramref name="limit"/> covers all steps.
+    /// </summary>
+    /// <exception cref="LinkException">The connection or the handshake failed.</exception>
     public async Task<FramedConnection> DialWorkerAsync(WorkerAllocation worker, string? lease, TimeSpan limit, CancellationToken cancellation)
     {
         var address = worker.Dialed;
@@ -134,7 +127,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         try
         {
             found = await DialInTurnAsync((form, told) => TryDialAsync(address, url, form, claim, told, end.Token), forms, progress, dials, end.Token);
-            return found ?? throw new LinkException("takes connections and closes them without an answer to the handshake (is this its port?)");
+            return found ?? throw new LinkException("accepts connections but closes them without answering the handshake (is this its port?)");
         }
         finally
         {
@@ -147,7 +140,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     private async Task<FramedConnection?> DialInTurnAsync(
         Func<Form, Progress, Task<FramedConnection?>> dial, Form[] forms, Progress progress, List<Task<FramedConnection?>> dials, CancellationToken end)
     {
-        // Begun before the dial: its time must not begin behind the answer.
+        // Start the timer before the dial, so that it cannot start after the reply.
         var headStart = Task.Delay(settings.HandshakeTimeout, time, end);
         var first = dial(forms[0], progress);
         dials.Add(first);
@@ -167,7 +160,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         if (connection is null || connection.IsCshBBrain || forms[1] != Form.CshBBrain)
             return connection;
 
-        // A manager of ours that was only slow. It takes this for the link of an existing CshBBrain server, which may command nobody.
+        // The peer is a slow ClusterActors manager. It treats this link as a CshBBrain server's, which may not send commands.
         connection.Abort();
         return await first ?? await dial(forms[0], new Progress());
     }
@@ -181,7 +174,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         }
         catch (Exception failure) when (failure is LinkException or SocketException or OperationCanceledException)
         {
-            // It came to nothing, which is what is wanted now.
+            // The losing dial failed, so there is nothing to close.
         }
     }
 
@@ -194,7 +187,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         {
             if (url is { Scheme: "wss" })
             {
-                progress.Missing = "accepted the connection but did not agree on its encryption";
+                progress.Missing = "accepted the connection but did not complete the TLS handshake";
                 await connection.EncryptAsync(address.Host, settings.ConfigureTls, cancellation);
             }
 
@@ -229,14 +222,14 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
                 return response;
             }
 
-            // A worker behind a web server, which knows WebSockets alone.
+            // The worker is behind a web server that accepts only WebSockets.
             if (status == ReadStatus.Violation && request.HeartbeatSeconds is not null && connection.Received.Unread.StartsWith("HTTP/"u8))
                 return null;
             if (status == ReadStatus.Violation)
                 throw new LinkException($"did not accept the handshake: {reason}") { IsAnswer = true, Status = RefusalStatus.Of(connection.Received.Unread) };
             if (await FillAsync(connection, cancellation))
                 continue;
-            return connection.Received.Unread.IsEmpty ? null : throw new LinkException("broke off in the middle of the handshake");
+            return connection.Received.Unread.IsEmpty ? null : throw new LinkException("closed the connection during the handshake");
         }
     }
 
@@ -263,22 +256,22 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     private static async Task<bool> ProveAsync(
         FramedConnection connection, AccessKey key, HandshakeRequest sent, Progress progress, CancellationToken cancellation)
     {
-        progress.Missing = "accepted the connection but did not agree on its encryption";
+        progress.Missing = "accepted the connection but did not complete the TLS handshake";
         await connection.EncryptAsync(cancellation);
-        progress.Missing = "encrypts the connection but did not answer the handshake";
+        progress.Missing = "set up TLS but did not answer the handshake";
         if (await ShakeAsync(connection, sent, cancellation) is not { } response)
             return false;
         if (response.Challenge is not { } challenge)
-            throw new LinkException("does not prove that it belongs to the fleet: it has no secret");
+            throw new LinkException("cannot prove that it belongs to the fleet: it has no secret");
         if (!key.TryAnswer(sent, challenge, connection.Binding, out var proof))
-            throw new LinkException($"does not know the secret that was given as one of its {key.Scope.ToWord()}s");
+            throw new LinkException($"does not know the given {key.Scope.ToWord()} secret");
         var payload = new ArrayBufferWriter<byte>();
         MessageWriter.Write(payload, proof);
-        progress.Missing = "answered the handshake but not the proof of who this is";
+        progress.Missing = "answered the handshake but not the authentication request";
         await connection.SendAsync(Opcode.Text, payload.WrittenSpan, cancellation);
         var received = await connection.ReceiveAsync(cancellation);
         if (!MessageReader.TryRead(received.Payload.Span, out var message, out _) || message is not Reply { Seq: AccessKey.Seq } reply)
-            throw new LinkException("did not answer the proof of who this is");
+            throw new LinkException("did not answer the authentication request");
         if (!reply.IsDone)
             throw new LinkException($"refused ({reply.Code}): {reply.Msg?.TrimEnd('.')}");
         return true;
@@ -292,7 +285,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         }
         catch (LinkException)
         {
-            // A reset is as much an answer to an unknown handshake as a close is.
+            // A peer can reject an unknown handshake with a reset as well as with a close.
             return false;
         }
     }
@@ -313,7 +306,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     }
 }
 
-/// <summary>Says what a failed socket means, in words that follow the address of the far end.</summary>
+/// <summary>Describes a socket error as text that follows the peer's address.</summary>
 internal static class SocketWords
 {
     public static string Of(Exception failure)
@@ -327,7 +320,7 @@ internal static class SocketWords
             SocketError.HostUnreachable or SocketError.NetworkUnreachable or SocketError.AddressNotAvailable =>
                 "cannot be reached over the network",
             SocketError.TimedOut => "does not answer",
-            _ => $"cannot be talked to: {failure.Message.TrimEnd('.')}",
+            _ => $"is unreachable: {failure.Message.TrimEnd('.')}",
         };
     }
 }

@@ -3,25 +3,23 @@ using System.Text.Unicode;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>
-/// What a worker tells every manager about itself once per report interval: action 1 (PROTOCOL.md section 4).
-/// </summary>
+/// <summary>The status that a worker sends to every manager once per report interval: action 1 (PROTOCOL.md section 4).</summary>
 /// <remarks>
-/// The names of the first row of the table in section 4 come from every server; the others are absent
-/// (<see langword="null"/>) in a report of an existing CshBBrain server (section 5).
+/// Every server sends the parameters in the first row of the table in section 4. CshBBrain servers omit the others, which are
+/// then <see langword="null"/> (section 5).
 /// </remarks>
 public sealed record ServerReport
 {
     /// <summary>Processor cores the server may use. Parameter <c>coreCount</c>.</summary>
     public int CoreCount { get; init; }
 
-    /// <summary>Reader-writer loops now running. Parameter <c>readerWriterCount</c>.</summary>
+    /// <summary>Running event loops. Parameter <c>readerWriterCount</c>.</summary>
     public int ReaderWriterCount { get; init; }
 
-    /// <summary>Business worker threads now running. Parameter <c>workerCount</c>.</summary>
+    /// <summary>Running worker threads. Parameter <c>workerCount</c>.</summary>
     public int WorkerCount { get; init; }
 
-    /// <summary>Client connections now open on the business ports. Parameter <c>clientCount</c>.</summary>
+    /// <summary>Open client connections. Parameter <c>clientCount</c>.</summary>
     public int ClientCount { get; init; }
 
     /// <summary>Links to other servers now open. Parameter <c>clustersCount</c>.</summary>
@@ -30,21 +28,22 @@ public sealed record ServerReport
     /// <summary>Requests served for this server itself; always 0 from Java servers. Parameter <c>localCount</c>.</summary>
     public int LocalCount { get; init; }
 
-    /// <summary>First business port, 0 when none is open. Parameter <c>port</c>.</summary>
+    /// <summary>First client port, 0 when none is open. Parameter <c>port</c>.</summary>
     public int Port { get; init; }
 
     /// <summary>Node id, stable across restarts. Parameter <c>node</c>.</summary>
     public string? Node { get; init; }
 
     /// <summary>
-    /// Random id of the server's start, by which two servers with one <see cref="Node"/> are told from one that has two links. Parameter <c>run</c> (extension).
+    /// Random id of this run of the server. It distinguishes two servers that share a <see cref="Node"/> from one server
+    /// with two links. Parameter <c>run</c> (extension).
     /// </summary>
     public string? Run { get; init; }
 
     /// <summary>Protocol version the server speaks. Parameter <c>version</c>.</summary>
     public string? Version { get; init; }
 
-    /// <summary>Newest epoch of management authority the server has seen. Parameter <c>epoch</c>.</summary>
+    /// <summary>Newest leadership epoch that the server has seen. Parameter <c>epoch</c>.</summary>
     public long? Epoch { get; init; }
 
     /// <summary>1 worker, 2 manager, 3 both. Parameter <c>role</c>.</summary>
@@ -65,32 +64,31 @@ public sealed record ServerReport
     /// <summary>Resident memory of the process, in bytes. Parameter <c>processMemory</c>.</summary>
     public long? ProcessMemory { get; init; }
 
-    /// <summary>Client connections the worker accepts at most. Parameter <c>maxClientCount</c>.</summary>
+    /// <summary>Maximum number of client connections. Parameter <c>maxClientCount</c>.</summary>
     public int? MaxClientCount { get; init; }
 
     /// <summary>
-    /// Clients that have connected since the server started, with a lease or without: that it grows shows that clients reach the server. Parameter <c>clientTotal</c> (extension).
+    /// Total clients that have connected since the start, with or without a lease. Growth shows that clients can reach the
+    /// server. Parameter <c>clientTotal</c> (extension).
     /// </summary>
     public long? ClientTotal { get; init; }
 
-    /// <summary>
-    /// Messages that clients have sent since the server started; two reports tell how many come in a second. Parameter <c>messageTotal</c> (extension).
-    /// </summary>
+    /// <summary>Total client messages since the start, for computing a rate. Parameter <c>messageTotal</c> (extension).</summary>
     public long? MessageTotal { get; init; }
 
     /// <summary>Accept loops now running. Parameter <c>acceptorCount</c>.</summary>
     public int? AcceptorCount { get; init; }
 
-    /// <summary>Open business ports. Parameter <c>ports</c>, comma-separated.</summary>
+    /// <summary>Open client ports. Parameter <c>ports</c>, comma-separated.</summary>
     public IReadOnlyList<int> Ports { get; init; } = [];
 
     /// <summary>
-    /// Where clients from outside connect to each of <see cref="Ports"/>, in the same order; empty where that is address and port alone. Parameter <c>urls</c>
-    /// (extension), comma-separated.
+    /// The public URL of each of <see cref="Ports"/>, in the same order. Empty if clients use the address and port. Parameter
+    /// <c>urls</c> (extension), comma-separated.
     /// </summary>
     public IReadOnlyList<string> Urls { get; init; } = [];
 
-    /// <summary>Business messages that wait for a worker thread. Parameter <c>queueLength</c>.</summary>
+    /// <summary>Client messages that wait for a worker thread. Parameter <c>queueLength</c>.</summary>
     public int? QueueLength { get; init; }
 
     /// <summary>Whether the worker is being drained. Parameter <c>draining</c>, 0 or 1.</summary>
@@ -100,25 +98,25 @@ public sealed record ServerReport
     public IReadOnlyList<string> Leases { get; init; } = [];
 
     /// <summary>
-    /// The business data that the worker owns or that began at it. Parameter <c>origins</c> (extension), a JSON array of at most
-    /// <see cref="OriginView.MaxOrigins"/>; where there are more the worst are written.
+    /// The worker's own store and the stores for which it is the primary. Parameter <c>origins</c> (extension), a JSON array
+    /// of at most
+    /// <see cref="OriginView.MaxOrigins"/>. If there are more, those in the worst state are written.
     /// </summary>
     public IReadOnlyList<OriginView> Origins { get; init; } = [];
 
     /// <summary>
-    /// What happened at the worker since the last report, commands above all, without time and node. Parameter <c>events</c> (extension), a JSON array of at most
-    /// <see cref="FleetEvent.MaxReported"/>; where there are more the newest are written.
+    /// Events since the last report, mainly commands, without time and node. Parameter <c>events</c> (extension), a JSON
+    /// array of at
+    /// most <see cref="FleetEvent.MaxReported"/>. If there are more, the newest are written.
     /// </summary>
     public IReadOnlyList<FleetEvent> Events { get; init; } = [];
 }
 
 /// <summary>A worker reports to a manager: action 1 (PROTOCOL.md section 4).</summary>
-/// <param name="Report">What it reports.</param>
+/// <param name="Report">The report.</param>
 public sealed record ReportMessage(ServerReport Report) : Message;
 
-/// <summary>
-/// Collects the parameters of a report (PROTOCOL.md section 4) and checks each against what is allowed. Unknown names are ignored.
-/// </summary>
+/// <summary>Collects and validates the parameters of a report (PROTOCOL.md section 4). Ignores unknown names.</summary>
 internal ref struct ReportReader
 {
     public const int MaxPorts = 1024;
@@ -137,8 +135,7 @@ internal ref struct ReportReader
     private bool _draining;
     private string? _allowed;
 
-    /// <summary>Takes one parameter, its value decoded.</summary>
-    /// <returns>False with a reason that names parameter, value and what is allowed.</returns>
+    /// <summary>Reads one decoded parameter. On failure, the reason names the parameter, the value and what is allowed.</summary>
     public bool TryTake(scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> value, out string? reason)
     {
         var taken = name.Length switch
@@ -174,7 +171,6 @@ internal ref struct ReportReader
         return taken;
     }
 
-    /// <summary>The report; what no parameter named is absent.</summary>
     public readonly ServerReport ToReport() => new()
     {
         CoreCount = _coreCount,
@@ -333,10 +329,10 @@ internal ref struct ReportReader
     private static string WholeUpTo(long max) => $"a whole number from 0 to {max}";
 }
 
-/// <summary>The parameters of a report in the order they are written (PROTOCOL.md section 4); absent ones are left out.</summary>
+/// <summary>Writes the parameters of a report in wire order, and omits absent ones (PROTOCOL.md section 4).</summary>
 internal static class ReportFields
 {
-    /// <summary>The names every server knows, in the order existing CshBBrain servers write them.</summary>
+    /// <summary>Writes the parameters that every server knows, in CshBBrain's order.</summary>
     public static void WriteFirstRow<TSink>(ServerReport report, ref TSink sink)
         where TSink : IReportSink, allows ref struct
     {
@@ -349,7 +345,7 @@ internal static class ReportFields
         sink.Number("localCount"u8, report.LocalCount);
     }
 
-    /// <summary>Who reports. Left out where the surroundings name the server already.</summary>
+    /// <summary>Writes the server's identity. Callers skip this if the enclosing message already names the server.</summary>
     public static void WriteIdentity<TSink>(ServerReport report, ref TSink sink)
         where TSink : IReportSink, allows ref struct
     {
@@ -360,7 +356,7 @@ internal static class ReportFields
             sink.Text("run"u8, run);
     }
 
-    /// <summary>The names that existing CshBBrain servers do not know.</summary>
+    /// <summary>Writes the parameters that CshBBrain servers do not know.</summary>
     public static void WriteRest<TSink>(ServerReport report, ref TSink sink)
         where TSink : IReportSink, allows ref struct
     {
@@ -400,7 +396,7 @@ internal static class ReportFields
     private static void Percent<TSink>(ref TSink sink, ReadOnlySpan<byte> name, double? value)
         where TSink : IReportSink, allows ref struct
     {
-        // Two clocks are read for a percentage, so a busy machine can measure a little over 100.
+        // A percentage comes from two clocks, so a busy machine can measure slightly over 100.
         if (value is { } percent && !double.IsNaN(percent))
             sink.Percent(name, Math.Clamp(percent, 0, 100));
     }

@@ -7,8 +7,8 @@ namespace ClusterActors.Protocol.Messages;
 /// <summary>One server as a manager sees it: an element of <c>nodes</c> in the answer to action 9 (PROTOCOL.md section 4).</summary>
 /// <param name="Node">Node id.</param>
 /// <param name="State">State in the manager's registry.</param>
-/// <param name="Ip">Address that other servers and clients are told.</param>
-/// <param name="ClustersPort">Its cluster port, 0 when it has none that is known.</param>
+/// <param name="Ip">The address that is advertised to other servers and clients.</param>
+/// <param name="ClustersPort">Its cluster port, or 0 if unknown.</param>
 /// <param name="Role">1 worker, 2 manager, 3 both.</param>
 /// <param name="LastReport">Age of its newest report in milliseconds.</param>
 /// <param name="Report">The newest report.</param>
@@ -22,24 +22,27 @@ public sealed record ServerView(
     ServerReport Report)
 {
     /// <summary>
-    /// Member <c>outstandingLeases</c> (extension): leases given for it by the manager that answers, neither claimed nor expired;
-    /// <see langword="null"/> from a manager that does not say.
+    /// Member <c>outstandingLeases</c> (extension): the replying manager's leases for this server that are neither claimed
+    /// nor expired.
+    /// <see langword="null"/> if the manager does not report it.
     /// </summary>
     public int? OutstandingLeases { get; init; }
 
     /// <summary>
-    /// Member <c>member</c> (extension): what the Akka.Cluster of the manager that answers says of the server; <see langword="null"/>
-    /// from a manager that does not say.
+    /// Member <c>member</c> (extension): the server's Akka.Cluster state, as the replying manager sees it.
+    /// <see langword="null"/> if the
+    /// manager does not report it.
     /// </summary>
     public MemberState? Member { get; init; }
 
     /// <summary>
-    /// Member <c>notes</c> (extension): what an operator should know of the server beside its state, at most <see cref="MaxNotes"/>. Each is a mark of a word or two,
-    /// a colon, and a sentence.
+    /// Member <c>notes</c> (extension): at most <see cref="MaxNotes"/> warnings for operators. Each consists of a short
+    /// label, a colon
+    /// and a sentence.
     /// </summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
-    /// <summary>Most <see cref="Notes"/>.</summary>
+    /// <summary>The maximum number of <see cref="Notes"/>.</summary>
     public const int MaxNotes = 16;
 }
 
@@ -49,20 +52,20 @@ public enum ServerState
     /// <summary>Its link is open and its reports are on time.</summary>
     Up,
 
-    /// <summary>Its link is open but no report came for three intervals.</summary>
+    /// <summary>Its link is open, but no report has arrived for three intervals.</summary>
     Late,
 
     /// <summary>Its link is lost.</summary>
     Unreachable,
 
-    /// <summary>It serves the clients it has and is allocated no more.</summary>
+    /// <summary>It serves its current clients and gets no new ones.</summary>
     Draining,
 
-    /// <summary>It left, or was unreachable for so long that it is taken to have left.</summary>
+    /// <summary>It left, or was unreachable for too long.</summary>
     Gone,
 }
 
-/// <summary>The words a <see cref="ServerState"/> has on the wire (PROTOCOL.md section 4).</summary>
+/// <summary>Converts a <see cref="ServerState"/> to and from its wire name (PROTOCOL.md section 4).</summary>
 internal static class ServerStateWords
 {
     public static string ToWord(this ServerState state) => state switch
@@ -148,7 +151,7 @@ internal static class ServerViewJson
 
     private static bool TryTake(ref ReportReader report, JsonProperty member, out string? reason)
     {
-        // The value is put into the form it has as a parameter, so that one set of rules holds for both.
+        // Convert the value to its parameter form, so that the same validation applies to both.
         reason = null;
         var name = JsonMarshal.GetRawUtf8PropertyName(member);
         switch (member.Value.ValueKind)
@@ -187,7 +190,7 @@ internal static class ServerViewJson
         }
         catch (InvalidOperationException)
         {
-            // Half a surrogate pair is no text; an empty one is refused where a text must be.
+            // An unpaired surrogate is invalid. The empty value is rejected wherever text is required.
             return [];
         }
     }
