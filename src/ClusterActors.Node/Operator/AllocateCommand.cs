@@ -7,16 +7,17 @@ using Spectre.Console;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>allocate [--key K] [--origin NODE] [--explain] [--count N]</c>: which worker a client is sent to (action 0).</summary>
+/// <summary>
+/// <c>allocate [--key K] [--origin NODE] [--explain] [--count N]</c>: requests a worker for a client (action 0).
+/// </summary>
 internal static class AllocateCommand
 {
-    /// <summary>The command.</summary>
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
         var request = new RequestOptions();
-        var explain = new Option<bool>("--explain") { Description = "List every worker, its score, and why it was or was not chosen." };
-        var command = new Command("allocate", "Ask which worker a client is sent to.");
+        var explain = new Option<bool>("--explain") { Description = "List every worker with its load and the reason why it was or was not chosen." };
+        var command = new Command("allocate", "Show which worker a new client is sent to.");
         options.AddTo(command);
         request.AddTo(command);
         command.Options.Add(explain);
@@ -69,22 +70,20 @@ internal static class AllocateCommand
         console.WriteError(refusal.Message);
     }
 
-    /// <summary>An allocation in one line.</summary>
     public static string Line(WorkerAllocation allocation)
     {
         var lease = allocation is { Lease: { } token, ExpiresIn: { } expires }
             ? string.Create(CultureInfo.InvariantCulture, $"  lease {token} (expires in {expires.TotalSeconds:0} s)")
-            : "  no lease (an existing CshBBrain manager gives none)";
+            : "  no lease (CshBBrain managers do not issue leases)";
         return $"{allocation.Node ?? HumanUnits.Unknown}  {allocation.Url?.ToString() ?? allocation.Worker.ToString()}{lease}";
     }
 }
 
-/// <summary>Renders why an allocation went as it did: a line per worker, the chosen one marked.</summary>
+/// <summary>Renders the explanation of an allocation: one row per worker, with the chosen one marked.</summary>
 internal static class ExplanationTable
 {
     private const int Gap = 2;
 
-    /// <summary>The table, ordered by name.</summary>
     public static Table Of(IEnumerable<AllocationCandidate> candidates)
     {
         var table = new Table { Border = TableBorder.None };

@@ -6,16 +6,10 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary>Carries an order about management authority to its end and prints that.</summary>
+/// <summary>Completes a leadership command and prints its outcome.</summary>
 internal static class AuthorityOrder
 {
-    /// <summary>Waits for the outcome and prints it, or the refusal.</summary>
-    /// <param name="console">Where to print.</param>
-    /// <param name="node">Whom it is about.</param>
-    /// <param name="order">The order that was sent.</param>
-    /// <param name="line">The outcome in words, or as JSON.</param>
-    /// <param name="json">Prints a refusal as JSON too.</param>
-    /// <returns>One of <see cref="ExitCodes"/>.</returns>
+    /// <summary>Prints the outcome, formatted by <paramref name="line"/>, or the refusal. Returns the exit code.</summary>
     public static async Task<int> RunAsync(
         OperatorConsole console, string node, Task<AuthorityOutcome> order, Func<AuthorityOutcome, string> line, bool json)
     {
@@ -34,23 +28,23 @@ internal static class AuthorityOrder
     }
 }
 
-/// <summary>What became of an order about management authority, in one line.</summary>
+/// <summary>Formats the outcome of a leadership command as one line.</summary>
 internal static class AuthorityLines
 {
-    /// <summary><c>worker-2 holds management authority now: epoch 8, 127.0.0.1:9294, after 43 ms</c>.</summary>
+    /// <summary><c>worker-2 is now the leader: epoch 8, 127.0.0.1:9294, after 43 ms</c>.</summary>
     public static string Moved(AuthorityOutcome outcome) =>
-        $"{outcome.Node ?? HumanUnits.Unknown} holds management authority now: {Details("epoch", outcome)}";
+        $"{outcome.Node ?? HumanUnits.Unknown} is now the leader: {Details("epoch", outcome)}";
 
-    /// <summary>What the voters were changed to, and who holds authority if that is known already.</summary>
+    /// <summary>Lists the new voters, and the leader if it is already known.</summary>
     public static string Forced(ServerAddress server, IReadOnlyList<ServerAddress> voters, AuthorityOutcome outcome) =>
-        $"{server} goes on with {(voters.Count == 1 ? "one voter" : "the voters")}, {string.Join(", ", voters)}. " +
-        (outcome is { Node: not null, Address: not null } ? $"{Moved(outcome)}." : "'status' shows who holds management authority once they have elected.");
+        $"{server} continues with {(voters.Count == 1 ? "one voter" : "the voters")}, {string.Join(", ", voters)}. " +
+        (outcome is { Node: not null, Address: not null } ? $"{Moved(outcome)}." : "Run 'clusteractors status' to see the leader after the election.");
 
-    /// <summary><c>manager-3 is admitted again: promised epoch 9, after 5,100 ms</c>.</summary>
+    /// <summary><c>manager-3 is readmitted: promised epoch 9, after 5,100 ms</c>.</summary>
     public static string Readmitted(string node, AuthorityOutcome outcome)
     {
         var details = Details("promised epoch", outcome with { Address = null });
-        return $"{node} is admitted again{(details.Length == 0 ? "" : $": {details}")}";
+        return $"{node} is readmitted{(details.Length == 0 ? "" : $": {details}")}";
     }
 
     private static string Details(string epochOf, AuthorityOutcome outcome)
@@ -66,15 +60,14 @@ internal static class AuthorityLines
     }
 }
 
-/// <summary><c>handover NODE</c> and <c>takeover</c>: management authority moves to a named server (action 6).</summary>
+/// <summary><c>handover NODE</c> and <c>takeover</c>: transfer leadership to a given server (action 6).</summary>
 internal static class HandoverCommand
 {
-    /// <summary><c>handover</c>.</summary>
     public static Command CreateHandover(OperatorConsole console)
     {
         var options = new OperatorOptions();
-        var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the server that is to hold it, as in status.");
-        var command = new Command("handover", "Have the holder of management authority hand it to another server.") { node };
+        var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the new leader, as shown by 'status'.");
+        var command = new Command("handover", "Transfer leadership (management authority) to another server.") { node };
         options.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -86,12 +79,11 @@ internal static class HandoverCommand
         return command;
     }
 
-    /// <summary><c>takeover</c>.</summary>
     public static Command CreateTakeover(OperatorConsole console)
     {
         var options = new OperatorOptions();
         var command = new Command(
-            "takeover", "Have the manager that is asked (--manager) take management authority over: from the holder, or by election when there is none.");
+            "takeover", "Make the server given by --manager the leader. If there is no leader, it starts an election.");
         options.AddTo(command);
         options.AllowOneManager(command);
         command.SetAction(async (parsed, cancellation) =>
@@ -101,7 +93,7 @@ internal static class HandoverCommand
             return await AuthorityOrder.RunAsync(
                 console, name, client.HandOverAsync(name, console.By, cancellation), json ? ReplyJson.Of : AuthorityLines.Moved, json);
 
-            // A view that another server gives tells the name of that one.
+            // Do not follow redirects: the view would carry the name of another server.
             async Task<string> NameAsync()
             {
                 await using var alone = options.Client(parsed, console, settings => settings with { MaxRedirects = 0 });
@@ -112,17 +104,16 @@ internal static class HandoverCommand
     }
 }
 
-/// <summary><c>readmit NODE</c>: a voter that lost its disk takes part in elections again (action 72).</summary>
+/// <summary><c>readmit NODE</c>: lets a voter that lost its disk vote again (action 72).</summary>
 internal static class ReadmitCommand
 {
-    /// <summary>The command.</summary>
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
-        var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id or address of the voter, as in status.");
+        var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id or address of the voter, as shown by 'status'.");
         var command = new Command(
             "readmit",
-            "Let a voter that lost its disk vote again. What it had promised is gone, so its vote does not count until a majority of the other voters has told it what they know.")
+            "Let a voter that lost its disk vote again. Its vote counts once it has recovered the election state from a majority of the other voters.")
         {
             node,
         };
@@ -157,6 +148,6 @@ internal static class ReadmitCommand
             : null;
 
     private static string WhyNot(IReadOnlyList<VoterView> voters, string name) => voters.Count == 0
-        ? "The manager does not tell of any voters."
-        : $"No voter is called {name}. The voters are {string.Join(", ", voters.Select(voter => voter.Node is { } node ? $"{node} ({voter.Address})" : voter.Address))}.";
+        ? "The manager reports no voters."
+        : $"Unknown voter {name}. The voters are {string.Join(", ", voters.Select(voter => voter.Node is { } node ? $"{node} ({voter.Address})" : voter.Address))}.";
 }

@@ -9,24 +9,25 @@ using Spectre.Console.Rendering;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>clients NODE</c>: who is connected to a worker (action 12); and <c>disconnect NODE CLIENT</c>: closes connections (action 13).</summary>
+/// <summary>
+/// <c>clients NODE</c> lists a worker's clients (action 12). <c>disconnect NODE CLIENT</c> closes them (action 13).
+/// </summary>
 internal static class ClientsCommand
 {
-    /// <summary><c>clients</c>.</summary>
     public static Command CreateList(OperatorConsole console)
     {
         var (options, filter) = (new OperatorOptions(), new ClientOptions());
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
         var count = new Option<int>("--count", "-n")
         {
-            Description = $"How many at most, the newest first; {ClientPage.UsualClients} when not given.",
+            Description = "Maximum number of clients to list, newest first.",
             HelpName = "N",
             CustomParser = result => (int)ClientOptions.ParseNumber(result, "--count", 1, ClientPage.MaxClients),
             DefaultValueFactory = _ => ClientPage.UsualClients,
         };
         var before = new Option<long?>("--before")
         {
-            Description = "Only clients that came before the one of this id: the next page.",
+            Description = "List only clients that connected before the client with this id. Use it to get the next page.",
             HelpName = "id",
             CustomParser = result => ClientOptions.ParseNumber(result, "--before", 0, long.MaxValue),
         };
@@ -42,25 +43,24 @@ internal static class ClientsCommand
         return command;
     }
 
-    /// <summary><c>disconnect</c>.</summary>
     public static Command CreateDisconnect(OperatorConsole console)
     {
         var (options, filter) = (new OperatorOptions(), new ClientOptions());
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
         var id = new Argument<long?>("CLIENT")
         {
-            Description = "Id of the client, as in clients.",
+            Description = "Id of the client, as shown by 'clients'.",
             Arity = ArgumentArity.ZeroOrOne,
             CustomParser = result => ClientOptions.ParseNumber(result, "CLIENT", 0, long.MaxValue),
         };
         var reason = new Option<string?>("--reason")
         {
-            Description = "What the clients are told; when not given that an operator wants it.",
+            Description = "Close reason to send to the clients. By default, it states that an operator disconnected them.",
             HelpName = "text",
             CustomParser = ParseReason,
         };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Only show who it would be." };
-        var command = new Command("disconnect", "Close the connections of clients of a worker. They may connect again.")
+        var dryRun = new Option<bool>("--dry-run") { Description = "List the matching clients without disconnecting them." };
+        var command = new Command("disconnect", "Disconnect clients from a worker. They can reconnect.")
         {
             node, id, filter.Address, filter.User, reason, dryRun,
         };
@@ -68,7 +68,7 @@ internal static class ClientsCommand
         command.Validators.Add(result =>
         {
             if (result.GetResult(id) is not { Tokens.Count: > 0 } && result.GetResult(filter.Address) is null && result.GetResult(filter.User) is null)
-                result.AddError("Say who is meant: by CLIENT, --address or --user.");
+                result.AddError("Specify the clients with CLIENT, --address or --user.");
         });
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -112,26 +112,24 @@ internal static class ClientsCommand
     }
 }
 
-/// <summary>The options that say which clients are meant.</summary>
+/// <summary>The options that select clients.</summary>
 internal sealed class ClientOptions
 {
-    /// <summary><c>--address</c>.</summary>
     public Option<string?> Address { get; } = new("--address")
     {
-        Description = "Clients that come from this IP address.",
+        Description = "Select the clients that connected from this IP address.",
         HelpName = "ip",
         CustomParser = result => Check(result, "--address", text => new ClientFilter { Address = text }),
     };
 
-    /// <summary><c>--user</c>.</summary>
     public Option<string?> User { get; } = new("--user")
     {
-        Description = "Clients of this user, as a token or business code has said who they are.",
+        Description = "Select the clients of this user, as identified by a token or by the handler.",
         HelpName = "name",
         CustomParser = result => Check(result, "--user", text => new ClientFilter { User = text }),
     };
 
-    /// <summary>Reads a whole number, and says what is wrong with it.</summary>
+    /// <summary>Parses an integer in a range, or adds an error to the result.</summary>
     public static long ParseNumber(ArgumentResult result, string name, long min, long max)
     {
         var text = result.Tokens[0].Value;
@@ -149,14 +147,9 @@ internal sealed class ClientOptions
     }
 }
 
-/// <summary>Renders clients of a worker: a line about all that are meant, then a line for each.</summary>
+/// <summary>Renders a page of clients: a summary line, then one row per client.</summary>
 internal static class ClientTable
 {
-    /// <summary>The whole of it.</summary>
-    /// <param name="node">The worker.</param>
-    /// <param name="which">Which of its clients were asked for.</param>
-    /// <param name="page">They.</param>
-    /// <param name="what">What is said of all of them.</param>
     public static IRenderable Of(string node, ClientFilter which, ClientPage page, string what)
     {
         var parts = new List<IRenderable> { PlainText.Show($"{node}  {CommandLines.Clients(page.Count)}{what}", new Style(decoration: Decoration.Bold)) };
@@ -165,7 +158,7 @@ internal static class ClientTable
         if (page.HasMore)
         {
             var again = new ServerCommand.ListClients(which).ToWords().Split(' ', 2) is [_, var filter] ? $" {filter}" : "";
-            parts.Add(PlainText.Show(string.Create(CultureInfo.InvariantCulture, $"Older ones: clients {node}{again} --before {page.Clients[^1].Id}")));
+            parts.Add(PlainText.Show(string.Create(CultureInfo.InvariantCulture, $"Next page: clusteractors clients {node}{again} --before {page.Clients[^1].Id}")));
         }
 
         return new Rows(parts);
@@ -174,12 +167,12 @@ internal static class ClientTable
     private static Table Table(IReadOnlyList<ClientView> clients)
     {
         var table = new Table { Border = TableBorder.None, ShowHeaders = true };
-        foreach (var title in (string[])["id", "user", "address", "port", "connected", "speaks"])
+        foreach (var title in (string[])["id", "user", "address", "port", "connected", "protocol"])
         {
             _ = table.AddColumn(new TableColumn(PlainText.Show(title, new Style(Color.Grey)))
             {
                 NoWrap = true,
-                Padding = new Padding(0, 0, title == "speaks" ? 0 : StatusColumn.Gap, 0),
+                Padding = new Padding(0, 0, title == "protocol" ? 0 : StatusColumn.Gap, 0),
                 Alignment = title is "id" or "port" or "connected" ? Justify.Right : Justify.Left,
             });
         }

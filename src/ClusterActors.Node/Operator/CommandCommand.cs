@@ -8,22 +8,21 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>command NODE add-workers 2</c> and so on: changes a worker while it serves (actions 2-5, 7, 8).</summary>
+/// <summary><c>command NODE add-workers 2</c> and similar: reconfigures a running worker (actions 2-5, 7, 8).</summary>
 internal static class CommandCommand
 {
-    /// <summary>The command.</summary>
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ZeroOrOne);
-        var all = new Option<bool>("--all") { Description = "Every worker that is up or draining, instead of NODE.", Recursive = true };
+        var all = new Option<bool>("--all") { Description = "Send the command to every worker that is up or draining, instead of NODE.", Recursive = true };
         var seq = new Option<string?>("--seq")
         {
-            Description = "Asks for the outcome of a command whose answer was lost; it is not executed twice.",
+            Description = "Get the outcome of an earlier command whose reply was lost. The command is not executed twice.",
             HelpName = "seq",
             Recursive = true,
         };
-        var command = new Command("command", "Change a worker while it serves: threads, reader-writers, ports, how much it logs.") { node, all, seq };
+        var command = new Command("command", "Change the threads, event loops, ports or log levels of a running worker.") { node, all, seq };
         options.AddTo(command, recursive: true);
         foreach (var verb in CommandVerbs.Create(RunAsync))
         {
@@ -47,8 +46,7 @@ internal static class CommandCommand
         }
     }
 
-    /// <summary>Commands one worker and prints the outcome, or the refusal.</summary>
-    /// <returns>One of <see cref="ExitCodes"/>.</returns>
+    /// <summary>Sends a command to one worker, prints the outcome or the refusal, and returns the exit code.</summary>
     public static async Task<int> RunOneAsync(
         ManagerClient client, OperatorConsole console, string node, ServerCommand what, string? seq, bool json, CancellationToken cancellation)
     {
@@ -70,51 +68,44 @@ internal static class CommandCommand
     private static string? Mistake(string? node, bool all, string? seq)
     {
         if (all == node is not null)
-            return all ? "NODE and --all exclude each other." : "Name a worker as NODE, or give --all.";
+            return all ? "Specify NODE or --all, not both." : "Specify a worker as NODE, or use --all.";
 
-        // Arguments of a command above the one that is called are not looked at by the parser.
+        // The parser does not validate the arguments of a parent command.
         if (node is not null && CommandTarget.Mistake(node) is { } mistake)
             return mistake;
         if (seq is null)
             return null;
         return all
-            ? "--seq names one command, and --all sends one to each worker."
+            ? "--seq identifies a single command and cannot be used with --all."
             : seq.Length is 0 or > Message.MaxSeqLength ? $"--seq must have 1 to {Message.MaxSeqLength} characters." : null;
     }
 }
 
-/// <summary>The argument NODE: which server is meant.</summary>
+/// <summary>Creates and validates arguments that take a node id.</summary>
 internal static class CommandTarget
 {
-    /// <summary>The argument.</summary>
-    /// <param name="arity">Whether it may be missing.</param>
-    /// <param name="description">What the help says of it.</param>
-    /// <param name="name">What it is called.</param>
     public static Argument<string?> Create(
-        ArgumentArity arity, string description = "Node id of the worker, as in status.", string name = "NODE") => new(name)
+        ArgumentArity arity, string description = "Node id of the worker, as shown by 'status'.", string name = "NODE") => new(name)
         {
             Description = description,
             Arity = arity,
             CustomParser = result => Parse(result, name),
         };
 
-    /// <summary>What was given as NODE, right or wrong; <see langword="null"/> when nothing was.</summary>
+    /// <summary>Returns the argument without validating it, or null if it is missing.</summary>
     public static string? TextOf(ArgumentResult? result) => result is { Tokens: [var token, ..] } ? token.Value : null;
 
-    /// <summary>Why it cannot be a node; <see langword="null"/> when it can.</summary>
-    /// <param name="node">What was given.</param>
-    /// <param name="name">What the argument or option is called.</param>
+    /// <summary>Returns the error for an invalid node id, or null. <paramref name="name"/> is the argument or option.</summary>
     public static string? Mistake(string node, string name = "NODE")
     {
-        // Whoever mistypes an option means no server of that name. But version 0.5 called servers ---9292 whose machines have no Latin names.
+        // Treat this as a mistyped option. Ids such as ---9292 stay valid: version 0.5 generated them for non-Latin host names.
         if (node is ['-', '-', var first, ..] && char.IsAsciiLetter(first))
-            return $"There is no option {node} here.";
+            return $"Unknown option {node} for this command.";
         return CommandRequest.IsName(node)
             ? null
-            : $"{name} '{node}' is no node id; it must have 1 to {CommandRequest.MaxNameBytes} bytes and no control characters.";
+            : $"{name} '{node}' is not a valid node id. It must have 1 to {CommandRequest.MaxNameBytes} bytes and no control characters.";
     }
 
-    /// <summary>Reads it, and says what is wrong with it.</summary>
     public static string? Parse(ArgumentResult result, string name)
     {
         var node = TextOf(result);
@@ -124,17 +115,15 @@ internal static class CommandTarget
     }
 }
 
-/// <summary>What <c>command</c> can have a worker do: a command below it for each.</summary>
+/// <summary>The subcommands of <c>command</c>.</summary>
 internal static class CommandVerbs
 {
-    /// <summary>Creates the commands.</summary>
-    /// <param name="run">Has it done, and gives the exit code.</param>
     public static IEnumerable<Command> Create(Func<ServerCommand, ParseResult, CancellationToken, Task<int>> run)
     {
         yield return Counted("add-workers", "Add worker threads.", count => new ServerCommand.AddThreads(count), run);
-        yield return Counted("remove-workers", "Remove worker threads; each finishes what it has.", count => new ServerCommand.RemoveThreads(count), run);
-        yield return Counted("add-reader-writers", "Add reader-writers.", count => new ServerCommand.AddReaderWriters(count), run);
-        yield return Counted("remove-reader-writers", "Remove reader-writers; their connections move to the others.", count => new ServerCommand.RemoveReaderWriters(count), run);
+        yield return Counted("remove-workers", "Remove worker threads. Each thread finishes its queued work first.", count => new ServerCommand.RemoveThreads(count), run);
+        yield return Counted("add-reader-writers", "Add event loops (reader-writers).", count => new ServerCommand.AddReaderWriters(count), run);
+        yield return Counted("remove-reader-writers", "Remove event loops. Their connections move to the remaining loops.", count => new ServerCommand.RemoveReaderWriters(count), run);
         yield return OpenPort(run);
         yield return ClosePort(run);
         yield return LogLevel(run);
@@ -143,7 +132,7 @@ internal static class CommandVerbs
     private static Command Counted(
         string word, string description, Func<int, ServerCommand> create, Func<ServerCommand, ParseResult, CancellationToken, Task<int>> run)
     {
-        var count = Number("COUNT", "How many, 1 or more.", 1, int.MaxValue);
+        var count = Number("COUNT", "Number to add or remove, at least 1.", 1, int.MaxValue);
         var command = new Command(word, description) { count };
         command.SetAction((parsed, cancellation) => run(create(parsed.GetRequiredValue(count)), parsed, cancellation));
         return command;
@@ -151,22 +140,22 @@ internal static class CommandVerbs
 
     private static Command OpenPort(Func<ServerCommand, ParseResult, CancellationToken, Task<int>> run)
     {
-        var port = Number("PORT", "The port, 1 to 65535.", 1, IPEndPoint.MaxPort);
-        var command = new Command("open-port", "Open a listening port for clients.") { port };
+        var port = Number("PORT", "Port number, 1 to 65535.", 1, IPEndPoint.MaxPort);
+        var command = new Command("open-port", "Open a client port.") { port };
         command.SetAction((parsed, cancellation) => run(new ServerCommand.OpenPort(parsed.GetRequiredValue(port)), parsed, cancellation));
         return command;
     }
 
     private static Command ClosePort(Func<ServerCommand, ParseResult, CancellationToken, Task<int>> run)
     {
-        var port = Number("PORT", "The port, 1 to 65535.", 1, IPEndPoint.MaxPort);
+        var port = Number("PORT", "Port number, 1 to 65535.", 1, IPEndPoint.MaxPort);
         var drain = new Option<int?>("--drain")
         {
-            Description = "Tell the clients that came through it to go, and close those that are left after so many seconds. Without it they stay.",
+            Description = "Ask the port's clients to leave, and disconnect the rest after this time. By default, they stay connected.",
             HelpName = "seconds",
             CustomParser = result => Parse(result, "--drain", 0, int.MaxValue),
         };
-        var command = new Command("close-port", "Close a listening port.") { port, drain };
+        var command = new Command("close-port", "Close a client port.") { port, drain };
         command.SetAction((parsed, cancellation) =>
             run(new ServerCommand.ClosePort(parsed.GetRequiredValue(port), parsed.GetValue(drain)), parsed, cancellation));
         return command;
@@ -174,10 +163,10 @@ internal static class CommandVerbs
 
     private static Command LogLevel(Func<ServerCommand, ParseResult, CancellationToken, Task<int>> run)
     {
-        var part = CommandTarget.Create(ArgumentArity.ExactlyOne, "The part of the server, as the log names it behind /user/: manager, gateway, backup.", "PART");
+        var part = CommandTarget.Create(ArgumentArity.ExactlyOne, "Component, as named after /user/ in the log, such as manager, gateway or backup.", "PART");
         var level = new Argument<PartLogLevel>("LEVEL")
         {
-            Description = $"From which level on it logs: {PartLogLevelWords.All}, which is what the server was started with.",
+            Description = $"Minimum level to log: {PartLogLevelWords.All} (the level at startup).",
             CustomParser = result =>
             {
                 var text = result.Tokens[0].Value;
@@ -187,7 +176,7 @@ internal static class CommandVerbs
                 return PartLogLevel.Configured;
             },
         };
-        var command = new Command("log-level", "Have a part of the server log more or less, until it ends.") { part, level };
+        var command = new Command("log-level", "Set the log level of a component until the server stops.") { part, level };
         command.SetAction((parsed, cancellation) =>
             run(new ServerCommand.SetLogLevel(parsed.GetRequiredValue(part)!, parsed.GetRequiredValue(level)), parsed, cancellation));
         return command;
@@ -208,35 +197,32 @@ internal static class CommandVerbs
     }
 }
 
-/// <summary>How a command went, in one line.</summary>
+/// <summary>Formats the outcome of a command as one line.</summary>
 internal static class CommandLines
 {
-    /// <summary><c>worker-1  worker threads 2 -> 4  (12 ms)</c>.</summary>
-    /// <param name="outcome">How it went.</param>
-    /// <param name="width">Columns for the name, where several lines stand below each other.</param>
+    /// <summary><c>worker-1  worker threads 2 -> 4  (12 ms)</c>, with the name padded to <paramref name="width"/>.</summary>
     public static string Of(CommandOutcome outcome, int width = 0)
     {
         var notes = new List<string>();
         if (outcome.Took is { } took)
             notes.Add(string.Create(CultureInfo.InvariantCulture, $"{took.TotalMilliseconds:#,0.##} ms"));
         if (outcome.Finishing > 0)
-            notes.Add($"{HumanUnits.Count(outcome.Finishing)} still finishing what they have");
+            notes.Add($"{HumanUnits.Count(outcome.Finishing)} still finishing their work");
         if (!outcome.IsKept)
-            notes.Add("could not be written to disk: a restart forgets it");
+            notes.Add("could not be saved to disk, so a restart reverts it");
         return Line(outcome.Node, What(outcome), width) + (notes.Count == 0 ? "" : $"  ({string.Join("; ", notes)})");
     }
 
     /// <summary><c>worker-1  refused (port-in-use): port 9091 is taken  (manager 10.0.0.1:9292)</c>.</summary>
     public static string Of(string node, RequestRefusedException refusal) => $"{Of(node, refusal, 0)}  (manager {refusal.Manager})";
 
-    /// <summary>The same without the manager, where several lines stand below each other.</summary>
+    /// <summary>Formats a refusal without the manager, for a list of workers.</summary>
     public static string Of(string node, RequestRefusedException refusal, int width) =>
         Line(node, $"refused ({refusal.Code}): {refusal.Reason.TrimEnd('.')}", width);
 
-    /// <summary>A worker and something about it.</summary>
     public static string Line(string node, string words, int width) => $"{node.PadRight(width)}  {words}";
 
-    /// <summary>What an order about business data is called while it goes on: <c>scrub</c>, <c>adoption of worker-1</c>.</summary>
+    /// <summary>Returns the title of a backup operation: <c>scrub</c>, <c>adoption of worker-1</c>.</summary>
     public static string TitleOf(ServerCommand.Backup order) =>
         (order.What == BackupOrder.Adopt ? "adoption" : order.What.ToString().ToLowerInvariant()) + (order.Origin is { } origin ? $" of {origin}" : "");
 
@@ -246,10 +232,10 @@ internal static class CommandLines
         ServerCommand.AddReaderWriters or ServerCommand.RemoveReaderWriters => Change("reader-writers", outcome),
         ServerCommand.OpenPort or ServerCommand.ClosePort => Change("ports", outcome),
         ServerCommand.SetLogLevel(var part, _) => Change($"log level of {part}", outcome),
-        ServerCommand.Backup order => $"{TitleOf(order)}: begun",
-        ServerCommand.Exchange(var to, _) => $"{to} answers: {outcome.Answer}",
-        ServerCommand.SendEntries(var to, _, _) => $"handed {Counted(outcome.Entries ?? 0, "entry")} to {to}",
-        ServerCommand.Drain(false) => "takes clients again",
+        ServerCommand.Backup order => $"{TitleOf(order)}: started",
+        ServerCommand.Exchange(var to, _) => $"{to} replied: {outcome.Answer}",
+        ServerCommand.SendEntries(var to, _, _) => $"sent {Counted(outcome.Entries ?? 0, "entry")} to {to}",
+        ServerCommand.Drain(false) => "accepts clients again",
         ServerCommand.Disconnect => $"{Clients(outcome.Closed ?? 0)} disconnected",
         _ when outcome.Clients is { } clients => $"draining, {Clients(clients)} left",
         _ => "draining",
@@ -261,7 +247,6 @@ internal static class CommandLines
     /// <summary><c>1 entry</c>, <c>2 entries</c>, <c>no entry</c>.</summary>
     public static string Entries(long count) => count is 0 or 1 ? Counted(count, "entry") : $"{HumanUnits.Count(count)} entries";
 
-    /// <summary>So many of something.</summary>
     public static string Counted(long count, string what) => count switch
     {
         0 => $"no {what}",

@@ -8,17 +8,12 @@ using ClusterActors.Node.Run;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary>The command line of the node: <c>run</c> and the operator's commands.</summary>
+/// <summary>Parses and runs the command line: <c>run</c> and the operator commands.</summary>
 internal static class CommandLine
 {
     private static readonly ParserConfiguration Parsing = new() { ResponseFileTokenReplacer = null };
 
-    /// <summary>Does what the arguments say.</summary>
-    /// <param name="args">The arguments.</param>
-    /// <param name="console">Where operator commands print.</param>
-    /// <param name="runNode">Runs a node.</param>
-    /// <param name="cancellation">Ctrl-C or SIGTERM.</param>
-    /// <returns>One of <see cref="ExitCodes"/>.</returns>
+    /// <summary>Runs the command that the arguments name, and returns one of <see cref="ExitCodes"/>.</summary>
     public static async Task<int> RunAsync(
         IReadOnlyList<string> args,
         OperatorConsole console,
@@ -30,7 +25,7 @@ internal static class CommandLine
         if (parsed.Action is ParseErrorAction)
             return Misused(parsed, console, Misspelling.Explain(parsed));
         if (run.Misplaced(parsed) is { } option)
-            return Misused(parsed, console, [$"{option} is for run, not for {parsed.CommandResult.Command.Name}."]);
+            return Misused(parsed, console, [$"{option} applies to run, not to {parsed.CommandResult.Command.Name}."]);
         var invocation = new InvocationConfiguration
         {
             Output = console.Out.Profile.Out.Writer,
@@ -53,7 +48,7 @@ internal static class CommandLine
         }
         catch (OutputFailedException failure)
         {
-            console.WriteError($"The output cannot be written: {failure.Message.TrimEnd('.')}.");
+            console.WriteError($"Cannot write the output: {failure.Message.TrimEnd('.')}.");
             return ExitCodes.Failed;
         }
         catch (NobodyReadsException)
@@ -62,7 +57,9 @@ internal static class CommandLine
         }
     }
 
-    /// <summary>Reads the arguments; <c>help drain</c>, <c>backup help</c> and <c>version</c> are understood where they mean nothing else.</summary>
+    /// <summary>
+    /// Parses the arguments. Accepts <c>help drain</c>, <c>backup help</c> and <c>version</c> if they have no other meaning.
+    /// </summary>
     private static ParseResult Parse(RootCommand root, IReadOnlyList<string> args)
     {
         var parsed = root.Parse(args, Parsing);
@@ -78,11 +75,11 @@ internal static class CommandLine
         };
     }
 
-    private static RootCommand Tree(
+    internal static RootCommand Tree(
         RunCommand run, OperatorConsole console, Func<RunOptions, CancellationToken, Task<int>> runNode)
     {
         var root = new RootCommand(
-            "ClusterActors: a fleet of business servers and the managers that look after them. Without a command it runs a node.");
+            "Run and operate ClusterActors, a clustered WebSocket and TCP server. Without a command, it runs a node.");
         run.AddTo(root, runNode);
         root.Add(CheckConfigCommand.Create(console));
         root.Add(StatusCommand.Create(console));
@@ -107,22 +104,22 @@ internal static class CommandLine
     {
         foreach (var sentence in sentences)
             console.WriteError(sentence);
-        console.WriteError($"See {console.Program} {string.Concat(Path(parsed.CommandResult).Select(name => name + " "))}--help for what there is.");
+        console.WriteError($"Run '{Banner.ProgramName} {string.Concat(Path(parsed.CommandResult).Select(name => name + " "))}--help' for usage.");
         return ExitCodes.Configuration;
     }
 
-    /// <summary>The names of a command and of those above it, without the root's.</summary>
+    /// <summary>Returns the names of a command and its parents, without the root.</summary>
     private static IEnumerable<string> Path(SymbolResult? result) => result is CommandResult { Command: not RootCommand } command
         ? Path(command.Parent).Append(command.Command.Name)
         : [];
 }
 
-/// <summary>Finds the command or option that was probably meant by one that does not exist.</summary>
+/// <summary>Suggests the closest command or option for a mistyped one.</summary>
 internal static class Misspelling
 {
     private const int ShortestBeginning = 3;
 
-    /// <summary>What is wrong with a command line, in sentences. Where a slip explains it, what follows from that slip is left out.</summary>
+    /// <summary>Returns the parse errors. If a typo explains one of them, the errors that follow from it are left out.</summary>
     public static IReadOnlyList<string> Explain(ParseResult parsed)
     {
         var sentences = parsed.Errors.Select(error => (Plain: error.Message, Explained: Explain(error.Message, parsed))).ToList();
@@ -130,16 +127,14 @@ internal static class Misspelling
         return [.. (slips.Count > 0 ? slips : sentences).Select(sentence => sentence.Explained)];
     }
 
-    /// <summary>Adds to a sentence about something unknown what is perhaps meant.</summary>
-    /// <param name="sentence">What is wrong, with the unknown word in it.</param>
-    /// <param name="parsed">The command line.</param>
+    /// <summary>Appends a suggestion to an error that quotes an unknown word.</summary>
     public static string Explain(string sentence, ParseResult parsed)
     {
         var known = Options(parsed.CommandResult).ToHashSet(StringComparer.Ordinal);
         var unknown = parsed.UnmatchedTokens.Concat(parsed.Tokens.Select(token => token.Value).Where(word => IsOption(word) && !known.Contains(word)))
             .FirstOrDefault(word => sentence.Contains($"'{word}'", StringComparison.Ordinal) || sentence.Contains($" {word} ", StringComparison.Ordinal));
         return unknown is not null && Nearest(unknown, parsed.CommandResult) is { } near
-            ? $"{sentence.TrimEnd('.')}, perhaps '{near}' is meant."
+            ? $"{sentence.TrimEnd('.')}. Did you mean '{near}'?"
             : sentence;
     }
 
@@ -177,21 +172,17 @@ internal static class Misspelling
     private static bool IsOption(string word) => word.StartsWith("--", StringComparison.Ordinal);
 }
 
-/// <summary>Has the operator type a word before something is done that cannot be taken back.</summary>
+/// <summary>Asks the operator to type a word before an irreversible action.</summary>
 internal static class TypedWord
 {
-    /// <summary>Asks.</summary>
-    /// <param name="console">Where to ask.</param>
-    /// <param name="word">What is to be typed.</param>
-    /// <param name="otherwise">What to do where there is no terminal, as the end of a sentence.</param>
-    /// <param name="cancellation">Ctrl-C.</param>
-    /// <returns>Why it must not be done, in a sentence; <see langword="null"/> when the word was typed.</returns>
+    /// <summary>Returns null if the operator confirmed, otherwise the message to print.</summary>
+    /// <remarks><paramref name="otherwise"/> ends the message that is returned when there is no terminal.</remarks>
     public static async Task<string?> AskAsync(OperatorConsole console, string word, string otherwise, CancellationToken cancellation)
     {
         if (console.In is not { } input)
-            return $"Nothing was done: there is no terminal to ask at; {otherwise}.";
-        console.WriteError($"Type {word} to go on:");
+            return $"Cancelled: there is no terminal for the confirmation; {otherwise}.";
+        console.WriteError($"Type {word} to continue:");
         var answer = await input.ReadLineAsync(cancellation).AsTask().WaitAsync(cancellation);
-        return answer?.Trim() == word ? null : "Nothing was done.";
+        return answer?.Trim() == word ? null : "Cancelled. Nothing was changed.";
     }
 }

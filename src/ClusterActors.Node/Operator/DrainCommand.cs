@@ -13,24 +13,23 @@ internal static class DrainCommand
 {
     private const double MaxSeconds = 7 * 24 * 3600;
 
-    /// <summary><c>drain</c>.</summary>
     public static Command CreateDrain(OperatorConsole console)
     {
         var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
-        var wait = new Option<bool>("--wait", "-w") { Description = "Wait until no client and no outstanding lease is left; Ctrl-C leaves it drained." };
+        var wait = new Option<bool>("--wait", "-w") { Description = "Wait until the worker has no clients and no outstanding leases. After Ctrl-C, it stays drained." };
         var timeout = new Option<TimeSpan?>("--timeout")
         {
-            Description = "How long to wait at most; without it for as long as it takes.",
-            HelpName = "60s",
+            Description = "Maximum time for --wait, such as 60s, 5m or 1h. Default: no limit.",
+            HelpName = "duration",
             CustomParser = ParseTime,
         };
-        var command = new Command("drain", "Send no more clients to a worker; those it has are served on.") { node, wait, timeout };
+        var command = new Command("drain", "Stop sending new clients to a worker. Its current clients stay connected.") { node, wait, timeout };
         options.AddTo(command, withTimeout: false);
         command.Validators.Add(result =>
         {
             if (result.GetResult(timeout) is { Implicit: false } && !result.GetValue(wait))
-                result.AddError("--timeout is for --wait.");
+                result.AddError("--timeout requires --wait.");
         });
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -44,12 +43,11 @@ internal static class DrainCommand
         return command;
     }
 
-    /// <summary><c>undrain</c>.</summary>
     public static Command CreateUndrain(OperatorConsole console)
     {
         var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
-        var command = new Command("undrain", "Let a drained worker take clients again.") { node };
+        var command = new Command("undrain", "Send new clients to a drained worker again.") { node };
         options.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -72,41 +70,37 @@ internal static class DrainCommand
         };
         if (double.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && number * unit is > 0 and <= MaxSeconds)
             return TimeSpan.FromSeconds(number * unit);
-        result.AddError($"--timeout '{text}' is no time; it must be more than 0 and at most 168h, as in 60s, 5m, 1h or 60 (seconds).");
+        result.AddError($"--timeout '{text}' must be a duration above 0 and at most 168h, such as 60s, 5m, 1h or 60 (seconds).");
         return null;
     }
 }
 
-/// <summary>How far a worker is with its drain, as one view shows it.</summary>
-/// <param name="State">Its state; <see langword="null"/> when the manager does not know it (any more).</param>
-/// <param name="Clients">Clients that are connected.</param>
-/// <param name="Leases">Clients that were sent there and may still come.</param>
-/// <param name="Undrained">Whether it says, after the drain, that it takes clients.</param>
+/// <summary>The progress of a drain, according to one view.</summary>
+/// <param name="State">The worker's state, or null if the manager does not know the worker.</param>
+/// <param name="Clients">Connected clients.</param>
+/// <param name="Leases">Clients that were sent to the worker and may still connect.</param>
+/// <param name="Undrained">Whether a report after the drain shows that the worker accepts clients.</param>
 internal sealed record DrainProgress(ServerState? State, long Clients, long Leases, bool Undrained)
 {
-    /// <summary>Nobody is left. What a worker said before it fell silent proves nothing.</summary>
+    /// <summary>Whether no client is left. The last report of a silent worker does not count.</summary>
     public bool IsEmpty => State == ServerState.Draining && Clients + Leases == 0;
 
-    /// <summary>Why there is nothing to wait for, though it is not empty.</summary>
-    public string? Ended => State == ServerState.Gone ? "has left before it was empty"
-        : Undrained ? "takes clients again: somebody has undrained or restarted it"
+    /// <summary>Why waiting is pointless although the worker is not empty, or null.</summary>
+    public string? Ended => State == ServerState.Gone ? "left the fleet before it was empty"
+        : Undrained ? "accepts clients again: it was undrained or restarted"
         : null;
 
-    /// <summary>What is left, in words that follow the worker's name.</summary>
+    /// <summary>The progress as text that follows the worker's name.</summary>
     public string Words => State switch
     {
         null => "is not known to the manager",
         ServerState.Draining or ServerState.Up => $"{Left} left",
-        { } other => $"{Left} left when last heard of, now {other.ToString().ToLowerInvariant()}",
+        { } other => $"{Left} left at its last report, now {other.ToString().ToLowerInvariant()}",
     };
 
-    /// <summary>Clients and leases, in words.</summary>
     public string Left => $"{CommandLines.Clients(Clients)} and {CommandLines.Counted(Leases, "outstanding lease")}";
 
-    /// <summary>Finds the worker in a view.</summary>
-    /// <param name="view">What a manager answered.</param>
-    /// <param name="node">The worker.</param>
-    /// <param name="drainedFor">Time since the drain was answered: an older report does not know of it.</param>
+    /// <summary>Reads the progress from a view. A report older than <paramref name="drainedFor"/> predates the drain.</summary>
     public static DrainProgress Of(ViewReply view, string node, TimeSpan drainedFor)
     {
         if (view.Nodes.FirstOrDefault(server => server.Node == node) is not { } found)
@@ -117,8 +111,8 @@ internal sealed record DrainProgress(ServerState? State, long Clients, long Leas
 }
 
 /// <summary>
-/// Waits until a worker that drains is empty, and shows what is left: in place on a terminal, elsewhere a line for each change. A
-/// manager that is away is asked on until it is back.
+/// Waits until a draining worker is empty. Updates the progress in place on a terminal, and otherwise prints a line per change.
+/// Retries while the manager is unreachable.
 /// </summary>
 internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, string node, bool json)
 {
@@ -126,12 +120,9 @@ internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, 
 
     private TimeSpan Elapsed => console.Time.GetElapsedTime(_start);
 
-    private string Undo => $"it stays drained ('undrain {node}' lets clients in again)";
+    private string Undo => $"it stays drained (undo with 'clusteractors undrain {node}')";
 
-    /// <summary>Waits.</summary>
-    /// <param name="limit">For how long; <see langword="null"/>: until Ctrl-C.</param>
-    /// <param name="cancellation">Ctrl-C.</param>
-    /// <returns>One of <see cref="ExitCodes"/>: left when nobody is.</returns>
+    /// <summary>Waits up to <paramref name="limit"/>, or until Ctrl-C if that is null. Returns the exit code.</summary>
     public async Task<int> RunAsync(TimeSpan? limit, CancellationToken cancellation)
     {
         string? sentence;
@@ -143,7 +134,7 @@ internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, 
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            sentence = $"No longer waiting for {node}; {Undo}.";
+            sentence = $"Stopped waiting for {node}; {Undo}.";
         }
 
         if (sentence is null)
@@ -152,7 +143,7 @@ internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, 
         return ExitCodes.Failed;
     }
 
-    /// <returns>Why it ends without the worker being empty, in a sentence; <see langword="null"/> when it is.</returns>
+    /// <returns>Null if the worker is empty, otherwise why the wait ended.</returns>
     private async Task<string?> LoopAsync(Action<string> show, TimeSpan? limit, CancellationToken cancellation)
     {
         DrainProgress? last = null;
@@ -174,7 +165,7 @@ internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, 
         }
     }
 
-    /// <returns>What a manager says, when one does, and words about it.</returns>
+    /// <returns>The progress, or null if no manager replied, and the text to show.</returns>
     private async Task<(DrainProgress? Progress, string Words)> LookAsync(CancellationToken cancellation)
     {
         try
@@ -184,13 +175,13 @@ internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, 
         }
         catch (FleetException failure)
         {
-            return (null, failure.Message + " Trying on.");
+            return (null, failure.Message + " Retrying.");
         }
     }
 
     private void Show(Action<string> show, string words, bool isProgress)
     {
-        // What reads JSON wants nothing else on standard output.
+        // Keep standard output valid JSON.
         if (json && !isProgress)
             console.WriteError(words);
         else
@@ -201,13 +192,10 @@ internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, 
         limit is { } most && most - Elapsed < console.WatchInterval ? most - Elapsed : console.WatchInterval;
 }
 
-/// <summary>Sums up how often each worker was met.</summary>
+/// <summary>Counts results per worker.</summary>
 internal static class Tally
 {
-    /// <summary>Prints a line for all and one per worker by name.</summary>
-    /// <param name="console">Where to.</param>
-    /// <param name="what">What was counted, in the plural.</param>
-    /// <param name="workers">The worker of each.</param>
+    /// <summary>Prints the total and one row per worker. <paramref name="what"/> is a plural noun.</summary>
     public static void Write(OperatorConsole console, string what, IEnumerable<string> workers)
     {
         var counts = workers.GroupBy(worker => worker, StringComparer.Ordinal).OrderBy(group => group.Key, StringComparer.Ordinal).ToList();

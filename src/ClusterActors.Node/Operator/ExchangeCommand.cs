@@ -9,33 +9,32 @@ using Spectre.Console;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>exchange FROM TO</c> with <c>--content TEXT</c>, <c>--data PREFIX</c> or <c>--keys KEY,...</c>: has one worker hand something to another (action 32).</summary>
+/// <summary><c>exchange FROM TO</c>: makes one worker send a text or store entries to another (action 32).</summary>
 internal static class ExchangeCommand
 {
-    /// <summary>The command.</summary>
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
-        var from = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the worker that hands it over.", "FROM");
-        var to = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the worker that gets it, or host:port of its cluster port.", "TO");
-        var content = new Option<string?>("--content") { Description = "A text for its business code; the answer is printed.", HelpName = "text" };
+        var from = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the sending worker.", "FROM");
+        var to = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the receiving worker, or its cluster address as host:port.", "TO");
+        var content = new Option<string?>("--content") { Description = "Send this text to the receiver's handler and print the reply.", HelpName = "text" };
         var data = new Option<string?>("--data")
         {
-            Description = "The entries whose keys begin so, or all with \"\"; the worker gets copies of them. Repeat it when it was interrupted.",
+            Description = "Copy the entries whose keys start with this prefix (\"\" for all). If interrupted, run the command again.",
             HelpName = "prefix",
         };
         var keys = new Option<KeyList?>("--keys")
         {
-            Description = "The entries of exactly these keys, in which a comma is written %2C and % is written %25; otherwise as with --data.",
+            Description = "Like --data, but copy exactly these keys. In a key, write a comma as %2C and % as %25.",
             HelpName = "key,...",
             CustomParser = ParseKeys,
         };
-        var command = new Command("exchange", "Have one worker hand a text or entries to another.") { from, to, content, data, keys };
+        var command = new Command("exchange", "Send a text or store entries from one worker to another.") { from, to, content, data, keys };
         options.AddTo(command);
         command.Validators.Add(result =>
         {
             if (new Option[] { content, data, keys }.Count(option => result.GetResult(option) is not null) != 1)
-                result.AddError("Give one of --content, --data and --keys.");
+                result.AddError("Specify exactly one of --content, --data and --keys.");
         });
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -58,18 +57,14 @@ internal static class ExchangeCommand
 }
 
 /// <summary>
-/// Has a worker hand entries to another, order after order, until there are no more: with a bar in place on a terminal, elsewhere a line for each order. What
-/// fails is tried again, since the same entries twice do no harm.
+/// Makes a worker send entries to another, one batch per command. Shows a progress bar on a terminal, and otherwise a line per
+/// batch. Retries failed batches, because sending an entry twice is harmless.
 /// </summary>
 internal sealed class EntryRun(ManagerClient client, OperatorConsole console, bool json)
 {
     private const int MostFailures = 5;
 
-    /// <summary>Hands them over.</summary>
-    /// <param name="node">The worker that has them.</param>
-    /// <param name="order">Which, and to whom.</param>
-    /// <param name="cancellation">Ctrl-C.</param>
-    /// <returns>One of <see cref="ExitCodes"/>: <see cref="ExitCodes.Failed"/> also when the worker does not have all that were named.</returns>
+    /// <summary>Runs the transfer and returns the exit code. It also fails if the sender lacks a requested key.</summary>
     public async Task<int> RunAsync(string node, ServerCommand.SendEntries order, CancellationToken cancellation)
     {
         if (json || !console.Out.Profile.Capabilities.Ansi)
@@ -104,12 +99,12 @@ internal sealed class EntryRun(ManagerClient client, OperatorConsole console, bo
             }
             catch (RequestRefusedException refusal) when (IsFinal(refusal.Code) || ++failures >= MostFailures)
             {
-                console.WriteError($"{CommandLines.Of(node, refusal)}; {CommandLines.Counted(done, "entry")} handed over.");
+                console.WriteError($"{CommandLines.Of(node, refusal)}; {CommandLines.Counted(done, "entry")} sent.");
                 return ExitCodes.Failed;
             }
             catch (Exception failure) when (failure is RequestRefusedException || (failure is CommandUncertainException && ++failures < MostFailures))
             {
-                console.WriteError($"{failure.Message} Trying on.");
+                console.WriteError($"{failure.Message} Retrying.");
                 await Task.Delay(console.WatchInterval, console.Time, cancellation);
             }
         }
@@ -127,9 +122,9 @@ internal sealed class EntryRun(ManagerClient client, OperatorConsole console, bo
 
     private string Words(string to, long done, int? all, bool hasMore) => (hasMore, all) switch
     {
-        (false, _) => $"handed {CommandLines.Counted(done, "entry")} to {to}, which has them all",
+        (false, _) => $"sent {CommandLines.Counted(done, "entry")} to {to}, transfer complete",
         (_, > 0 and var count) =>
             $"{Bar.Of(done, count, console.Out.Profile.Capabilities.Unicode)}  {BackupNotes.Percent(done, count)} %  {HumanUnits.Count(done)} of {HumanUnits.Count(count)} entries to {to}",
-        _ => $"{HumanUnits.Count(done)} entries handed to {to}",
+        _ => $"{HumanUnits.Count(done)} entries sent to {to}",
     };
 }

@@ -6,17 +6,14 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary>Sends a command to every worker that is up, a few at a time, and prints a line for each as it ends.</summary>
-/// <param name="connect">Makes a client; each asks one thing at a time.</param>
-/// <param name="console">Where to print.</param>
-/// <param name="json">Prints an object per line instead.</param>
+/// <summary>Sends a command to every worker that is up or draining, a few at a time, and prints each outcome.</summary>
+/// <remarks>Each sender has its own client, because a client handles one request at a time.</remarks>
 internal sealed class FleetCommand(Func<ManagerClient> connect, OperatorConsole console, bool json)
 {
     private const int AtOnce = 8;
 
-    /// <summary>Commands them all.</summary>
-    /// <returns>One of <see cref="ExitCodes"/>: failed when one refused or did not answer, or when there is none.</returns>
-    /// <exception cref="FleetException">No manager says who is there.</exception>
+    /// <summary>Returns the exit code. Fails if a worker refused or did not reply, or if there is no worker.</summary>
+    /// <exception cref="FleetException">No manager returned the list of workers.</exception>
     public async Task<int> RunAsync(ServerCommand what, CancellationToken cancellation)
     {
         var workers = await FindAsync(cancellation);
@@ -26,7 +23,7 @@ internal sealed class FleetCommand(Func<ManagerClient> connect, OperatorConsole 
             Skip(other, width);
         if (targets.IsEmpty)
         {
-            console.WriteError("No worker is up; see status.");
+            console.WriteError("No worker is up. See 'clusteractors status'.");
             return ExitCodes.Failed;
         }
 

@@ -6,23 +6,22 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>force-authority [--voters host:port,...] [--yes]</c>: the last resort when a majority of the voters is lost for good (action 71).</summary>
+/// <summary><c>force-authority</c>: replaces the voters after a majority of them is permanently lost (action 71).</summary>
 internal static class ForceAuthorityCommand
 {
-    /// <summary>The command.</summary>
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
         var voters = new Option<ServerAddress[]?>("--voters")
         {
-            Description = "Who votes from now on, as the servers name each other; the one that is asked alone when not given.",
+            Description = "The new voters, by the addresses that the servers use for each other. Default: only the server given by --manager.",
             HelpName = "host:port,...",
             CustomParser = ParseVoters,
         };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask: every voter that is left out is stopped." };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Skip the prompt. You confirm that all other voters are stopped." };
         var command = new Command(
             "force-authority",
-            "Last resort when a majority of the voters is lost for good: the server that is asked (--manager) goes on with the voters you name. Every voter that is left out must be stopped.")
+            "Replace the voters of the server given by --manager. This is a last resort after a majority of the voters is permanently lost. Stop all other voters first.")
         {
             voters,
             yes,
@@ -53,7 +52,7 @@ internal static class ForceAuthorityCommand
         return command;
     }
 
-    /// <summary>Asks the server what it is called among the voters, and who they are. One that does not tell can be forced all the same.</summary>
+    /// <summary>Gets the server's own voter address and the list of voters. The command also works without them.</summary>
     private static async Task<(ServerAddress? Self, IReadOnlyList<string> Voters)> LookAsync(ManagerClient client, CancellationToken cancellation)
     {
         try
@@ -64,7 +63,7 @@ internal static class ForceAuthorityCommand
         }
         catch (RequestRefusedException)
         {
-            // A witness is no manager and has no view to give.
+            // A witness is not a manager and has no view.
             return (null, []);
         }
     }
@@ -86,25 +85,20 @@ internal static class ForceAuthorityCommand
     }
 }
 
-/// <summary>Says what <c>force-authority</c> does and has the operator type a word, for nothing of it can be taken back.</summary>
-/// <param name="console">Where to ask.</param>
-/// <param name="server">The server that is forced.</param>
-/// <param name="voters">Who is to vote.</param>
-/// <param name="others">Known voters that are left out.</param>
+/// <summary>Explains <c>force-authority</c> and asks for confirmation, because it cannot be undone.</summary>
 internal sealed class ForceQuestion(
     OperatorConsole console, ServerAddress server, IReadOnlyList<ServerAddress> voters, IReadOnlyList<string> others)
 {
     private const string Word = "force";
 
-    /// <summary>Asks.</summary>
-    /// <returns>Why it must not be done, in a sentence; <see langword="null"/> when the word was typed.</returns>
+    /// <summary>Returns null if the operator confirmed, otherwise the message to print.</summary>
     public async Task<string?> AskAsync(CancellationToken cancellation)
     {
-        console.WriteError($"From now on {string.Join(", ", voters)} alone will vote on who holds management authority, at {server} to begin with.");
+        console.WriteError($"Only {string.Join(", ", voters)} will vote in leader elections from now on. The change starts at {server}.");
         console.WriteError(
-            $"Every other voter{(others.Count == 0 ? "" : $" ({string.Join(", ", others)})")} must be stopped now, and must not come back as it was: "
-            + "otherwise two managers may command the fleet at once.");
-        console.WriteError("Nobody allocates or commands until the new voters have elected a holder, some seconds from now. This cannot be taken back.");
-        return await TypedWord.AskAsync(console, Word, "give --yes if every other voter is stopped", cancellation);
+            $"Every other voter{(others.Count == 0 ? "" : $" ({string.Join(", ", others)})")} must be stopped now and must not restart with its old state. "
+            + "Otherwise the fleet can have two leaders at the same time.");
+        console.WriteError("Allocation and commands pause for a few seconds, until the new voters elect a leader. This cannot be undone.");
+        return await TypedWord.AskAsync(console, Word, "use --yes if every other voter is stopped", cancellation);
     }
 }

@@ -3,10 +3,9 @@ using ClusterActors.Node.Operator.Backups.Files;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary>What <c>--json</c> prints of things that only the console knows, in the form of <see cref="ReplyJson"/>.</summary>
+/// <summary>Formats the console's own results for <c>--json</c>, in the style of <see cref="ReplyJson"/>.</summary>
 internal static class JsonLines
 {
-    /// <summary>What is left on a worker that drains: <c>node</c>, <c>state</c>, <c>clientCount</c>, <c>outstandingLeases</c>.</summary>
     public static string Of(string node, DrainProgress progress) => ReplyJson.Write(json =>
     {
         json.WriteString("node", node);
@@ -16,7 +15,6 @@ internal static class JsonLines
         json.WriteNumber("outstandingLeases", progress.Leases);
     });
 
-    /// <summary>Entries that were written to a file, or put from there into data of the fleet.</summary>
     public static string Of(FileTransfer transfer) => ReplyJson.Write(json =>
     {
         json.WriteString("file", transfer.File);
@@ -31,7 +29,6 @@ internal static class JsonLines
             json.WriteNumber("present", present);
     });
 
-    /// <summary>One try: the allocation, what was sent and received, and the milliseconds from the one to the other.</summary>
     public static string Of(WorkerTry tried) => ReplyJson.Write(json =>
     {
         ReplyJson.WriteAllocation(json, tried.Allocation);

@@ -8,37 +8,33 @@ using Spectre.Console;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary>What an operator command works with: where it prints, and its clock.</summary>
-/// <param name="Out">Standard output.</param>
-/// <param name="Error">Standard error, for sentences about what went wrong.</param>
-/// <param name="Time">The clock of timeouts, pauses and times of day.</param>
+/// <summary>The output streams and the clock of an operator command.</summary>
 internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeProvider Time)
 {
-    // A pipe has no width of its own; what reads it wants whole lines.
+    // A pipe has no width, and its reader expects whole lines.
     private const int WidthOfPipe = 240;
 
-    // In the order in which they count.
+    // In order of precedence.
     private static readonly string[] LocaleVariables = ["LC_ALL", "LC_CTYPE", "LANG"];
 
-    /// <summary>Who is using it, for the audit trail: <c>alice@ops-1</c>.</summary>
+    /// <summary>The operator's name for the audit trail: <c>alice@ops-1</c>.</summary>
     public string By { get; init; } = ThisUser;
 
-    /// <summary>Who uses this process.</summary>
     public static string ThisUser => UserAt(() => Environment.UserName, Environment.MachineName);
 
-    /// <summary>Where answers are typed; <see langword="null"/> when nobody sits at a terminal.</summary>
+    /// <summary>The input for confirmations, or null if there is no terminal.</summary>
     public TextReader? In { get; init; }
 
-    /// <summary>How this program is called in a shell, for sentences that say what to call next.</summary>
-    public string Program { get; init; } = "ClusterActors.Node";
+    /// <summary>The command that starts this program in a shell, for lines that the user pastes.</summary>
+    public string Program { get; init; } = Banner.ProgramName;
 
-    /// <summary>Whether anybody still reads what is printed.</summary>
+    /// <summary>Whether standard output still has a reader.</summary>
     public Func<bool> IsRead { get; init; } = () => true;
 
-    /// <summary>Pause between two views of <c>status --watch</c> and of <c>drain --wait</c>.</summary>
+    /// <summary>The refresh interval of <c>status --watch</c> and <c>drain --wait</c>.</summary>
     public TimeSpan WatchInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The console of this process; plain text without colour when it is not a terminal.</summary>
+    /// <summary>Creates the console of this process. Redirected output is plain text without colour.</summary>
     public static OperatorConsole OfThisProcess()
     {
         var redirected = Console.IsOutputRedirected;
@@ -48,7 +44,7 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
             ColorSystem = redirected ? ColorSystemSupport.NoColors : ColorSystemSupport.Detect,
             Out = new AnsiConsoleOutput(redirected ? new OutputPipe(Console.Out) : Console.Out),
 
-            // They would turn escape codes on for the logs of build servers, which show them as they are.
+            // The enrichers would enable escape codes on build servers, whose logs show them literally.
             Enrichment = new ProfileEnrichment { UseDefaultEnrichers = false },
         });
         if (IsAscii())
@@ -60,13 +56,13 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
             Program = Banner.OwnCommand(),
             IsRead = OutputPipe.IsRead,
 
-            // Not Console.In, which cannot be left by Ctrl-C.
+            // Ctrl-C cannot interrupt a read from Console.In.
             In = Console.IsInputRedirected ? null : new StreamReader(Console.OpenStandardInput(), Console.InputEncoding),
         };
     }
 
-    /// <summary>Waits before the next look at something that goes on.</summary>
-    /// <exception cref="NobodyReadsException">Nobody would see it.</exception>
+    /// <summary>Waits before the next poll.</summary>
+    /// <exception cref="NobodyReadsException">Standard output has no reader.</exception>
     public async Task PauseAsync(TimeSpan pause, CancellationToken cancellation)
     {
         await Task.Delay(pause, Time, cancellation);
@@ -74,10 +70,9 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
             throw new NobodyReadsException();
     }
 
-    /// <summary>Prints one line, however long, to standard output.</summary>
+    /// <summary>Prints a line to standard output without wrapping it.</summary>
     public void WriteLine(string line) => Out.Profile.Out.Writer.WriteLine(PlainText.Of(line));
 
-    /// <summary>Prints one sentence to standard error.</summary>
     public void WriteError(string sentence)
     {
         try
@@ -86,11 +81,11 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // There is nowhere left to say so; the exit code tells.
+            // Standard error is unusable. The exit code still reports the failure.
         }
     }
 
-    /// <summary>A user at a machine. In a container the user may have no name, or the system no list of users at all.</summary>
+    /// <summary>Returns <c>user@machine</c>. In a container, the user name or the whole user database can be missing.</summary>
     internal static string UserAt(Func<string> user, string machine)
     {
         try
@@ -114,7 +109,7 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
         return plain;
     }
 
-    // .NET takes the plain locale for UTF-8.
+    // .NET treats the C locale as UTF-8.
     private static bool IsAscii() =>
         LocaleVariables.Select(Environment.GetEnvironmentVariable).FirstOrDefault(value => value is { Length: > 0 }) is "C" or "POSIX";
 
@@ -124,15 +119,15 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
             : WidthOfPipe;
 }
 
-/// <summary>Nobody reads what a command prints any more, as after <c>status --watch | head</c>: it ends without a word.</summary>
+/// <summary>Standard output has lost its reader, as after <c>status --watch | head</c>. The command exits silently.</summary>
 internal sealed class NobodyReadsException : Exception;
 
-/// <summary>What a command prints cannot be written: the disk is full, or standard output is closed.</summary>
+/// <summary>Standard output cannot be written, because the disk is full or the stream is closed.</summary>
 internal sealed class OutputFailedException(Exception failure) : Exception(failure.GetBaseException().Message, failure);
 
 /// <summary>
-/// Standard output that goes to a file or another program. .NET writes to a pipe without a reader and does not complain, so that has to be looked at
-/// (<see cref="IsRead"/>); what else goes wrong is an <see cref="OutputFailedException"/>.
+/// Redirected standard output. .NET ignores writes to a broken pipe, so callers check <see cref="IsRead"/>. Other write errors
+/// throw <see cref="OutputFailedException"/>.
 /// </summary>
 internal sealed partial class OutputPipe(TextWriter output) : TextWriter
 {
@@ -151,7 +146,7 @@ internal sealed partial class OutputPipe(TextWriter output) : TextWriter
     /// <inheritdoc/>
     public override Encoding Encoding => output.Encoding;
 
-    /// <summary>Whether the far end of standard output is there; on Windows that is not known, and taken for granted.</summary>
+    /// <summary>Returns whether standard output has a reader. Always true on Windows, where this cannot be checked.</summary>
     public static bool IsRead()
     {
         if (OperatingSystem.IsWindows())
@@ -187,8 +182,8 @@ internal sealed partial class OutputPipe(TextWriter output) : TextWriter
 }
 
 /// <summary>
-/// Ctrl-C, SIGTERM, SIGQUIT and the end of the terminal (SIGHUP) as a cancellation. The second one is left to the operating system, which ends the
-/// process; but a terminal that ends may say so several times.
+/// Turns Ctrl-C, SIGTERM, SIGQUIT and a terminal hangup (SIGHUP) into a cancellation. A second signal terminates the process,
+/// except SIGHUP, which a closing terminal can send several times.
 /// </summary>
 internal sealed class StopSignals : IDisposable
 {
@@ -202,7 +197,7 @@ internal sealed class StopSignals : IDisposable
             .. HasTerminal ? [PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal)] : Array.Empty<PosixSignalRegistration>(),
         ];
 
-    /// <summary>Whether this process belongs to a terminal, at whose end it is told SIGHUP. From anyone else that signal means: read your files again.</summary>
+    /// <summary>Whether the process has a controlling terminal. Without one, SIGHUP means "reload your files".</summary>
     public static bool HasTerminal { get; } = OperatingSystem.IsWindows() || OpensTerminal();
 
     /// <summary>Cancelled by the first signal.</summary>
@@ -235,20 +230,22 @@ internal sealed class StopSignals : IDisposable
     }
 }
 
-/// <summary>The one way of text to a terminal: a peer does not steer it, whatever it calls itself.</summary>
+/// <summary>Sanitizes all text for the terminal, so that a peer cannot inject control sequences.</summary>
 internal static class PlainText
 {
-    /// <summary>Something is not quite as it should be: readable on a light terminal and on a dark one.</summary>
+    /// <summary>The colour of warnings, readable on light and dark terminals.</summary>
     public static readonly Color Warning = Color.Olive;
 
-    /// <summary>The text on one line, with <c>?</c> for every character that is not to be seen.</summary>
+    /// <summary>Returns the text on one line, with <c>?</c> for each invisible character.</summary>
     public static string Of(string text) => Wording.WithoutControls(text);
 
-    /// <summary>A part of what is shown. It keeps its line feeds, which only this program can have put there: what a peer wrote came through <see cref="Of"/>.</summary>
+    /// <summary>
+    /// Creates a renderable. Keeps line feeds, which are ours: text from peers has passed through <see cref="Of"/>.
+    /// </summary>
     public static Text Show(string text, Style? style = null) =>
         new(text.Contains('\n', StringComparison.Ordinal) ? string.Join('\n', text.Split('\n').Select(Of)) : Of(text), style);
 
-    /// <summary>The same as a cell of a table, cut where its column ends.</summary>
+    /// <summary>Creates a table cell that is truncated at the end of its column.</summary>
     public static Text Cell(string text, Style? style = null)
     {
         var cell = Show(text, style);

@@ -8,50 +8,42 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary>The options that all commands share which ask a manager.</summary>
+/// <summary>The options of every command that connects to a manager.</summary>
 internal sealed class OperatorOptions
 {
     private const string SecretVariable = "CLUSTERACTORS_SECRET_FILE";
     private const double MaxTimeoutSeconds = 3600;
     private static readonly ServerAddress Default = new("127.0.0.1", 9292);
 
-    /// <summary><c>--manager host:port</c>, several times in the order in which they are tried.</summary>
     public Option<ServerAddress[]> Managers { get; } = new("--manager", "-m")
     {
-        Description = "Cluster port of a manager, host:port; several are tried in order.",
+        Description = "Cluster address of a manager. Repeat the option to try several in order.",
         HelpName = "host:port",
         Arity = ArgumentArity.OneOrMore,
         CustomParser = ParseManagers,
         DefaultValueFactory = _ => [Default],
     };
 
-    /// <summary><c>--json</c>.</summary>
-    public Option<bool> Json { get; } = new("--json") { Description = "Print JSON, one object per line, named as on the wire." };
+    public Option<bool> Json { get; } = new("--json") { Description = "Print one JSON object per line, with the field names of the protocol." };
 
-    /// <summary><c>--timeout</c> in seconds.</summary>
     public Option<TimeSpan?> Timeout { get; } = new("--timeout")
     {
-        Description = "Seconds one server may take to answer; when not given 5, for a command 15. And how long to wait for a holder of management authority; when not given 15.",
+        Description = "How long to wait for a reply or for a leader. Default: 5 for a query, 15 for a command or a leader.",
         HelpName = "seconds",
         CustomParser = ParseTimeout,
     };
 
-    /// <summary><c>--secret-file</c>, or the file that the environment names.</summary>
     public Option<SharedSecret?> Secret { get; } = new("--secret-file")
     {
-        Description = $"File with the secret by which you prove that you may command the fleet; when not given the one that {SecretVariable} names.",
+        Description = $"File with the secret that authenticates you as an operator. Default: the file named by {SecretVariable}.",
         HelpName = "FILE",
         CustomParser = result => ReadSecret(result.Tokens[0].Value, "--secret-file", result),
         DefaultValueFactory = result => Environment.GetEnvironmentVariable(SecretVariable) is { Length: > 0 } file ? ReadSecret(file, SecretVariable, result) : null,
     };
 
-    /// <summary><c>--viewer</c>.</summary>
-    public Option<bool> Viewer { get; } = new("--viewer") { Description = "The secret is that of those who may see the fleet and not command it." };
+    public Option<bool> Viewer { get; } = new("--viewer") { Description = "Authenticate with a viewer secret, which gives read-only access." };
 
-    /// <summary>Adds the options to a command.</summary>
-    /// <param name="command">To which.</param>
-    /// <param name="withTimeout">Whether it takes <c>--timeout</c> in this meaning.</param>
-    /// <param name="recursive">Whether the commands below it take them too.</param>
+    /// <summary>Adds the options to a command and, if <paramref name="recursive"/> is set, to its subcommands.</summary>
     public void AddTo(Command command, bool withTimeout = true, bool recursive = false)
     {
         Option[] options = withTimeout ? [Managers, Json, Timeout, Secret, Viewer] : [Managers, Json, Secret, Viewer];
@@ -62,20 +54,19 @@ internal sealed class OperatorOptions
         }
     }
 
-    /// <summary>Takes no more than one <c>--manager</c>: the command is about that one.</summary>
+    /// <summary>Rejects a second <c>--manager</c>, for a command that acts on that server.</summary>
     public void AllowOneManager(Command command) => command.Validators.Add(result =>
     {
         if (result.GetResult(Managers) is { Tokens.Count: > 1 })
-            result.AddError($"{command.Name} is for one server; give --manager once.");
+            result.AddError($"{command.Name} acts on one server. Specify --manager only once.");
     });
 
-    /// <summary>The limits that were asked for.</summary>
     public ClientSettings Settings(ParseResult parsed)
     {
         var settings = new ClientSettings();
         var timeout = parsed.GetValue(Timeout) ?? settings.Timeout;
 
-        // There must be time left for the next manager, and for the second form of the handshake.
+        // Leave time for the next manager, and for the fallback handshake.
         var handshake = timeout / 3;
         var scope = parsed.GetValue(Viewer) ? AccessScope.Viewer : AccessScope.Operator;
         return settings with
@@ -88,10 +79,7 @@ internal sealed class OperatorOptions
         };
     }
 
-    /// <summary>A client for the managers that were asked for.</summary>
-    /// <param name="parsed">The command line.</param>
-    /// <param name="console">Its clock.</param>
-    /// <param name="change">What is to be different from the limits that were asked for.</param>
+    /// <summary>Creates a client for the given managers. <paramref name="change"/> can override its settings.</summary>
     public ManagerClient Client(ParseResult parsed, OperatorConsole console, Func<ClientSettings, ClientSettings>? change = null)
     {
         var settings = Settings(parsed);
@@ -127,42 +115,38 @@ internal sealed class OperatorOptions
         if (double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
             && seconds is >= 0.001 and <= MaxTimeoutSeconds)
             return TimeSpan.FromSeconds(seconds);
-        result.AddError($"--timeout '{text}' is no time; it must be seconds, more than 0 and at most {MaxTimeoutSeconds}, as in 5 or 0.5.");
+        result.AddError($"--timeout '{text}' must be a number of seconds above 0 and at most {MaxTimeoutSeconds}, such as 5 or 0.5.");
         return null;
     }
 }
 
-/// <summary>The options of the commands that ask for a worker.</summary>
+/// <summary>The options of the commands that request a worker.</summary>
 internal sealed class RequestOptions
 {
     private const int MaxCount = 1_000_000;
 
-    /// <summary><c>--key</c>.</summary>
     public Option<string?> Key { get; } = new("--key", "-k")
     {
-        Description = "Goes to the same worker each time while that is up.",
+        Description = "Affinity key. The same key selects the same worker while that worker is up and has room.",
         HelpName = "text",
         CustomParser = ParseKey,
     };
 
-    /// <summary><c>--origin</c>.</summary>
     public Option<string?> Origin { get; } = new("--origin")
     {
-        Description = "Goes to the worker that serves the data which began at this one, as in backup status.",
+        Description = "Select the worker that currently serves the local store of NODE (see 'backup status').",
         HelpName = "NODE",
         CustomParser = result => CommandTarget.Parse(result, "--origin"),
     };
 
-    /// <summary><c>--count</c>.</summary>
     public Option<int> Count { get; } = new("--count", "-n")
     {
-        Description = "How many times; with more than one the result is summed up per worker.",
+        Description = "Number of requests. With more than one, print totals per worker.",
         HelpName = "N",
         CustomParser = ParseCount,
         DefaultValueFactory = _ => 1,
     };
 
-    /// <summary>Adds the options to a command.</summary>
     public void AddTo(Command command)
     {
         command.Options.Add(Key);
@@ -182,7 +166,7 @@ internal sealed class RequestOptions
     {
         var text = result.Tokens[0].Value;
         if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) || count is < 1 or > MaxCount)
-            result.AddError($"--count '{text}' is no count; it must be a whole number from 1 to {MaxCount}.");
+            result.AddError($"--count '{text}' must be a whole number from 1 to {MaxCount}.");
         return count;
     }
 }

@@ -4,14 +4,14 @@ using ClusterActors.Node.Run;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>[run] [--config FILE] [--set key=value]...</c>: runs a node until it is told to stop.</summary>
+/// <summary><c>[run] [--config FILE] [--set key=value]...</c>: runs a node until it is stopped.</summary>
 internal sealed class RunCommand
 {
-    private readonly Option<string?> _config = new("--config", "-c") { Description = "HOCON file over the defaults.", HelpName = "FILE" };
+    private readonly Option<string?> _config = new("--config", "-c") { Description = "HOCON file whose settings override the defaults.", HelpName = "FILE" };
     private readonly Option<string[]> _set = SetOption();
-    private readonly Command _run = new("run", "Run a node; also what happens without a command.");
+    private readonly Command _run = new("run", "Run a node. This is the default command.");
 
-    /// <summary>Gives a root the command, and its options and action for when it is called without a command.</summary>
+    /// <summary>Adds <c>run</c> to the root, and makes it the default command.</summary>
     public void AddTo(RootCommand root, Func<RunOptions, CancellationToken, Task<int>> runNode)
     {
         root.Add(_run);
@@ -24,7 +24,7 @@ internal sealed class RunCommand
         }
     }
 
-    /// <summary>An option of <c>run</c> that was given, and would be ignored, ahead of another command.</summary>
+    /// <summary>Returns an option of <c>run</c> that precedes another command and would be ignored.</summary>
     public string? Misplaced(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
@@ -35,23 +35,21 @@ internal sealed class RunCommand
             : null;
     }
 
-    /// <summary><c>--set key=value</c>, as often as needed.</summary>
     public static Option<string[]> SetOption() => new("--set", "-s")
     {
-        Description = "One setting over the file, key=value, as in worker.threads=4; may come several times.",
+        Description = "Override one setting, for example worker.threads=4. You can repeat this option.",
         HelpName = "key=value",
     };
 }
 
-/// <summary><c>check-config FILE [--set key=value]...</c>: says what a node would do with a configuration, or all that is wrong with it.</summary>
+/// <summary><c>check-config FILE [--set key=value]...</c>: prints a summary of a configuration, or all its errors.</summary>
 internal static class CheckConfigCommand
 {
-    /// <summary>The command.</summary>
     public static Command Create(OperatorConsole console)
     {
-        var file = new Argument<string>("FILE") { Description = "HOCON file." };
+        var file = new Argument<string>("FILE") { Description = "The HOCON file to check." };
         var set = RunCommand.SetOption();
-        var command = new Command("check-config", "Check a configuration without starting anything.") { file, set };
+        var command = new Command("check-config", "Validate a configuration file without starting a node.") { file, set };
         command.SetAction(parsed => Check(parsed.GetRequiredValue(file), parsed.GetValue(set) ?? [], console));
         return command;
     }

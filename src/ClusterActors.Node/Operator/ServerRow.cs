@@ -3,54 +3,50 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary>One server of a view in words and numbers for a table.</summary>
+/// <summary>One server of a view, formatted for the <c>status</c> table.</summary>
 internal sealed record ServerRow
 {
     private const int PartsPerLine = 2;
 
-    /// <summary>Node id.</summary>
     public required string Node { get; init; }
 
     /// <summary>State in the manager's registry, for its colour.</summary>
     public required ServerState State { get; init; }
 
-    /// <summary>The same in words, with a mark where the Akka.Cluster says something else or data is not served as wanted: <c>up (unheard, no backup)</c>.</summary>
+    /// <summary>The state with marks for Akka.Cluster membership and data problems: <c>up (unheard, no backup)</c>.</summary>
     public required string StateText { get; init; }
 
-    /// <summary>Address and all business ports, on more lines than one where they are many.</summary>
+    /// <summary>The address and all client ports, wrapped if there are many.</summary>
     public required string Address { get; init; }
 
-    /// <summary>Clients and how many there may be.</summary>
+    /// <summary>The client count and its limit.</summary>
     public required string Clients { get; init; }
 
-    /// <summary>The same as a bar, empty when the limit is not known.</summary>
+    /// <summary>The client count as a bar. Empty if the limit is unknown.</summary>
     public required string Bar { get; init; }
 
     /// <summary>CPU of machine and process.</summary>
     public required string Cpu { get; init; }
 
-    /// <summary>Memory used of all there is.</summary>
+    /// <summary>Used and total memory.</summary>
     public required string Memory { get; init; }
 
-    /// <summary>Memory of the process.</summary>
     public required string ProcessMemory { get; init; }
 
-    /// <summary>Worker threads, reader-writer loops and accept loops.</summary>
+    /// <summary>Worker threads, event loops and accept loops.</summary>
     public required string Threads { get; init; }
 
-    /// <summary>Business messages that wait for a worker thread.</summary>
+    /// <summary>Client messages that wait for a worker thread.</summary>
     public required string Queue { get; init; }
 
     /// <summary>Age of the last report.</summary>
     public required string Age { get; init; }
 
-    /// <summary>The servers of a view by name.</summary>
-    /// <param name="view">What a manager answered.</param>
-    /// <param name="unicode">Whether the terminal shows block characters.</param>
+    /// <summary>Returns the rows of a view, ordered by node id.</summary>
     public static IReadOnlyList<ServerRow> Of(ViewReply view, bool unicode) =>
         [.. view.Nodes.Select(server => Of(server, unicode)).Concat(WithoutReports(view)).OrderBy(row => row.Node, StringComparer.Ordinal)];
 
-    /// <summary>Servers that are there and report nothing: those that only manage, and workers that have just come.</summary>
+    /// <summary>Returns the voters without a report: dedicated managers, and workers that have just connected.</summary>
     private static IEnumerable<ServerRow> WithoutReports(ViewReply view)
     {
         var listed = view.Nodes.Select(server => server.Node).ToHashSet(StringComparer.Ordinal);
@@ -61,7 +57,7 @@ internal sealed record ServerRow
         }
     }
 
-    // A manager of an older version does not tell.
+    // Older managers do not report the role.
     private static string MarkOf(int? role) => role switch
     {
         2 => "manager",
@@ -111,7 +107,7 @@ internal sealed record ServerRow
         return marks.Count == 0 ? "" : $" ({string.Join(", ", marks)})";
     }
 
-    /// <summary>What stands in front of the colon: the sentence comes below the table.</summary>
+    /// <summary>Returns the label before the colon. The full note appears below the table.</summary>
     private static string NoteMark(string note) => PlainText.Of(note.Split(':')[0]);
 
     private static string? MemberMark(ServerView server) => (server.State, server.Member) switch
@@ -121,7 +117,7 @@ internal sealed record ServerRow
         _ => null,
     };
 
-    /// <summary>The worst of the data it has, when that is not as wanted; 'backup status' tells more.</summary>
+    /// <summary>Returns the worst state of the server's stores, or null if all are healthy.</summary>
     private static string? DataMark(ServerView server) => server.State is ServerState.Unreachable or ServerState.Gone
         ? null
         : server.Report.Origins.MaxBy(origin => origin.State) switch
@@ -144,7 +140,7 @@ internal sealed record ServerRow
         return host + (ports.Count == 0 ? HumanUnits.Unknown : string.Join($",\n{new string(' ', host.Length)}", Ranges(ports).Chunk(PartsPerLine).Select(parts => string.Join(',', parts))));
     }
 
-    /// <summary>Ports in their order; three and more in a row as <c>9090-9094</c>.</summary>
+    /// <summary>Formats ports in order, with three or more consecutive ones as <c>9090-9094</c>.</summary>
     private static IEnumerable<string> Ranges(IReadOnlyList<int> ports)
     {
         for (var first = 0; first < ports.Count;)
@@ -161,19 +157,15 @@ internal sealed record ServerRow
     }
 }
 
-/// <summary>A voter for management authority as <c>status</c> shows it.</summary>
-/// <param name="Node">Node id.</param>
-/// <param name="Address">Its cluster port.</param>
-/// <param name="Link">Whether the manager has a link to it.</param>
-/// <param name="Promised">The highest epoch it promised to.</param>
-/// <param name="Notes">Whether its vote counts, to whom it is bound, whether it is silent, and when it was last heard of.</param>
-/// <param name="IsWell">Whether all is as it should be.</param>
+/// <summary>
+/// A row of the voter table in <c>status</c>. <paramref name="Promised"/> is the voter's highest promised epoch.
+/// </summary>
 internal sealed record VoterRow(string Node, string Address, string Link, string Promised, string Notes, bool IsWell)
 {
-    // They tell of themselves once a second.
+    // Voters send their state once a second.
     private const long LongAgo = 3000;
 
-    /// <summary>The voters of a view in their order, which is the one in which they stand for election.</summary>
+    /// <summary>Returns the voters in the order in which they stand for election.</summary>
     public static IReadOnlyList<VoterRow> Of(ViewReply view) => [.. view.Voters.Select(voter => Of(voter, view))];
 
     private static VoterRow Of(VoterView voter, ViewReply view) => new(
@@ -193,9 +185,9 @@ internal sealed record VoterRow(string Node, string Address, string Link, string
         if (voter.Silent is > 0 and var silent)
             yield return $"silent for {Duration(silent)}";
         if (voter.Seen is > LongAgo and var seen)
-            yield return $"last heard of {Duration(seen)} ago";
+            yield return $"last seen {Duration(seen)} ago";
         if (voter is { Seen: null, Linked: false })
-            yield return "never heard of";
+            yield return "never seen";
     }
 
     private static string NameOf(string address, ViewReply view) =>
@@ -204,16 +196,12 @@ internal sealed record VoterRow(string Node, string Address, string Link, string
     private static string Duration(long milliseconds) => HumanUnits.Duration(TimeSpan.FromMilliseconds(milliseconds));
 }
 
-/// <summary>A fraction as a small bar.</summary>
+/// <summary>Renders a fraction as a small bar.</summary>
 internal static class Bar
 {
-    /// <summary>Cells of a bar.</summary>
     public const int Width = 8;
 
-    /// <summary>A bar; something is always a cell at least, and only the whole fills it.</summary>
-    /// <param name="part">How much there is.</param>
-    /// <param name="whole">How much there may be; without it there is no bar.</param>
-    /// <param name="unicode">Whether the terminal shows block characters.</param>
+    /// <summary>Fills at least one cell for any positive part, and all cells only for the whole. Empty without a whole.</summary>
     public static string Of(long part, long? whole, bool unicode)
     {
         if (whole is not > 0)
@@ -227,18 +215,17 @@ internal static class Bar
     }
 }
 
-/// <summary>Numbers as a person reads them. What is not known is a dash, never 0.</summary>
+/// <summary>Formats numbers for display. An unknown value is a dash, never 0.</summary>
 internal static class HumanUnits
 {
-    /// <summary>What stands for a value that is not known.</summary>
     public const string Unknown = "-";
 
     private static readonly string[] ByteUnits = ["B", "KiB", "MiB", "GiB", "TiB"];
 
-    /// <summary>A count with its thousands parted: <c>12,345</c>.</summary>
+    /// <summary>A count with thousands separators: <c>12,345</c>.</summary>
     public static string Count(long? count) => count?.ToString("N0", CultureInfo.InvariantCulture) ?? Unknown;
 
-    /// <summary>Bytes in the largest binary unit of which there is one at least: <c>1.5 GiB</c>.</summary>
+    /// <summary>Bytes in the largest binary unit that fits: <c>1.5 GiB</c>.</summary>
     public static string Bytes(long? bytes) => bytes is { } known ? $"{In(known, UnitOf(known))} {ByteUnits[UnitOf(known)]}" : Unknown;
 
     /// <summary>A part of a whole in the unit of the whole: <c>1.2/7.8 GiB</c>.</summary>

@@ -9,21 +9,20 @@ using Spectre.Console.Rendering;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>status [--events N] [--watch]</c>: the servers a manager knows, how they are, and what happened lately (action 9).</summary>
+/// <summary><c>status [--events N] [--watch]</c>: shows the servers, their states and recent events (action 9).</summary>
 internal static class StatusCommand
 {
-    /// <summary>The command.</summary>
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
-        var watch = new Option<bool>("--watch", "-w") { Description = "Redraw each second until Ctrl-C." };
+        var watch = new Option<bool>("--watch", "-w") { Description = "Refresh every second until you press Ctrl-C." };
         var events = new Option<int>("--events")
         {
-            Description = $"Also the newest events, up to {FleetEvent.MaxEvents}: servers that came or went, commands, changes of management authority.",
+            Description = $"Also show the last N events (at most {FleetEvent.MaxEvents}), such as server state changes, commands and leader changes.",
             HelpName = "N",
             CustomParser = ParseEvents,
         };
-        var command = new Command("status", "Show the fleet: every server, its state and its load.");
+        var command = new Command("status", "Show the state and load of every server.");
         options.AddTo(command);
         command.Options.Add(events);
         command.Options.Add(watch);
@@ -64,16 +63,15 @@ internal static class StatusCommand
     }
 }
 
-/// <summary>What happened in the fleet, a line for each event, the newest last.</summary>
+/// <summary>Renders fleet events in local time, one per line, oldest first.</summary>
 internal static class EventLines
 {
-    /// <summary>The lines.</summary>
-    /// <param name="events">The events, the oldest first.</param>
-    /// <param name="time">Says which day it is, and in which time zone.</param>
     public static IEnumerable<IRenderable> Of(IReadOnlyList<FleetEvent> events, TimeProvider time) =>
         events.Select(happened => PlainText.Show(Line(happened, time), IsTrouble(happened.Kind) ? new Style(PlainText.Warning) : Style.Plain));
 
-    /// <summary><c>11:34:02  worker-1 executed add-workers 2: 2 -> 4, by alice@ops-1 (10.0.0.7)</c>, with the date where it is not of today.</summary>
+    /// <summary>
+    /// <c>11:34:02 worker-1 executed add-workers 2: 2 -> 4, by alice@ops-1 (10.0.0.7)</c>. Adds the date unless it is today.
+    /// </summary>
     public static string Line(FleetEvent happened, TimeProvider time)
     {
         var at = TimeZoneInfo.ConvertTime(happened.At, time.LocalTimeZone);
@@ -86,21 +84,15 @@ internal static class EventLines
 }
 
 /// <summary>
-/// Shows a view again and again until it is cancelled: in place on a terminal, one below the other elsewhere. A manager that
-/// is away is asked on until it is back.
+/// Shows the view repeatedly until cancelled: in place on a terminal, otherwise one after another. Retries while the manager is
+/// unreachable.
 /// </summary>
-/// <param name="client">Whom to ask.</param>
-/// <param name="console">Where to print.</param>
-/// <param name="render">Renders a view.</param>
-/// <param name="toJson">Writes it as a line of JSON.</param>
 internal sealed class StatusWatch(ManagerClient client, OperatorConsole console, Func<ViewReply, IRenderable> render, Func<ViewReply, string> toJson)
 {
-    /// <summary>How many of the newest events are asked for.</summary>
+    /// <summary>The number of recent events to request.</summary>
     public int Events { get; init; }
 
-    /// <summary>Watches; ends without an exception when it is cancelled.</summary>
-    /// <param name="json">Prints each view as a line of JSON and what goes wrong to standard error.</param>
-    /// <param name="cancellation">Ctrl-C.</param>
+    /// <summary>Watches until cancelled, and then returns normally. With JSON output, errors go to standard error.</summary>
     public Task RunAsync(bool json, CancellationToken cancellation)
     {
         if (json)
@@ -125,11 +117,11 @@ internal sealed class StatusWatch(ManagerClient client, OperatorConsole console,
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            // The way a watch ends.
+            // Ctrl-C ends a watch normally.
         }
         catch (NobodyReadsException)
         {
-            // Another one, as with | head.
+            // So does a closed pipe, as with | head.
         }
     }
 
@@ -157,7 +149,7 @@ internal sealed class StatusWatch(ManagerClient client, OperatorConsole console,
 
     private void ShowBelow(WatchState before, WatchState state)
     {
-        // Where nothing can be redrawn, one notice does for as long as it holds.
+        // Without redrawing, print the notice once per outage.
         if (state.LostSince is null || before.LostSince is null)
             console.Out.Write(new Rows(Frame(state), Text.Empty));
     }
@@ -167,34 +159,32 @@ internal sealed class StatusWatch(ManagerClient client, OperatorConsole console,
         if (state.LostSince is null)
             console.WriteLine(toJson(state.View!));
         else if (before.LostSince is null)
-            console.WriteError($"{state.Reason} Trying on.");
+            console.WriteError($"{state.Reason} Retrying.");
     }
 }
 
-/// <summary>What <c>status --watch</c> has seen so far.</summary>
+/// <summary>The state of <c>status --watch</c>.</summary>
 internal sealed record WatchState
 {
-    /// <summary>The newest view, none before the first.</summary>
+    /// <summary>The latest view, or null before the first.</summary>
     public ViewReply? View { get; private init; }
 
-    /// <summary>When it came, local time.</summary>
+    /// <summary>The local time at which the view arrived.</summary>
     public DateTimeOffset SeenAt { get; private init; }
 
-    /// <summary>Since when no view comes, local time; <see langword="null"/> while they do.</summary>
+    /// <summary>The local time at which the current outage began, or null.</summary>
     public DateTimeOffset? LostSince { get; private init; }
 
-    /// <summary>Why the newest try gave no view.</summary>
+    /// <summary>Why the last request failed.</summary>
     public string? Reason { get; private init; }
 
-    /// <summary>A view came.</summary>
     public static WatchState Seen(ViewReply view, DateTimeOffset now) => new() { View = view, SeenAt = now };
 
-    /// <summary>None came.</summary>
     public WatchState Lost(string reason, DateTimeOffset now) => this with { LostSince = LostSince ?? now, Reason = reason };
 
-    /// <summary>A sentence for as long as no view comes: since when, why, and what is shown meanwhile.</summary>
+    /// <summary>The notice to show during an outage, or null.</summary>
     public string? Notice => LostSince is { } since
-        ? $"Not reachable since {Clock(since)}, trying on. {Reason}" + (View is null ? "" : $" This is the view of {Clock(SeenAt)}:")
+        ? $"Not reachable since {Clock(since)}, retrying. {Reason}" + (View is null ? "" : $" Last view, from {Clock(SeenAt)}:")
         : null;
 
     private static string Clock(DateTimeOffset time) => time.ToString("HH:mm:ss", CultureInfo.InvariantCulture);

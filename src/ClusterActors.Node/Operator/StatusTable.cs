@@ -5,15 +5,11 @@ using Spectre.Console.Rendering;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary>Renders a view of the fleet: a line about all of it, then a line per server, then a line per voter.</summary>
+/// <summary>Renders a view of the fleet: a headline, one row per server, then one row per voter.</summary>
 internal static class StatusTable
 {
     private const int MinNameWidth = 16;
 
-    /// <summary>The whole view.</summary>
-    /// <param name="view">What a manager answered.</param>
-    /// <param name="width">Columns of the terminal.</param>
-    /// <param name="unicode">Whether the terminal shows block characters.</param>
     public static IRenderable Of(ViewReply view, int width, bool unicode)
     {
         var nameLimit = Math.Max(MinNameWidth, width / 4);
@@ -27,19 +23,19 @@ internal static class StatusTable
         return new Rows(parts);
     }
 
-    /// <summary>Who answers and who has authority, then how many servers there are and their clients; on one line if it fits.</summary>
+    /// <summary>Formats the manager, the leader and the totals of servers and clients, on one line if they fit.</summary>
     public static string Headline(ViewReply view, int width)
     {
         var (who, what) = (PlainText.Of($"manager {view.Manager}{Authority(view)}"), $"{Servers(ServerRow.Of(view, unicode: false))}{Clients(view)}");
         return who.Length + what.Length + StatusColumn.Gap <= width ? $"{who}  {what}" : $"{who}\n{what}";
     }
 
-    /// <summary>Who holds management authority and since when, or why nobody does; nothing where the manager does not tell.</summary>
+    /// <summary>Formats the leader and its tenure, or why there is none. Empty if the manager reports neither.</summary>
     private static string Authority(ViewReply view)
     {
         var (node, told) = (view.Authority is { Length: > 0 } name ? name : null, view.Why is not null || view.Voters.Count > 0);
         if (node is null && view.Holder is null)
-            return told ? $"  no holder: {view.Why?.TrimEnd('.') ?? "nobody holds management authority"}" : "";
+            return told ? $"  no leader: {view.Why?.TrimEnd('.') ?? "none is elected"}" : "";
         var address = (node, view.Holder) switch
         {
             (_, null) => "",
@@ -47,10 +43,10 @@ internal static class StatusTable
             var (_, behind) => $" at {behind}",
         };
         var since = view.SinceMs is { } ms ? $", for {HumanUnits.Duration(TimeSpan.FromMilliseconds(ms))}" : "";
-        return string.Create(CultureInfo.InvariantCulture, $"  authority {node}{address} (epoch {view.Epoch}{since})");
+        return string.Create(CultureInfo.InvariantCulture, $"  leader {node}{address} (epoch {view.Epoch}{since})");
     }
 
-    /// <summary>Cuts a name in its middle: names of a fleet often begin alike and end alike.</summary>
+    /// <summary>Shortens a name in the middle, because the names in a fleet often share a prefix or a suffix.</summary>
     public static string Shortened(string name, int limit, bool unicode)
     {
         var gap = unicode ? "…" : "..";
@@ -71,7 +67,7 @@ internal static class StatusTable
 
     private static string Clients(ViewReply view)
     {
-        // What a lost server last said of its clients is no longer true.
+        // The last client count of a lost server is stale.
         var serving = view.Nodes.Where(server => server.State is not (ServerState.Gone or ServerState.Unreachable)).ToList();
         if (serving.Count == 0)
             return "";
@@ -101,7 +97,7 @@ internal static class StatusTable
         return table;
     }
 
-    /// <summary>What the marks behind a state mean, a line for each.</summary>
+    /// <summary>Renders the notes that explain the marks after a state.</summary>
     private static IEnumerable<IRenderable> Notes(ViewReply view) =>
         from server in view.Nodes.OrderBy(server => server.Node, StringComparer.Ordinal)
         from note in server.Notes
@@ -141,14 +137,14 @@ internal static class StatusTable
 }
 
 /// <summary>A column of <c>status</c>.</summary>
-/// <param name="Group">First line of its head, what the numbers are of; often empty.</param>
-/// <param name="Title">Second line of its head.</param>
-/// <param name="Rank">On a narrow terminal the lowest numbers are shown first; 0 always is.</param>
-/// <param name="Cell">Its text for a server.</param>
-/// <param name="IsNumber">Whether it is aligned to the right.</param>
+/// <param name="Group">The first header line, often empty.</param>
+/// <param name="Title">The second header line.</param>
+/// <param name="Rank">On a narrow terminal, lower ranks take priority. Rank 0 is always shown.</param>
+/// <param name="Cell">Returns the text for a server.</param>
+/// <param name="IsNumber">Whether the column is right-aligned.</param>
 internal sealed record StatusColumn(string Group, string Title, int Rank, Func<ServerRow, string> Cell, bool IsNumber = false)
 {
-    /// <summary>Blanks between two columns.</summary>
+    /// <summary>Spaces between two columns.</summary>
     public const int Gap = 2;
 
     private static readonly StatusColumn[] All =
@@ -166,9 +162,7 @@ internal sealed record StatusColumn(string Group, string Title, int Rank, Func<S
         new("", "report", 1, row => row.Age, IsNumber: true),
     ];
 
-    /// <summary>The columns that fit, in their order.</summary>
-    /// <param name="rows">What they show.</param>
-    /// <param name="width">Columns of the terminal.</param>
+    /// <summary>Returns the columns that fit the terminal, in display order.</summary>
     public static IReadOnlyList<StatusColumn> Fitting(IReadOnlyList<ServerRow> rows, int width)
     {
         var room = width + Gap;

@@ -5,22 +5,21 @@ using ClusterActors.Node.Run;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>try [LINE] [--key K] [--origin NODE] [--count N] [--token TOKEN]</c>: is a client of the fleet for a moment, so that a newcomer sees it work.</summary>
+/// <summary><c>try [LINE]</c>: connects to the fleet as a client, sends one message and prints the reply.</summary>
 internal static class TryCommand
 {
-    /// <summary>The command.</summary>
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
         var request = new RequestOptions();
-        var line = new Argument<string>("LINE") { Description = "What to send; by default handler data is asked for some keys.", DefaultValueFactory = _ => "op=list&limit=3" };
-        var token = new Option<string>("--token") { Description = "Says to the worker who you are, where it asks (tokens.keys).", HelpName = "TOKEN" };
+        var line = new Argument<string>("LINE") { Description = "Text to send. The default asks the built-in 'data' handler for a few keys.", DefaultValueFactory = _ => "op=list&limit=3" };
+        var token = new Option<string>("--token") { Description = "Token to authenticate with, if the worker requires one (tokens.keys).", HelpName = "TOKEN" };
         token.Validators.Add(result =>
         {
             if (result.Tokens.Any(given => given.Value.Length == 0 || given.Value.Any(letter => letter is <= ' ' or >= (char)0x7f)))
-                result.AddError("--token must be a token as it was issued: ASCII without spaces.");
+                result.AddError("--token must be ASCII without spaces. Pass the token exactly as it was issued.");
         });
-        var command = new Command("try", "Be a client: ask for a worker, connect to it, send a line, show its answer.") { line, token };
+        var command = new Command("try", "Connect as a client, send one message and print the reply.") { line, token };
         options.AddTo(command);
         request.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
@@ -62,29 +61,26 @@ internal static class TryCommand
             return;
         }
 
-        Tally.Write(console, "answers", done.Select(tried => tried.Worker));
+        Tally.Write(console, "requests", done.Select(tried => tried.Worker));
         var order = done.Select(tried => tried.Took).Order().ToList();
-        console.WriteLine($"answered after {Milliseconds(order[order.Count / 2])} in the middle, {Milliseconds(order[^1])} at most");
+        console.WriteLine($"round trip: median {Milliseconds(order[order.Count / 2])}, max {Milliseconds(order[^1])}");
     }
 
     private static string Milliseconds(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0.0} ms");
 }
 
-/// <summary>Is a client for one message.</summary>
-/// <param name="fleet">How to connect.</param>
-/// <param name="timeout">How long the worker may take to answer.</param>
-/// <param name="time">The clock.</param>
+/// <summary>Sends one message as a client and waits up to <paramref name="timeout"/> for the reply.</summary>
 internal sealed class WorkerTrial(FleetClient fleet, TimeSpan timeout, TimeProvider time)
 {
     private const int MostGreetings = 10;
 
-    // Measured on the real clock, since it is the silence of another machine.
+    // Measured on the real clock, because it waits for another machine.
     private static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(150);
 
     private readonly Dictionary<ServerAddress, int> _greetings = [];
 
-    /// <summary>Connects to an allocated worker, sends a line as text and waits for the answer. What the worker says before it is asked is no answer.</summary>
-    /// <exception cref="FleetException">The manager, the worker or the connection failed, or no answer came in time.</exception>
+    /// <summary>Connects to an allocated worker, sends the text and waits for the reply. Skips the worker's greetings.</summary>
+    /// <exception cref="FleetException">The manager, the worker or the connection failed, or the reply timed out.</exception>
     public async Task<WorkerTry> RunAsync(string? key, string? origin, string line, CancellationToken cancellation)
     {
         await using var worker = await fleet.ConnectAsync(key, origin, cancellation);
@@ -107,7 +103,7 @@ internal sealed class WorkerTrial(FleetClient fleet, TimeSpan timeout, TimeProvi
         {
             throw new WorkerUnreachableException(
                 worker.Allocation.Worker,
-                string.Create(CultureInfo.InvariantCulture, $"took the message but sent nothing back within {timeout.TotalSeconds:0.##} s (its handler may have no answer to it)"));
+                string.Create(CultureInfo.InvariantCulture, $"accepted the message but did not reply within {timeout.TotalSeconds:0.##} s (its handler may not reply to this message)"));
         }
         finally
         {
@@ -117,9 +113,9 @@ internal sealed class WorkerTrial(FleetClient fleet, TimeSpan timeout, TimeProvi
     }
 
     /// <summary>
-    /// Reads what the worker says by itself when a client comes, until it is silent. The first try at a worker finds out how much that is, so that the others do not wait.
+    /// Skips the messages that a worker sends on connect. The first call counts them, so that later calls need not wait.
     /// </summary>
-    /// <returns>The message after it, which has not come yet.</returns>
+    /// <returns>The pending receive of the next message.</returns>
     private async Task<Task<WorkerMessage>> PassGreetingsAsync(WorkerConnection worker, Task<WorkerMessage> next, CancellationToken cancellation)
     {
         var passed = 0;
@@ -136,13 +132,9 @@ internal sealed class WorkerTrial(FleetClient fleet, TimeSpan timeout, TimeProvi
     }
 }
 
-/// <summary>What one <c>try</c> saw.</summary>
-/// <param name="Allocation">The worker it was sent to.</param>
-/// <param name="Sent">The line it sent.</param>
-/// <param name="Received">The worker's answer, as text.</param>
-/// <param name="Took">Time from sending to the answer.</param>
+/// <summary>The result of one <c>try</c>. <paramref name="Took"/> is the round-trip time.</summary>
 internal sealed record WorkerTry(WorkerAllocation Allocation, string Sent, string Received, TimeSpan Took)
 {
-    /// <summary>The worker's name, or its address when the manager gave no name.</summary>
+    /// <summary>The worker's node id, or its address if the manager returned no id.</summary>
     public string Worker => Allocation.Node ?? Allocation.Worker.ToString();
 }

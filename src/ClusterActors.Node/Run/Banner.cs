@@ -4,14 +4,13 @@ using ClusterActors.Actors.Gateway;
 
 namespace ClusterActors.Node.Run;
 
-/// <summary>What a node says on the console when it is ready: where it is found, and what to try next.</summary>
+/// <summary>The text that a node prints when it is ready: its addresses, and commands to try.</summary>
 internal static class Banner
 {
-    /// <summary>The banner, line by line.</summary>
-    /// <param name="settings">What the node is.</param>
-    /// <param name="ports">What it listens on.</param>
-    /// <param name="dashboard">Where its port for people is found; null where it has none.</param>
-    /// <param name="command">How this program is called in a shell.</param>
+    /// <summary>The name of the program in help and hints.</summary>
+    public const string ProgramName = "clusteractors";
+
+    /// <summary>Returns the banner's lines. <paramref name="command"/> starts this program in a shell.</summary>
     public static IEnumerable<string> Lines(NodeSettings settings, OpenPorts ports, Uri? dashboard, string command)
     {
         yield return "";
@@ -19,7 +18,7 @@ internal static class Banner
         foreach (var port in ports.BusinessPorts)
             yield return settings.RunsWorker
                 ? $"  clients    {At(settings, port)}   {Url(settings, port)}   (handler {settings.Worker.Handler})"
-                : $"  clients    {At(settings, port)}   {Url(settings, port)}   (asks for a server: action=0, shows the fleet: action=9)";
+                : $"  clients    {At(settings, port)}   {Url(settings, port)}   (action=0 requests a worker, action=9 shows the fleet)";
         if (ports.ClusterPort is { } cluster)
             yield return $"  cluster    {At(settings, cluster)}   (workers and operators)";
         if (dashboard is not null)
@@ -29,10 +28,12 @@ internal static class Banner
             yield return line;
     }
 
-    /// <summary>How this program was called, so that a line of the banner can be pasted into a shell as it is.</summary>
+    /// <summary>Returns the command that starts this program, so that the banner's lines can be pasted into a shell.</summary>
     public static string OwnCommand()
     {
         var entry = Path.ChangeExtension(Environment.ProcessPath ?? "", null);
+        if (IsOnPath(entry))
+            return ProgramName;
         var own = Environment.GetCommandLineArgs()[0];
         return entry.EndsWith("dotnet", StringComparison.OrdinalIgnoreCase)
             ? $"dotnet {Quoted(Shortest(own))}"
@@ -45,37 +46,40 @@ internal static class Banner
         {
             var manager = cluster == 9292 ? "" : $" --manager 127.0.0.1:{cluster}";
             yield return "Try next, in another terminal:";
-            yield return $"  {command} status{manager}      the fleet, --watch keeps it in view";
-            yield return $"  {command} allocate{manager}    which worker a client is sent to, --explain says why";
-            yield return $"  {command} try{manager}         be a client: allocate, connect, ask something";
+            yield return $"  {command} status{manager}      show the fleet (--watch refreshes it)";
+            yield return $"  {command} allocate{manager}    show which worker a client is sent to (--explain shows why)";
+            yield return $"  {command} try{manager}         connect as a client and send a message";
         }
         else if (settings.ClustersSwitch)
         {
-            yield return "It reports to " + string.Join(" and ", settings.ClustersServer) + "; see it there:";
+            yield return "This node reports to " + string.Join(" and ", settings.ClustersServer) + ". To see it in the fleet, run:";
             yield return $"  {command} status --manager {settings.ClustersServer[0]}";
         }
         else
         {
-            yield return "It serves clients alone (clustersSwitch 0). Try a WebSocket client:";
+            yield return "This node is not part of a fleet (clustersSwitch 0). Try a WebSocket client:";
             yield return $"  npx wscat -c {Url(settings, ports.BusinessPorts.FirstOrDefault())}";
         }
 
-        yield return "Ctrl-C leaves gracefully.";
+        yield return "Press Ctrl-C to shut down gracefully.";
         yield return "";
     }
 
     private static string Role(NodeSettings settings) => settings switch
     {
-        { ClustersSwitch: false } => "a lone business server",
+        { ClustersSwitch: false } => "a standalone server",
         { ClustersRole: NodeRole.Worker } => "a worker",
         { ClustersRole: NodeRole.Manager } => "a manager",
-        _ => "a manager that serves clients too",
+        _ => "a manager and worker",
     };
 
     private static string Url(NodeSettings settings, int port) => PublicAddress.Of(settings)([port]) is [var url] ? url : $"ws://{At(settings, port)}/";
 
     private static string At(NodeSettings settings, int port) =>
         settings.Host.Contains(':', StringComparison.Ordinal) ? $"[{settings.Host}]:{port}" : $"{settings.Host}:{port}";
+
+    private static bool IsOnPath(string entry) => Path.GetFileName(entry) == ProgramName
+        && (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Contains(Path.GetDirectoryName(entry));
 
     private static string Quoted(string path) =>
         path.All(character => char.IsLetterOrDigit(character) || "/\\:._-+~".Contains(character, StringComparison.Ordinal)) ? path

@@ -8,13 +8,12 @@ namespace ClusterActors.Node.Run;
 internal static class NodeRunner
 {
     /// <summary>
-    /// Longest time from the signal to the end of the process; the manual and the files for containers say so too. The coordinated shutdown takes 18 s at
-    /// most (reference-akka.hocon).
+    /// The maximum time from the signal to process exit. The manual and the container files state the same value. The coordinated
+    /// shutdown takes at most 18 s (reference-akka.hocon).
     /// </summary>
     private static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(20);
 
-    /// <summary>Starts a node, says when it is ready, and returns once it has left.</summary>
-    /// <returns>One of <see cref="ExitCodes"/>.</returns>
+    /// <summary>Runs a node until it stops, and returns one of <see cref="ExitCodes"/>.</summary>
     public static async Task<int> RunAsync(RunOptions options, CancellationToken cancellation)
     {
         try
@@ -23,7 +22,7 @@ internal static class NodeRunner
             var run = RunAsync(configuration, TimeProvider.System, cancellation);
             if (await Task.WhenAny(run, TakesTooLongAsync(cancellation)).ConfigureAwait(false) == run)
                 return await run.ConfigureAwait(false);
-            await Console.Error.WriteLineAsync($"The node has not left within {LeaveLimit.TotalSeconds:0} s, and ends as it is.").ConfigureAwait(false);
+            await Console.Error.WriteLineAsync($"The node did not shut down within {LeaveLimit.TotalSeconds:0} s. Exiting now.").ConfigureAwait(false);
             return ExitCodes.Failed;
         }
         catch (Exception failure) when (failure is ConfigurationException or ArgumentException)
@@ -49,7 +48,7 @@ internal static class NodeRunner
             return ExitCodes.NotUsable;
         }
 
-        // What ended by itself had started before, so that nothing is wrong with its configuration: it is tried until it works again.
+        // The node has started once, so its configuration is valid. Restart it until it runs again.
         var backoff = RestartBackoff.First;
         while (end is not (NodeEnd.Left or NodeEnd.StoreBroken) && !stop.IsCancellationRequested)
         {
@@ -64,17 +63,17 @@ internal static class NodeRunner
 
         if (end is not NodeEnd.StoreBroken broken)
             return ExitCodes.Left;
-        await Console.Error.WriteLineAsync($"The node has stopped, its store is broken: {broken.Reason}").ConfigureAwait(false);
+        await Console.Error.WriteLineAsync($"The node stopped because its store is broken: {broken.Reason}").ConfigureAwait(false);
         return ExitCodes.StoreBroken;
     }
 
-    // There is no actor system now that could log.
+    // No actor system is running, so write the log line directly.
     private static void Say(NodeSettings settings, NodeEnd end, TimeSpan pause, TimeProvider time)
     {
         var what = end switch
         {
-            NodeEnd.NotStarted { Reason: var reason } => $"node {settings.Node} could not start anew: {reason}; trying again in {pause.TotalSeconds:0} s",
-            NodeEnd.Ended { Reason: var reason } => $"node {settings.Node} has ended: {reason}; starting anew in {pause.TotalSeconds:0} s",
+            NodeEnd.NotStarted { Reason: var reason } => $"node {settings.Node} could not restart: {reason}; trying again in {pause.TotalSeconds:0} s",
+            NodeEnd.Ended { Reason: var reason } => $"node {settings.Node} has stopped: {reason}; restarting in {pause.TotalSeconds:0} s",
             _ => "",
         };
         if (settings.Log.IsJson)
@@ -84,18 +83,16 @@ internal static class NodeRunner
     }
 }
 
-/// <summary>What <c>run</c> was called with.</summary>
-/// <param name="ConfigFile">HOCON file of <c>--config</c>, <see langword="null"/> for the defaults.</param>
-/// <param name="Sets">Values of <c>--set key=value</c>, in order.</param>
+/// <summary>The values of <c>--config</c> (null for the defaults) and of <c>--set</c>, in order.</summary>
 internal sealed record RunOptions(string? ConfigFile, IReadOnlyList<string> Sets);
 
-/// <summary>How the process ends (docs/operating.md, "Exit codes").</summary>
+/// <summary>The exit codes of the process (docs/reference/errors.md).</summary>
 internal static class ExitCodes
 {
-    /// <summary>It left gracefully, or did what was asked.</summary>
+    /// <summary>The node shut down gracefully, or the command succeeded.</summary>
     public const int Left = 0;
 
-    /// <summary>Anything without a code of its own.</summary>
+    /// <summary>A failure without a more specific code.</summary>
     public const int Failed = 1;
 
     /// <summary>The configuration or the command line is wrong.</summary>
@@ -104,6 +101,6 @@ internal static class ExitCodes
     /// <summary>A port or directory cannot be used.</summary>
     public const int NotUsable = 3;
 
-    /// <summary>The store cannot promise what it acknowledged.</summary>
+    /// <summary>The store can no longer guarantee acknowledged writes.</summary>
     public const int StoreBroken = 4;
 }

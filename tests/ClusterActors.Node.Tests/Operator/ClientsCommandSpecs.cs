@@ -32,7 +32,7 @@ public class ClientsCommandSpecs
         Assert.Equal("w-1  1,204 clients", console.Lines[0]);
         Assert.Equal(["42", "ann", "10.0.0.7:50123", "9090", "1", "min", "WebSocket,", "TLS"], console.Lines[2].Split(' ', StringSplitOptions.RemoveEmptyEntries));
         Assert.Equal(["7", "-", "10.0.0.8:1", "9091"], console.Lines[3].Split(' ', StringSplitOptions.RemoveEmptyEntries)[..4]);
-        Assert.Equal("Older ones: clients w-1 --address 10.0.0.7 --user ann --before 7", console.Lines[4]);
+        Assert.Equal("Next page: clusteractors clients w-1 --address 10.0.0.7 --user ann --before 7", console.Lines[4]);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public class ClientsCommandSpecs
     }
 
     [Theory]
-    [InlineData("Say who is meant: by CLIENT, --address or --user.", "disconnect", "w-1")]
+    [InlineData("Specify the clients with CLIENT, --address or --user.", "disconnect", "w-1")]
     [InlineData("CLIENT 'ann' must be a whole number from 0 to", "disconnect", "w-1", "ann")]
     [InlineData("--address: address '10.0.0.7:1' must be an IP address without a port.", "clients", "w-1", "--address", "10.0.0.7:1")]
     [InlineData("--user: user 'a?b' must be 1-128 bytes", "clients", "w-1", "--user", "a\nb")]

@@ -7,10 +7,10 @@ public class CommandCommandSpecs
     public static TheoryData<string[], string, string, string> Verbs => new()
     {
         { ["add-workers", "2"], "action=2&count=2", "before=2&after=4&took=12", "w-1  worker threads 2 -> 4  (12 ms)" },
-        { ["remove-workers", "1"], "action=3&count=1", "before=4&after=3&took=1000.5&finishing=1", "w-1  worker threads 4 -> 3  (1,000.5 ms; 1 still finishing what they have)" },
+        { ["remove-workers", "1"], "action=3&count=1", "before=4&after=3&took=1000.5&finishing=1", "w-1  worker threads 4 -> 3  (1,000.5 ms; 1 still finishing their work)" },
         { ["add-reader-writers", "1"], "action=4&count=1", "before=1&after=2&took=0.30", "w-1  reader-writers 1 -> 2  (0.3 ms)" },
         { ["remove-reader-writers", "3"], "action=5&count=3", "before=4&after=1&took=0", "w-1  reader-writers 4 -> 1  (0 ms)" },
-        { ["open-port", "9091"], "action=7&port=9091", "before=9090&after=9090,9091&took=1&kept=0", "w-1  ports 9090 -> 9090,9091  (1 ms; could not be written to disk: a restart forgets it)" },
+        { ["open-port", "9091"], "action=7&port=9091", "before=9090&after=9090,9091&took=1&kept=0", "w-1  ports 9090 -> 9090,9091  (1 ms; could not be saved to disk, so a restart reverts it)" },
         { ["close-port", "9091"], "action=8&port=9091", "before=9091&after=&took=1", "w-1  ports 9091 -> none  (1 ms)" },
         { ["close-port", "9091", "--drain", "5"], "action=8&port=9091&drain=5", "before=9091&after=&took=1", "w-1  ports 9091 -> none  (1 ms)" },
         { ["add-reader-writers", "2"], "action=4&count=2", "node=w-1", "w-1  add-reader-writers 2: done" }, // an existing CshBBrain server

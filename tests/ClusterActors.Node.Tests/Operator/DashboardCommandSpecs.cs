@@ -74,7 +74,7 @@ public sealed class DashboardCommandSpecs : IDisposable
     public async Task A_port_that_is_none_is_refused()
     {
         Assert.Equal(2, await _console.RunAsync("dashboard", "--port", "70000"));
-        Assert.Contains("--port '70000' is no port; it must be a whole number from 0 to 65535.", _console.Errors, StringComparison.Ordinal);
+        Assert.Contains("--port '70000' must be a whole number from 0 to 65535.", _console.Errors, StringComparison.Ordinal);
     }
 
     private async Task<Uri> AddressAsync()

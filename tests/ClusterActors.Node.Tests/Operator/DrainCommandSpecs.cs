@@ -24,7 +24,7 @@ public class DrainCommandSpecs
         [InlineData("drain", "1", "action=1000&clients=1", "w-1  draining, 1 client left")]
         [InlineData("drain", "1", "action=1000&clients=0", "w-1  draining, no client left")]
         [InlineData("drain", "1", "action=1000", "w-1  draining")]
-        [InlineData("undrain", "0", "action=1000&took=2&clients=3", "w-1  takes clients again  (2 ms)")]
+        [InlineData("undrain", "0", "action=1000&took=2&clients=3", "w-1  accepts clients again  (2 ms)")]
         public async Task It_tells_the_worker_and_shows_who_is_left(string verb, string on, string reply, string line)
         {
             await using var manager = ScriptedServer.Start(async connection =>
@@ -76,7 +76,7 @@ public class DrainCommandSpecs
                     "w-1  draining, 3 clients left  (2 ms)",
                     "w-1  3 clients and 1 outstanding lease left",
                     "w-1  no client and 1 outstanding lease left",
-                    "w-1  no client and no outstanding lease left when last heard of, now late",
+                    "w-1  no client and no outstanding lease left at its last report, now late",
                     "w-1  1 client and no outstanding lease left",
                     "w-1  no client and no outstanding lease left",
                     "",
@@ -104,7 +104,7 @@ public class DrainCommandSpecs
 
             Assert.Equal(1, await WaitAsync(console, manager, "--timeout", "4s"));
 
-            Assert.Equal("w-1 has 2 clients and 1 outstanding lease left after 4.0 s; it stays drained ('undrain w-1' lets clients in again).\n", console.Errors);
+            Assert.Equal("w-1 has 2 clients and 1 outstanding lease left after 4.0 s; it stays drained (undo with 'clusteractors undrain w-1').\n", console.Errors);
         }
 
         [Fact]
@@ -125,7 +125,7 @@ public class DrainCommandSpecs
             Assert.Equal(1, await console.RunAsync(stop.Token, "drain", "w-1", "--wait", "--manager", manager.Address.ToString()));
             await manager.PlayedAsync();
 
-            Assert.Equal("No longer waiting for w-1; it stays drained ('undrain w-1' lets clients in again).\n", console.Errors);
+            Assert.Equal("Stopped waiting for w-1; it stays drained (undo with 'clusteractors undrain w-1').\n", console.Errors);
         }
 
         [Fact]
@@ -136,7 +136,7 @@ public class DrainCommandSpecs
 
             Assert.Equal(1, await WaitAsync(console, manager));
 
-            Assert.Equal("w-1 has left before it was empty.\n", console.Errors);
+            Assert.Equal("w-1 left the fleet before it was empty.\n", console.Errors);
         }
 
         [Fact]
@@ -158,7 +158,7 @@ public class DrainCommandSpecs
 
             Assert.Equal(1, await WaitAsync(console, manager));
 
-            Assert.Equal("w-1 takes clients again: somebody has undrained or restarted it.\n", console.Errors);
+            Assert.Equal("w-1 accepts clients again: it was undrained or restarted.\n", console.Errors);
         }
 
         [Fact]
@@ -181,7 +181,7 @@ public class DrainCommandSpecs
 
             Assert.Equal(0, await WaitAsync(console, manager));
 
-            Assert.Contains("Trying on.", console.Lines[1], StringComparison.Ordinal);
+            Assert.Contains("Retrying.", console.Lines[1], StringComparison.Ordinal);
             Assert.Equal(["w-1  is not known to the manager", "w-1  no client and no outstanding lease left", ""], console.Lines.Skip(2));
         }
 

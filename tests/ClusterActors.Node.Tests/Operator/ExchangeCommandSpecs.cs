@@ -31,7 +31,7 @@ public class ExchangeCommandSpecs
 
         Assert.Equal(0, await RunAsync(console, manager, "--content", "how many"));
 
-        Assert.Equal("w-1  w-2 answers: 12  (2 ms)\n", console.Output);
+        Assert.Equal("w-1  w-2 replied: 12  (2 ms)\n", console.Output);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public class ExchangeCommandSpecs
 
         Assert.Equal(0, await RunAsync(console, manager, "--data", "user/"));
 
-        Assert.Equal(["w-1  ████░░░░  50 %  750 of 1,500 entries to w-2", "w-1  handed 1,500 entries to w-2, which has them all", ""], console.Lines);
+        Assert.Equal(["w-1  ████░░░░  50 %  750 of 1,500 entries to w-2", "w-1  sent 1,500 entries to w-2, transfer complete", ""], console.Lines);
         Assert.Contains("w-2 cannot be reached", console.Errors, StringComparison.Ordinal);
     }
 
@@ -59,7 +59,7 @@ public class ExchangeCommandSpecs
 
         Assert.Equal(1, await RunAsync(console, manager, "--keys", "a%2Cb,c,d,e"));
 
-        Assert.Equal(["w-1  ██░░░░░░  25 %  1 of 4 entries to w-2", "w-1  handed 2 entries to w-2, which has them all", ""], console.Lines);
+        Assert.Equal(["w-1  ██░░░░░░  25 %  1 of 4 entries to w-2", "w-1  sent 2 entries to w-2, transfer complete", ""], console.Lines);
         Assert.Equal("w-1  has no entry for 2 keys: a,b, d\n", console.Errors);
     }
 
@@ -85,7 +85,7 @@ public class ExchangeCommandSpecs
         Assert.Equal(1, await RunAsync(console, manager, "--data", ""));
 
         Assert.Contains("this worker keeps no entries", console.Errors, StringComparison.Ordinal);
-        Assert.Contains("no entry handed over", console.Errors, StringComparison.Ordinal);
+        Assert.Contains("no entry sent", console.Errors, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -99,7 +99,7 @@ public class ExchangeCommandSpecs
 
         Assert.Equal(2, await console.RunAsync(["exchange", "w-1", "w-2", .. options]));
 
-        Assert.Contains("Give one of --content, --data and --keys.", console.Errors, StringComparison.Ordinal);
+        Assert.Contains("Specify exactly one of --content, --data and --keys.", console.Errors, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -97,7 +97,7 @@ public class FleetCommandSpecs
 
         Assert.Equal(1, await RunAsync(console, manager.Address));
 
-        Assert.Equal("No worker is up; see status.\n", console.Errors);
+        Assert.Equal("No worker is up. See 'clusteractors status'.\n", console.Errors);
     }
 
     [Fact]

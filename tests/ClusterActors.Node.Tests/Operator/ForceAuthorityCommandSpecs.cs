@@ -40,12 +40,12 @@ public class ForceAuthorityCommandSpecs
             Assert.Equal(0, await console.RunAsync("force-authority", "--manager", server.Address.ToString()));
 
             Assert.Equal(
-                $"From now on 10.0.0.1:9292 alone will vote on who holds management authority, at {server.Address} to begin with.\n"
-                + "Every other voter (10.0.0.2:9292, 10.0.0.3:9292) must be stopped now, and must not come back as it was: otherwise two managers may command the fleet at once.\n"
-                + "Nobody allocates or commands until the new voters have elected a holder, some seconds from now. This cannot be taken back.\n"
-                + "Type force to go on:\n",
+                $"Only 10.0.0.1:9292 will vote in leader elections from now on. The change starts at {server.Address}.\n"
+                + "Every other voter (10.0.0.2:9292, 10.0.0.3:9292) must be stopped now and must not restart with its old state. Otherwise the fleet can have two leaders at the same time.\n"
+                + "Allocation and commands pause for a few seconds, until the new voters elect a leader. This cannot be undone.\n"
+                + "Type force to continue:\n",
                 console.Errors);
-            Assert.Equal($"{server.Address} goes on with one voter, 10.0.0.1:9292. 'status' shows who holds management authority once they have elected.\n", console.Output);
+            Assert.Equal($"{server.Address} continues with one voter, 10.0.0.1:9292. Run 'clusteractors status' to see the leader after the election.\n", console.Output);
         }
 
         [Theory]
@@ -59,7 +59,7 @@ public class ForceAuthorityCommandSpecs
 
             Assert.Equal(1, await console.RunAsync("force-authority", "--manager", server.Address.ToString()));
 
-            Assert.EndsWith("Type force to go on:\nNothing was done.\n", console.Errors, StringComparison.Ordinal);
+            Assert.EndsWith("Type force to continue:\nCancelled. Nothing was changed.\n", console.Errors, StringComparison.Ordinal);
             Assert.Empty(console.Output);
         }
     }
@@ -110,7 +110,7 @@ public class ForceAuthorityCommandSpecs
 
             Assert.Equal(1, await console.RunAsync("force-authority", "--manager", server.Address.ToString()));
 
-            Assert.EndsWith("Nothing was done: there is no terminal to ask at; give --yes if every other voter is stopped.\n", console.Errors, StringComparison.Ordinal);
+            Assert.EndsWith("Cancelled: there is no terminal for the confirmation; use --yes if every other voter is stopped.\n", console.Errors, StringComparison.Ordinal);
         }
 
         [Fact]
@@ -123,7 +123,7 @@ public class ForceAuthorityCommandSpecs
                 "force-authority", "--yes", "--voters", "10.0.0.1:9292,[::1]:9293", "--manager", server.Address.ToString()));
 
             Assert.Equal(
-                $"{server.Address} goes on with the voters, 10.0.0.1:9292, [::1]:9293. m-1 holds management authority now: epoch 1048580, 10.0.0.1:9292, after 6,000 ms.\n",
+                $"{server.Address} continues with the voters, 10.0.0.1:9292, [::1]:9293. m-1 is now the leader: epoch 1048580, 10.0.0.1:9292, after 6,000 ms.\n",
                 console.Output);
             Assert.Empty(console.Errors);
         }
@@ -147,7 +147,7 @@ public class ForceAuthorityCommandSpecs
 
             Assert.Equal(0, await console.RunAsync("force-authority", "--yes", "--manager", server.Address.ToString()));
 
-            Assert.StartsWith($"{server.Address} goes on with one voter, {server.Address}. ", console.Output, StringComparison.Ordinal);
+            Assert.StartsWith($"{server.Address} continues with one voter, {server.Address}. ", console.Output, StringComparison.Ordinal);
         }
 
         [Fact]

@@ -7,7 +7,7 @@ namespace ClusterActors.Node.Tests.Operator;
 public class HandoverCommandSpecs
 {
     private const string Moved = "action=1000&node=worker-2&ip=127.0.0.1&port=9294&epoch=8&took=43";
-    private const string Line = "worker-2 holds management authority now: epoch 8, 127.0.0.1:9294, after 43 ms\n";
+    private const string Line = "worker-2 is now the leader: epoch 8, 127.0.0.1:9294, after 43 ms\n";
 
     private static string SendOn(ScriptedServer to) => $"action=2000&code=not-authority&msg=ask&ip={to.Address.Host}&port={to.Address.Port}&epoch=7";
 

@@ -8,9 +8,9 @@ public class ReadmitCommandSpecs
     private static string View(params VoterView[] voters) => Views.Wire(new ViewReply(0, null, 7, "m-1", []) { Voters = voters });
 
     [Theory]
-    [InlineData("m-3", false, "m-3 is admitted again: promised epoch 9, after 5,100 ms")]
+    [InlineData("m-3", false, "m-3 is readmitted: promised epoch 9, after 5,100 ms")]
     [InlineData("m-3", true, """{"node":"m-3","epoch":9,"took":5100}""")]
-    [InlineData(null, false, " is admitted again: promised epoch 9, after 5,100 ms")] // by its address
+    [InlineData(null, false, " is readmitted: promised epoch 9, after 5,100 ms")] // by its address
     public async Task The_voter_itself_is_asked(string? node, bool json, string line)
     {
         await using var voter = ScriptedServer.Start(async connection =>
@@ -51,7 +51,7 @@ public class ReadmitCommandSpecs
 
         Assert.Equal(1, await console.RunAsync("readmit", "m-3", "--manager", manager.Address.ToString()));
 
-        Assert.Equal("No voter is called m-3. The voters are m-1 (10.0.0.1:9292), 10.0.0.2:9292.\n", console.Errors);
+        Assert.Equal("Unknown voter m-3. The voters are m-1 (10.0.0.1:9292), 10.0.0.2:9292.\n", console.Errors);
     }
 
     [Fact]
@@ -62,6 +62,6 @@ public class ReadmitCommandSpecs
 
         Assert.Equal(1, await console.RunAsync("readmit", "m-3", "--manager", manager.Address.ToString()));
 
-        Assert.Equal("The manager does not tell of any voters.\n", console.Errors);
+        Assert.Equal("The manager reports no voters.\n", console.Errors);
     }
 }

@@ -18,7 +18,7 @@ public class StatusCommandSpecs
 
             Assert.Equal(0, await console.RunAsync("status", "--manager", manager.Address.ToString()));
 
-            Assert.Equal("manager manager-2  authority manager-1 (epoch 7)", console.Lines[0]);
+            Assert.Equal("manager manager-2  leader manager-1 (epoch 7)", console.Lines[0]);
             Assert.Equal(["java-1", "worker-1", "worker-2", "worker-3", "worker-4", ""], console.Lines.Skip(4).Select(line => line.Split(' ')[0]));
             Assert.Empty(console.Errors);
         }
@@ -234,8 +234,8 @@ public class StatusCommandSpecs
             var heads = console.Lines.Where(line => line.StartsWith("manager ", StringComparison.Ordinal)).ToList();
             Assert.Equal(["manager manager-2", "manager manager-2", "manager m  no ser"], heads.Select(line => line[..17]));
             var notice = string.Join(' ', console.Lines);
-            Assert.Contains($"Not reachable since 12:00:03, trying on. No manager answered: {manager.Address} closed the connection.", notice, StringComparison.Ordinal);
-            Assert.Contains("This is the view of 12:00:00:", notice, StringComparison.Ordinal);
+            Assert.Contains($"Not reachable since 12:00:03, retrying. No manager answered: {manager.Address} closed the connection.", notice, StringComparison.Ordinal);
+            Assert.Contains("Last view, from 12:00:00:", notice, StringComparison.Ordinal);
             Assert.Empty(console.Errors);
         }
 
@@ -284,7 +284,7 @@ public class StatusCommandSpecs
 
             const string view = """{"manager":"m","epoch":0,"count":0,"nodes":[]}""";
             Assert.Equal([view, view, ""], console.Lines);
-            Assert.Equal($"No manager answered: {manager.Address} closed the connection. Trying on.\n", console.Errors);
+            Assert.Equal($"No manager answered: {manager.Address} closed the connection. Retrying.\n", console.Errors);
         }
     }
 

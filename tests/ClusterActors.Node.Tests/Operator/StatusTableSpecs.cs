@@ -10,7 +10,7 @@ public class StatusTableSpecs
     [Fact]
     public void At_120_columns_all_is_there_but_the_bar() => Assert.Equal(
         [
-            "manager manager-2  authority manager-1 (epoch 7)",
+            "manager manager-2  leader manager-1 (epoch 7)",
             "5 servers: 2 up, 1 late, 1 unreachable, 1 draining  20,251/30,000+ clients",
             "                                                             cpu %       memory            threads/",
             "node      state        address                    clients  all/own   used/total      own  loops/acc  queue  report",
@@ -26,7 +26,7 @@ public class StatusTableSpecs
     [Fact]
     public void At_80_columns_the_most_important_is_there() => Assert.Equal(
         [
-            "manager manager-2  authority manager-1 (epoch 7)",
+            "manager manager-2  leader manager-1 (epoch 7)",
             "5 servers: 2 up, 1 late, 1 unreachable, 1 draining  20,251/30,000+ clients",
             "                                        cpu %       memory   threads/",
             "node      state              clients  all/own   used/total  loops/acc  report",
@@ -42,7 +42,7 @@ public class StatusTableSpecs
     [Fact]
     public void At_100_columns_there_are_clients_ports_threads_and_loops() => Assert.Equal(
         [
-            "manager manager-2  authority manager-1 (epoch 7)",
+            "manager manager-2  leader manager-1 (epoch 7)",
             "5 servers: 2 up, 1 late, 1 unreachable, 1 draining  20,251/30,000+ clients",
             "                                                             cpu %       memory   threads/",
             "node      state        address                    clients  all/own   used/total  loops/acc  report",
@@ -123,7 +123,7 @@ public class StatusTableSpecs
     {
         var lines = Rendered(Views.WithVoters, 120);
 
-        Assert.Equal("manager manager-2  authority manager-1 at 10.0.0.1:9292 (epoch 7, for 12 min)", lines[0]);
+        Assert.Equal("manager manager-2  leader manager-1 at 10.0.0.1:9292 (epoch 7, for 12 min)", lines[0]);
         Assert.Equal("8 servers: 5 up, 1 late, 1 unreachable, 1 draining  20,251/30,000+ clients", lines[1]);
         Assert.StartsWith("worker-4   unreachable", lines[11], StringComparison.Ordinal);
         Assert.Equal(
@@ -133,8 +133,8 @@ public class StatusTableSpecs
                 "manager-1  10.0.0.1:9292  linked          7  bound to manager-1 for 2.4 s",
                 "manager-2  10.0.0.2:9292  linked          7  silent for 3.0 s",
                 "witness    10.0.0.3:9292  linked          -  not admitted (readmit witness)",
-                "worker-4   [::1]:9292     no link         6  bound to 10.0.0.9:9292 for 0.1 s; last heard of 1 min ago",
-                "-          10.0.0.5:9292  no link         -  never heard of",
+                "worker-4   [::1]:9292     no link         6  bound to 10.0.0.9:9292 for 0.1 s; last seen 1 min ago",
+                "-          10.0.0.5:9292  no link         -  never seen",
                 "",
             ],
             lines.Skip(12));
@@ -176,9 +176,9 @@ public class StatusTableSpecs
     }
 
     [Theory]
-    [InlineData("m-1", "a:1", 5000L, "manager m  authority m-1 at a:1 (epoch 7, for 5.0 s)  no servers")]
-    [InlineData("m-1", null, null, "manager m  authority m-1 (epoch 7)  no servers")]
-    [InlineData(null, "a:1", 5000L, "manager m  authority a:1 (epoch 7, for 5.0 s)  no servers")]
+    [InlineData("m-1", "a:1", 5000L, "manager m  leader m-1 at a:1 (epoch 7, for 5.0 s)  no servers")]
+    [InlineData("m-1", null, null, "manager m  leader m-1 (epoch 7)  no servers")]
+    [InlineData(null, "a:1", 5000L, "manager m  leader a:1 (epoch 7, for 5.0 s)  no servers")]
     public void Of_the_holder_it_shows_what_is_known(string? node, string? address, long? since, string line) =>
         Assert.Equal(line, StatusTable.Headline(new ViewReply(0, node, 7, "m", []) { Holder = address, SinceMs = since }, 100));
 
@@ -187,8 +187,8 @@ public class StatusTableSpecs
     {
         var view = new ViewReply(0, null, 7, "m", []);
 
-        Assert.Equal("manager m  no holder: 2 of 3 voters do not answer  no servers", StatusTable.Headline(view with { Why = "2 of 3 voters do not answer." }, 100));
-        Assert.Equal("manager m  no holder: nobody holds management authority  no servers", StatusTable.Headline(view with { Voters = [new("a:1")] }, 100));
+        Assert.Equal("manager m  no leader: 2 of 3 voters do not answer  no servers", StatusTable.Headline(view with { Why = "2 of 3 voters do not answer." }, 100));
+        Assert.Equal("manager m  no leader: none is elected  no servers", StatusTable.Headline(view with { Voters = [new("a:1")] }, 100));
     }
 
     [Fact]

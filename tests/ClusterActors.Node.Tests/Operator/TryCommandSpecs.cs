@@ -69,7 +69,7 @@ public class TryCommandSpecs
         await worker.PlayedAsync();
 
         Assert.Equal(
-            ["3 answers to 1 worker", "alpha  3  100 %", "answered after 0.0 ms in the middle, 0.0 ms at most", ""],
+            ["3 requests to 1 worker", "alpha  3  100 %", "round trip: median 0.0 ms, max 0.0 ms", ""],
             console.Lines);
     }
 
@@ -116,7 +116,7 @@ public class TryCommandSpecs
         Assert.Equal(1, await console.RunAsync("try", "--manager", manager.Address.ToString()));
 
         Assert.Equal(
-            $"The worker at {worker.Address} took the message but sent nothing back within 5 s (its handler may have no answer to it).\n",
+            $"The worker at {worker.Address} accepted the message but did not reply within 5 s (its handler may not reply to this message).\n",
             console.Errors);
     }
 

@@ -17,19 +17,19 @@ public class WatchStateSpecs
             .Lost("It broke.", Noon.AddSeconds(1))
             .Lost("It refuses.", Noon.AddSeconds(70));
 
-        Assert.Equal("Not reachable since 12:00:01, trying on. It refuses. This is the view of 12:00:00:", state.Notice);
+        Assert.Equal("Not reachable since 12:00:01, retrying. It refuses. Last view, from 12:00:00:", state.Notice);
         Assert.Same(Views.Mixed, state.View);
     }
 
     [Fact]
     public void Before_the_first_view_there_is_none_to_show() =>
-        Assert.Equal("Not reachable since 12:00:00, trying on. It refuses.", new WatchState().Lost("It refuses.", Noon).Notice);
+        Assert.Equal("Not reachable since 12:00:00, retrying. It refuses.", new WatchState().Lost("It refuses.", Noon).Notice);
 
     [Fact]
     public void A_loss_is_dated_by_the_first_look_in_vain()
     {
         var again = WatchState.Seen(Views.Mixed, Noon.AddSeconds(2)).Lost("It broke.", Noon.AddSeconds(3));
 
-        Assert.Equal("Not reachable since 12:00:03, trying on. It broke. This is the view of 12:00:02:", again.Notice);
+        Assert.Equal("Not reachable since 12:00:03, retrying. It broke. Last view, from 12:00:02:", again.Notice);
     }
 }

@@ -6,11 +6,10 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator.Backups;
 
-/// <summary><c>backup</c>: the business data of the fleet and its copies.</summary>
+/// <summary><c>backup</c>: the commands for local stores and their replicas.</summary>
 internal static class BackupCommand
 {
-    /// <summary>The command.</summary>
-    public static Command Create(OperatorConsole console) => new("backup", "See the business data of the fleet and its copies, and have it checked, restored, taken over, or written to a file and back.")
+    public static Command Create(OperatorConsole console) => new("backup", "Inspect, verify, restore, move, export and import the workers' local stores.")
     {
         BackupStatusCommand.Create(console),
         BackupOrderCommands.CreateScrub(console),
@@ -21,18 +20,17 @@ internal static class BackupCommand
     };
 }
 
-/// <summary><c>backup status [NODE] [--watch]</c>: who serves which data, and how its copies are (action 9).</summary>
+/// <summary><c>backup status [NODE] [--watch]</c>: shows the primary and the replicas of each store (action 9).</summary>
 internal static class BackupStatusCommand
 {
-    /// <summary>The command.</summary>
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
-        var node = CommandTarget.Create(ArgumentArity.ZeroOrOne, "Only the data that began at this worker, that it owns or has a copy of.");
-        var watch = new Option<bool>("--watch", "-w") { Description = "Redraw each second until Ctrl-C." };
+        var node = CommandTarget.Create(ArgumentArity.ZeroOrOne, "Show only this worker's own store and the stores for which it is the primary or a replica.");
+        var watch = new Option<bool>("--watch", "-w") { Description = "Refresh every second until you press Ctrl-C." };
         var command = new Command(
             "status",
-            "Show who serves which data, and its copies. Exit code 0 when everything is as wanted, 1 when something is degraded, waiting or broken.")
+            "Show the primary and the replicas of each store. Exits with 0 if all are healthy, and with 1 if one is degraded, waiting or broken.")
         {
             node,
             watch,
@@ -56,7 +54,7 @@ internal static class BackupStatusCommand
             var origins = FleetData.Of(view, name);
             if (name is not null && origins.Count == 0)
             {
-                console.WriteError($"No data began at {name}, and it has none of another worker's, as far as manager {view.Manager} knows.");
+                console.WriteError($"Manager {view.Manager} knows of no store or replica on {name}.");
                 return ExitCodes.Failed;
             }
 
@@ -77,14 +75,14 @@ internal static class BackupOrderCommands
     public static Command CreateScrub(OperatorConsole console)
     {
         var (options, noWait) = (new OperatorOptions(), NoWait());
-        var node = CommandTarget.Create(ArgumentArity.ZeroOrOne, "The worker whose data is meant, wherever that is served now.");
-        var all = new Option<bool>("--all") { Description = "All data that is served, instead of NODE." };
-        var command = new Command("scrub", "Compare the copies of data with what its owner has, and mend what differs. It is served on.") { node, all, noWait };
+        var node = CommandTarget.Create(ArgumentArity.ZeroOrOne, "Name of the store: the node id of its original worker, even if it has moved.");
+        var all = new Option<bool>("--all") { Description = "Scrub every store that is being served, instead of NODE." };
+        var command = new Command("scrub", "Compare the replicas of a store with its primary and repair differences. The store stays online.") { node, all, noWait };
         options.AddTo(command);
         command.Validators.Add(result =>
         {
             if (result.GetValue(all) == CommandTarget.TextOf(result.GetResult(node)) is not null)
-                result.AddError(result.GetValue(all) ? "NODE and --all exclude each other." : "Name a worker as NODE, or give --all.");
+                result.AddError(result.GetValue(all) ? "Specify NODE or --all, not both." : "Specify a worker as NODE, or use --all.");
         });
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -96,7 +94,7 @@ internal static class BackupOrderCommands
                     .Select(origin => BackupTarget.Scrub(origin.Origin, origin.Owner!)).ToList();
             if (targets.Count == 0)
             {
-                console.WriteError("No worker serves data; see backup status.");
+                console.WriteError("No worker serves a store. See 'clusteractors backup status'.");
                 return ExitCodes.Failed;
             }
 
@@ -108,8 +106,8 @@ internal static class BackupOrderCommands
     /// <summary><c>restore NODE [--force]</c>.</summary>
     public static Command CreateRestore(OperatorConsole console)
     {
-        var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the worker that is to have its data back.");
-        var command = new Command("restore", "Give a worker its own data back: from the copies, or from whoever owns it now.") { node };
+        var node = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the worker whose store to restore.");
+        var command = new Command("restore", "Restore a worker's own store from its replicas or from its current primary.") { node };
         return Forcible(command, console, (parsed, force) => new BackupTarget(
             parsed.GetValue(node)!, new ServerCommand.Backup(BackupOrder.Restore, Origin: null, force)));
     }
@@ -117,15 +115,15 @@ internal static class BackupOrderCommands
     /// <summary><c>adopt ORIGIN --by NODE [--force]</c>.</summary>
     public static Command CreateAdopt(OperatorConsole console)
     {
-        var origin = CommandTarget.Create(ArgumentArity.ExactlyOne, "Node id of the worker where the data began, as in backup status.", "ORIGIN");
+        var origin = CommandTarget.Create(ArgumentArity.ExactlyOne, "Name of the store: the node id of its original worker, as shown by 'backup status'.", "ORIGIN");
         var by = new Option<string?>("--by")
         {
-            Description = "Node id of the worker that is to own it.",
+            Description = "Node id of the new primary.",
             HelpName = "NODE",
             Required = true,
             CustomParser = result => CommandTarget.Parse(result, "--by"),
         };
-        var command = new Command("adopt", "Have a worker take over the data of another one, which is lost or to be relieved of it.") { origin, by };
+        var command = new Command("adopt", "Make another worker the primary of a store, after a failure or to move the store.") { origin, by };
         return Forcible(command, console, (parsed, force) => new BackupTarget(
             parsed.GetValue(by)!, new ServerCommand.Backup(BackupOrder.Adopt, parsed.GetValue(origin), force)));
     }
@@ -133,8 +131,8 @@ internal static class BackupOrderCommands
     private static Command Forcible(Command command, OperatorConsole console, Func<ParseResult, bool, BackupTarget> target)
     {
         var (options, noWait) = (new OperatorOptions(), NoWait());
-        var force = new Option<bool>("--force") { Description = "Go on although too few copies answer: writes that were acknowledged may be lost." };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask whether --force is meant." };
+        var force = new Option<bool>("--force") { Description = "Continue even if too few replicas respond. Acknowledged writes may be lost." };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Skip the confirmation prompt of --force." };
         command.Options.Add(force);
         command.Options.Add(yes);
         command.Options.Add(noWait);
@@ -142,7 +140,7 @@ internal static class BackupOrderCommands
         command.Validators.Add(result =>
         {
             if (result.GetValue(yes) && !result.GetValue(force))
-                result.AddError("--yes is for --force.");
+                result.AddError("--yes requires --force.");
         });
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -162,25 +160,22 @@ internal static class BackupOrderCommands
     private static Task<string?> AskAsync(OperatorConsole console, BackupTarget target, CancellationToken cancellation)
     {
         console.WriteError(
-            $"{target.Node} will serve what can be found of the data of {target.Origin}: writes that were acknowledged are lost for good if only a disk has them that cannot be reached now.");
-        return TypedWord.AskAsync(console, "yes", "give --yes if that may be", cancellation);
+            $"{target.Node} will serve the store of {target.Origin} with the data that is reachable now. Acknowledged writes that exist only on unreachable disks will be lost permanently.");
+        return TypedWord.AskAsync(console, "yes", "use --yes to accept the loss", cancellation);
     }
 
-    private static Option<bool> NoWait() => new("--no-wait") { Description = "Return when it has begun; 'backup status' shows how it goes on." };
+    private static Option<bool> NoWait() => new("--no-wait") { Description = "Return as soon as the operation has started. Follow it with 'backup status'." };
 }
 
-/// <summary>An order about business data and the worker that gets it.</summary>
-/// <param name="Node">Node id of the worker.</param>
-/// <param name="Order">What it is to do.</param>
+/// <summary>A backup operation and the worker that runs it.</summary>
 internal sealed record BackupTarget(string Node, ServerCommand.Backup Order)
 {
-    /// <summary>Node id of the worker where the data began.</summary>
+    /// <summary>The name of the store.</summary>
     public string Origin => Order.Origin ?? Node;
 
-    /// <summary>What it is called while it goes on.</summary>
     public string Title => CommandLines.TitleOf(Order);
 
-    /// <summary>An order for the data of a worker, sent to the one that owns it.</summary>
+    /// <summary>Creates a scrub of a store, addressed to its primary.</summary>
     public static BackupTarget Scrub(string origin, string owner) =>
         new(owner, new ServerCommand.Backup(BackupOrder.Scrub, origin == owner ? null : origin, Force: false));
 }

@@ -5,16 +5,11 @@ using Spectre.Console.Rendering;
 
 namespace ClusterActors.Node.Operator.Backups;
 
-/// <summary>Renders the business data of a fleet: a line about all of it, a line per origin and per copy, then in words what is to be known.</summary>
+/// <summary>Renders the stores of a fleet: a summary, one row per store and replica, then notes.</summary>
 internal static class BackupTable
 {
     private const int MinNameWidth = 16;
 
-    /// <summary>The whole of it.</summary>
-    /// <param name="view">What a manager answered.</param>
-    /// <param name="origins">The origins of it that are to be shown.</param>
-    /// <param name="width">Columns of the terminal.</param>
-    /// <param name="unicode">Whether the terminal shows block characters.</param>
     public static IRenderable Of(ViewReply view, IReadOnlyList<OriginView> origins, int width, bool unicode)
     {
         var parts = new List<IRenderable> { PlainText.Show($"manager {view.Manager}  {Summary(origins)}", new Style(decoration: Decoration.Bold)) };
@@ -29,7 +24,7 @@ internal static class BackupTable
     private static string Summary(IReadOnlyList<OriginView> origins)
     {
         if (origins.Count == 0)
-            return "no worker keeps data";
+            return "no worker has a store";
         var states = origins.GroupBy(origin => origin.State).OrderBy(group => group.Key).Select(group => $"{group.Count()} {group.Key.ToWord()}");
         return $"{CommandLines.Counted(origins.Count, "origin")}: {string.Join(", ", states)}";
     }
@@ -65,10 +60,10 @@ internal static class BackupTable
     }
 }
 
-/// <summary>What is to be known of an origin beside its numbers, in words.</summary>
+/// <summary>Formats the notes below the table.</summary>
 internal static class BackupNotes
 {
-    /// <summary>What is wrong with it, what is under way, and what can be done.</summary>
+    /// <summary>Returns a store's problems, running operations and suggested actions.</summary>
     public static IEnumerable<string> Of(OriginView origin, bool unicode)
     {
         if ((origin.Why ?? DefaultWhy(origin)) is { } why)
@@ -78,14 +73,13 @@ internal static class BackupNotes
         if (origin.Repaired is > 0 and var mended)
             yield return $"the last scrub {Mended(mended)}";
         if (origin.State is OriginState.Serving or OriginState.Degraded && origin.Owner is { } owner && owner != origin.Origin)
-            yield return $"{owner} owns it now; 'backup restore {origin.Origin}' gives it back";
+            yield return $"{owner} is its primary now; 'backup restore {origin.Origin}' moves it back";
     }
 
-    /// <summary>How far a restore, an adoption, a scrub or the first filling of a copy is; <see langword="null"/> when none is under way.</summary>
+    /// <summary>Formats the progress of a restore, adoption, scrub or initial sync. Returns null if none is running.</summary>
     public static string? Progress(OriginView origin, bool unicode) =>
         origin.ProgressDone is { } done ? Progress(done, origin.ProgressAll, unicode) : null;
 
-    /// <summary>So many entries done, of so many as far as that is known.</summary>
     public static string Progress(long done, long? all, bool unicode) => all > 0
         ? $"{Bar.Of(done, all, unicode)}  {Percent(done, all.Value)} %  {HumanUnits.Count(done)} of {HumanUnits.Count(all)} entries"
         : $"{HumanUnits.Count(done)} entries done";
@@ -93,31 +87,30 @@ internal static class BackupNotes
     /// <summary>Whole percent; 100 only when nothing is left.</summary>
     public static int Percent(long done, long all) => done >= all ? 100 : (int)(100.0 * done / all);
 
-    /// <summary>What a scrub did to copies.</summary>
+    /// <summary>Formats the repairs of a scrub.</summary>
     public static string Mended(int copies) =>
-        copies == 1 ? "found 1 damaged copy and mended it" : $"found {HumanUnits.Count(copies)} damaged copies and mended them";
+        copies == 1 ? "repaired 1 damaged replica" : $"repaired {HumanUnits.Count(copies)} damaged replicas";
 
     private static string? DefaultWhy(OriginView origin) => origin.State switch
     {
-        OriginState.Degraded => $"it has {origin.Copies.Count(copy => copy is { Counts: true, IsThere: true })} of the copies that are wanted, {origin.Wanted}",
-        OriginState.Waiting => "no writes are taken",
+        OriginState.Degraded => $"{origin.Copies.Count(copy => copy is { Counts: true, IsThere: true })} of {origin.Wanted} replicas in sync",
+        OriginState.Waiting => "writes are rejected",
         OriginState.Broken => "the data is damaged and not served",
         _ => null,
     };
 }
 
-/// <summary>A line of <c>backup status</c>: an origin at its owner, or one of its copies.</summary>
-/// <param name="Name">The origin; of a copy <c>copy</c>, set in.</param>
-/// <param name="At">Node id of the owner, or of the worker that holds the copy.</param>
-/// <param name="State">How it is served, or whether the copy is there and counts.</param>
-/// <param name="Acks">Where a write is durable that is acknowledged now.</param>
-/// <param name="Sequence">Sequence of the last record.</param>
-/// <param name="Behind">Records that a copy lacks, and for how long it has lacked some.</param>
-/// <param name="Scrubbed">How long ago the last comparison with the copies ended.</param>
-/// <param name="Trouble">0 none, 1 less than is wanted, 2 not served.</param>
+/// <summary>A row of <c>backup status</c>: a store at its primary, or one of its replicas.</summary>
+/// <param name="Name">The name of the store, or an indented <c>replica</c>.</param>
+/// <param name="At">Node id of the primary or the replica.</param>
+/// <param name="State">The state of the store, or whether the replica is connected and in sync.</param>
+/// <param name="Acks">Where a write is durable when it is acknowledged.</param>
+/// <param name="Sequence">Sequence number of the last record.</param>
+/// <param name="Behind">The replica's lag, in records and in time.</param>
+/// <param name="Scrubbed">Time since the last scrub ended.</param>
+/// <param name="Trouble">0 healthy, 1 degraded, 2 not served.</param>
 internal sealed record BackupRow(string Name, string At, string State, string Acks, string Sequence, string Behind, string Scrubbed, int Trouble)
 {
-    /// <summary>The lines of an origin.</summary>
     public static IEnumerable<BackupRow> Of(OriginView origin) => origin.Copies.Select(Of).Prepend(new BackupRow(
         PlainText.Of(origin.Origin),
         PlainText.Of(origin.Owner ?? HumanUnits.Unknown),
@@ -134,14 +127,14 @@ internal sealed record BackupRow(string Name, string At, string State, string Ac
         }));
 
     private static BackupRow Of(CopyView copy) => new(
-        "  copy",
+        "  replica",
         PlainText.Of(copy.Node),
         (copy.IsThere, copy.Counts) switch
         {
-            (true, true) => "counts",
-            (true, false) => "not counted",
-            (false, true) => "away, counts",
-            _ => "away",
+            (true, true) => "in sync",
+            (true, false) => "not in sync",
+            (false, true) => "offline, in sync",
+            _ => "offline",
         },
         "",
         "",

@@ -7,15 +7,12 @@ using Spectre.Console.Rendering;
 namespace ClusterActors.Node.Operator.Backups;
 
 /// <summary>
-/// Follows orders about business data until each is done or has failed: with bars in place on a terminal, elsewhere a line for each
-/// change. A manager that is away is asked on until it is back.
+/// Follows backup operations until each has completed or failed. Shows progress bars on a terminal, and otherwise a line per
+/// change. Retries while the manager is unreachable.
 /// </summary>
 internal sealed class BackupWatch(ManagerClient client, OperatorConsole console, bool json)
 {
-    /// <summary>Follows.</summary>
-    /// <param name="begun">The orders, their times counted from the clock's beginning.</param>
-    /// <param name="cancellation">Ctrl-C.</param>
-    /// <returns>One of <see cref="ExitCodes"/>: left when all are done.</returns>
+    /// <summary>Returns the exit code. The times in <paramref name="begun"/> come from <see cref="Now"/>.</summary>
     public async Task<int> RunAsync(IReadOnlyList<BackupProgress> begun, CancellationToken cancellation)
     {
         try
@@ -24,17 +21,17 @@ internal sealed class BackupWatch(ManagerClient client, OperatorConsole console,
                 ? await console.Out.Live(Text.Empty).StartAsync(live => LoopAsync(begun, (_, now, notice) => live.UpdateTarget(Frame(now, notice)), cancellation))
                 : await LoopAsync(begun, ShowChanges, cancellation);
             foreach (var order in ended.Where(order => !order.IsDone))
-                console.WriteError($"{order.Target.Node}  {order.Target.Title} has failed: {order.Failure!.TrimEnd('.')}.");
+                console.WriteError($"{order.Target.Node}  {order.Target.Title} failed: {order.Failure!.TrimEnd('.')}.");
             return ended.All(order => order.IsDone) ? ExitCodes.Left : ExitCodes.Failed;
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            console.WriteError("No longer following; what has begun goes on, and 'backup status' shows it.");
+            console.WriteError("Stopped waiting. Started operations continue; follow them with 'clusteractors backup status'.");
             return ExitCodes.Failed;
         }
     }
 
-    /// <summary>Time since the clock's beginning.</summary>
+    /// <summary>Returns the monotonic time.</summary>
     public static TimeSpan Now(OperatorConsole console) => console.Time.GetElapsedTime(0);
 
     private async Task<IReadOnlyList<BackupProgress>> LoopAsync(
@@ -52,7 +49,7 @@ internal sealed class BackupWatch(ManagerClient client, OperatorConsole console,
             }
             catch (FleetException failure)
             {
-                notice = $"{failure.Message} Trying on.";
+                notice = $"{failure.Message} Retrying.";
             }
 
             show(before, orders, notice);
@@ -90,34 +87,32 @@ internal sealed class BackupWatch(ManagerClient client, OperatorConsole console,
         order.Target.Node, $"{order.Target.Title}: {order.Words(isLive, console.Out.Profile.Capabilities.Unicode)}", width);
 }
 
-/// <summary>How far an order about business data is, as the views since then have shown it. Times are counted from any one moment.</summary>
-/// <param name="Target">The order.</param>
-/// <param name="SentAt">When it was sent.</param>
-/// <param name="BegunAt">When the worker's answer had come that it has begun.</param>
+/// <summary>The progress of a backup operation, derived from successive views.</summary>
+/// <remarks>
+/// The command was sent at <paramref name="SentAt"/>, and the worker confirmed its start at <paramref name="BegunAt"/>.
+/// </remarks>
 internal sealed record BackupProgress(BackupTarget Target, TimeSpan SentAt, TimeSpan BegunAt)
 {
-    /// <summary>How long a worker may tell nothing of an order that it has begun, until that counts as its end.</summary>
+    /// <summary>How long a started operation can be missing from the worker's reports before it counts as failed.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>What the worker last told of the data; <see langword="null"/> when nothing.</summary>
+    /// <summary>The worker's last report on the store, or null.</summary>
     public OriginView? Seen { get; private init; }
 
-    /// <summary>Whether it is done.</summary>
     public bool IsDone { get; private init; }
 
-    /// <summary>Why it will not be done, in words; <see langword="null"/> while it goes on.</summary>
+    /// <summary>Why the operation failed, or null.</summary>
     public string? Failure { get; private init; }
 
-    /// <summary>Whether there is nothing more to wait for.</summary>
     public bool HasEnded => IsDone || Failure is not null;
 
-    /// <summary>Why nothing can be told of it now; empty when something can.</summary>
+    /// <summary>Why the progress is unknown, or empty.</summary>
     private string Silence { get; init; } = "";
 
-    /// <summary>Since when the worker has told nothing that belongs to the order.</summary>
+    /// <summary>Since when the operation has been missing from the worker's reports.</summary>
     private TimeSpan? IdleSince { get; init; }
 
-    /// <summary>Takes a newer view.</summary>
+    /// <summary>Applies a newer view.</summary>
     public BackupProgress See(ViewReply view, TimeSpan now)
     {
         if (HasEnded)
@@ -137,26 +132,26 @@ internal sealed record BackupProgress(BackupTarget Target, TimeSpan SentAt, Time
         return next.IsDone || IsUnderWay(seen) ? next with { IdleSince = null } : next.Idle(now);
     }
 
-    /// <summary>How it is, in words that follow its name.</summary>
-    /// <param name="isLive">Whether they are shown in place: then with a bar and every entry, otherwise in steps that are worth a line.</param>
-    /// <param name="unicode">Whether the terminal shows block characters.</param>
+    /// <summary>
+    /// Formats the progress: exactly and with a bar if <paramref name="isLive"/> is set, otherwise in steps of 10 %.
+    /// </summary>
     public string Words(bool isLive, bool unicode) => this switch
     {
         { IsDone: true } => $"done, {Result}",
         { Failure: not null } => "failed",
         { Silence.Length: > 0 } => Silence,
-        { Seen: { State: OriginState.Waiting, Why: { } why } } => $"waits: {why}",
-        { Seen.ProgressDone: null } => "under way",
+        { Seen: { State: OriginState.Waiting, Why: { } why } } => $"waiting: {why}",
+        { Seen.ProgressDone: null } => "in progress",
         { Seen: { } seen } when isLive => BackupNotes.Progress(seen, unicode)!,
         { Seen: { ProgressDone: { } done, ProgressAll: > 0 and var all } } => $"{BackupNotes.Percent(done, all) / 10 * 10} %",
-        _ => "under way",
+        _ => "in progress",
     };
 
     private string Result => (Target.Order.What, Seen) switch
     {
         (BackupOrder.Scrub, { Repaired: > 0 and var copies }) => BackupNotes.Mended(copies),
-        (BackupOrder.Scrub, _) => "all copies are the same",
-        (_, { State: OriginState.Degraded }) => "the data is served, with fewer copies than are wanted",
+        (BackupOrder.Scrub, _) => "all replicas match",
+        (_, { State: OriginState.Degraded }) => "the data is served, with fewer replicas than configured",
         _ => "the data is served",
     };
 
@@ -176,19 +171,17 @@ internal sealed record BackupProgress(BackupTarget Target, TimeSpan SentAt, Time
         var since = IdleSince ?? now;
         return now - since < Patience
             ? this with { IdleSince = since }
-            : this with { Failure = Seen?.Why ?? (Seen is null ? "the worker tells nothing of this data" : $"it has ended, and the data is {Seen.State.ToWord()}") };
+            : this with { Failure = Seen?.Why ?? (Seen is null ? "the worker does not report this store" : $"the operation ended, and the store is {Seen.State.ToWord()}") };
     }
 }
 
-/// <summary>Sends orders about business data, one after the other, and follows those that have begun.</summary>
+/// <summary>Starts backup operations one after another, and follows those that started.</summary>
 internal sealed class BackupRun(ManagerClient client, OperatorConsole console, bool json)
 {
-    /// <summary>Sends and follows.</summary>
-    /// <param name="targets">The orders.</param>
-    /// <param name="wait">Whether to follow them to their end.</param>
-    /// <param name="cancellation">Ctrl-C.</param>
-    /// <returns>One of <see cref="ExitCodes"/>: left when all are done, or have begun where nobody waits.</returns>
-    /// <exception cref="FleetException">No manager takes orders.</exception>
+    /// <summary>
+    /// Returns the exit code: success if all operations completed or, without <paramref name="wait"/>, started.
+    /// </summary>
+    /// <exception cref="FleetException">No manager accepts commands.</exception>
     public async Task<int> RunAsync(IReadOnlyList<BackupTarget> targets, bool wait, CancellationToken cancellation)
     {
         var begun = new List<BackupProgress>();
@@ -211,7 +204,7 @@ internal sealed class BackupRun(ManagerClient client, OperatorConsole console, b
         }
         catch (CommandUncertainException failure)
         {
-            // The others are not held up by one worker that does not answer.
+            // One unresponsive worker must not block the others.
             console.WriteError(failure.Message);
             return ExitCodes.Failed;
         }

@@ -33,9 +33,9 @@ public class BackupOrderSpecs
         private static readonly OriginView Before = DataViews.Serving("w-1", 100, new CopyView("w-2", true, 0, 0, true)) with { ScrubbedMs = 60_000 };
 
         [Theory]
-        [InlineData(0, "all copies are the same")]
-        [InlineData(1, "found 1 damaged copy and mended it")]
-        [InlineData(2, "found 2 damaged copies and mended them")]
+        [InlineData(0, "all replicas match")]
+        [InlineData(1, "repaired 1 damaged replica")]
+        [InlineData(2, "repaired 2 damaged replicas")]
         public async Task It_goes_to_the_owner_and_is_followed_until_a_newer_one_has_ended(int mended, string result)
         {
             var (console, requests) = (new CapturedConsole(), new List<string>());
@@ -52,7 +52,7 @@ public class BackupOrderSpecs
             Assert.Equal(0, await RunAsync(console, manager, "scrub", "w-1"));
 
             Assert.Matches("^action=11&seq=[0-9a-f]{24}&what=scrub&origin=w-1&force=0&node=w-3&by=alice@ops-1$", requests[1]);
-            Assert.Equal(["w-3  scrub of w-1: begun  (2 ms)", "w-3  scrub of w-1: 40 %", "w-3  scrub of w-1: 90 %", $"w-3  scrub of w-1: done, {result}", ""], console.Lines);
+            Assert.Equal(["w-3  scrub of w-1: started  (2 ms)", "w-3  scrub of w-1: 40 %", "w-3  scrub of w-1: 90 %", $"w-3  scrub of w-1: done, {result}", ""], console.Lines);
             Assert.Empty(console.Errors);
         }
 
@@ -64,7 +64,7 @@ public class BackupOrderSpecs
 
             Assert.Equal(0, await RunAsync(console, manager, "scrub", "w-1"));
 
-            Assert.Equal("w-1  scrub: done, all copies are the same", console.Lines[1]);
+            Assert.Equal("w-1  scrub: done, all replicas match", console.Lines[1]);
         }
 
         [Fact]
@@ -80,7 +80,7 @@ public class BackupOrderSpecs
 
             Assert.Equal(1, await RunAsync(console, manager, "scrub", "--all"));
 
-            Assert.Equal(["w-3  scrub: begun  (2 ms)", "w-3  scrub: done, all copies are the same", ""], console.Lines);
+            Assert.Equal(["w-3  scrub: started  (2 ms)", "w-3  scrub: done, all replicas match", ""], console.Lines);
             Assert.StartsWith("w-1  refused (unknown-action): it has no copies", console.Errors, StringComparison.Ordinal);
         }
     }
@@ -106,12 +106,12 @@ public class BackupOrderSpecs
             Assert.Matches("^action=11&seq=[0-9a-f]{24}&what=restore&force=0&node=w-1&by=alice@ops-1$", requests[0]);
             Assert.Equal(
                 [
-                    "w-1  restore: begun  (2 ms)",
-                    "w-1  restore: waits: w-2 lets nobody in for 2 s",
+                    "w-1  restore: started  (2 ms)",
+                    "w-1  restore: waiting: w-2 lets nobody in for 2 s",
                     "w-1  restore: 10 %",
-                    "w-1  restore: under way",
+                    "w-1  restore: in progress",
                     "w-1  restore: the worker is late",
-                    "w-1  restore: done, the data is served, with fewer copies than are wanted",
+                    "w-1  restore: done, the data is served, with fewer replicas than configured",
                     "",
                 ],
                 console.Lines);
@@ -127,7 +127,7 @@ public class BackupOrderSpecs
             Assert.Equal(1, await RunAsync(console, manager, "adopt", "w-2", "--by", "w-1"));
 
             Assert.Matches("^action=11&seq=[0-9a-f]{24}&what=adopt&origin=w-2&force=0&node=w-1&by=alice@ops-1$", requests[0]);
-            Assert.Equal("w-1  adoption of w-2 has failed: the worker tells nothing of this data.\n", console.Errors);
+            Assert.Equal("w-1  adoption of w-2 failed: the worker does not report this store.\n", console.Errors);
         }
 
         [Fact]
@@ -158,7 +158,7 @@ public class BackupOrderSpecs
 
             Assert.Equal(0, await RunAsync(console, manager, "restore", "w-1", "--no-wait"));
 
-            Assert.Equal("w-1  restore: begun  (2 ms)\n", console.Output);
+            Assert.Equal("w-1  restore: started  (2 ms)\n", console.Output);
         }
 
         [Fact]
@@ -177,14 +177,14 @@ public class BackupOrderSpecs
 
             Assert.Equal(1, await console.RunAsync(stop.Token, "backup", "restore", "w-1", "--manager", manager.Address.ToString()));
 
-            Assert.Equal("No longer following; what has begun goes on, and 'backup status' shows it.\n", console.Errors);
+            Assert.Equal("Stopped waiting. Started operations continue; follow them with 'clusteractors backup status'.\n", console.Errors);
         }
     }
 
     public class By_force
     {
         private const string Warning =
-            "w-1 will serve what can be found of the data of w-2: writes that were acknowledged are lost for good if only a disk has them that cannot be reached now.\n";
+            "w-1 will serve the store of w-2 with the data that is reachable now. Acknowledged writes that exist only on unreachable disks will be lost permanently.\n";
 
         [Theory]
         [InlineData("yes\n", "")]
@@ -198,12 +198,12 @@ public class BackupOrderSpecs
             Assert.Equal(0, await RunAsync(console, manager, ["adopt", "w-2", "--by", "w-1", "--no-wait", "--force", .. options]));
 
             Assert.Contains("&what=adopt&origin=w-2&force=1&", Assert.Single(requests), StringComparison.Ordinal);
-            Assert.Equal(typed is null ? "" : Warning + "Type yes to go on:\n", console.Errors);
+            Assert.Equal(typed is null ? "" : Warning + "Type yes to continue:\n", console.Errors);
         }
 
         [Theory]
-        [InlineData("y\n", "Type yes to go on:\nNothing was done.\n")]
-        [InlineData(null, "Nothing was done: there is no terminal to ask at; give --yes if that may be.\n")]
+        [InlineData("y\n", "Type yes to continue:\nCancelled. Nothing was changed.\n")]
+        [InlineData(null, "Cancelled: there is no terminal for the confirmation; use --yes to accept the loss.\n")]
         public async Task Otherwise_nobody_is_asked(string? typed, string end)
         {
             var console = new CapturedConsole { Typed = typed };

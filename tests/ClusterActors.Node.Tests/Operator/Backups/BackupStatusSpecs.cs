@@ -24,11 +24,11 @@ public class BackupStatusSpecs
         Assert.Equal(
             [
                 "manager m-1  2 origins: 2 serving",
-                "origin    at        state    acks  sequence       behind  scrubbed",
-                "worker-1  worker-1  serving  one    104,312                2 h ago",
-                "  copy    worker-2  counts                             -",
-                "worker-2  worker-2  serving  one      9,120                      -",
-                "  copy    worker-1  counts                   12 in 0.3 s",
+                "origin     at        state    acks  sequence       behind  scrubbed",
+                "worker-1   worker-1  serving  one    104,312                2 h ago",
+                "  replica  worker-2  in sync                            -",
+                "worker-2   worker-2  serving  one      9,120                      -",
+                "  replica  worker-1  in sync                  12 in 0.3 s",
                 "",
             ],
             console.Lines);
@@ -43,26 +43,26 @@ public class BackupStatusSpecs
         Assert.Equal(
             [
                 "manager m-1  6 origins: 2 serving, 1 degraded, 1 restoring, 2 waiting",
-                "origin    at        state         acks  sequence          behind  scrubbed",
-                "worker-1  worker-1  serving       one    104,312                   2 h ago",
-                "  copy    worker-2  counts                                     -",
-                "worker-2  worker-2  degraded      one      9,120                         -",
-                "  copy    worker-1  counts                                     -",
-                "  copy    worker-3  not counted                   9,000 in 3.0 s",
-                "  copy    worker-4  away, counts                    120 in 3 min",
-                "worker-3  worker-3  restoring     -            -                         -",
-                "worker-4  worker-4  waiting       -            -                         -",
-                "worker-5  worker-5  waiting       -            3                         -",
-                "worker-6  worker-1  serving       one         77                         -",
-                "  copy    worker-2  counts                                     -",
+                "origin     at        state             acks  sequence          behind  scrubbed",
+                "worker-1   worker-1  serving           one    104,312                   2 h ago",
+                "  replica  worker-2  in sync                                        -",
+                "worker-2   worker-2  degraded          one      9,120                         -",
+                "  replica  worker-1  in sync                                        -",
+                "  replica  worker-3  not in sync                       9,000 in 3.0 s",
+                "  replica  worker-4  offline, in sync                    120 in 3 min",
+                "worker-3   worker-3  restoring         -            -                         -",
+                "worker-4   worker-4  waiting           -            -                         -",
+                "worker-5   worker-5  waiting           -            3                         -",
+                "worker-6   worker-1  serving           one         77                         -",
+                "  replica  worker-2  in sync                                        -",
                 "",
-                "worker-1: the last scrub found 1 damaged copy and mended it",
+                "worker-1: the last scrub repaired 1 damaged replica",
                 "worker-2: worker-4 has been away for 3 min",
                 "worker-2: █░░░░░░░  1 %  120 of 9,120 entries",
                 "worker-3: ███░░░░░  40 %  41,200 of 103,000 entries",
                 "worker-4: the disk of this server is full",
                 "worker-5: worker-5 cannot be reached, and nobody else serves this data; 'backup adopt worker-5 --by NODE' has another worker take it over",
-                "worker-6: worker-1 owns it now; 'backup restore worker-6' gives it back",
+                "worker-6: worker-1 is its primary now; 'backup restore worker-6' moves it back",
                 "",
             ],
             console.Lines);
@@ -86,7 +86,7 @@ public class BackupStatusSpecs
         var (code, console) = await RunAsync(DataViews.Good, 80, "worker-9");
 
         Assert.Equal((1, ""), (code, console.Output));
-        Assert.Equal("No data began at worker-9, and it has none of another worker's, as far as manager m-1 knows.\n", console.Errors);
+        Assert.Equal("Manager m-1 knows of no store or replica on worker-9.\n", console.Errors);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public class BackupStatusSpecs
     {
         var (code, console) = await RunAsync(DataViews.Of(DataViews.Server("worker-1")), 80);
 
-        Assert.Equal((0, "manager m-1  no worker keeps data"), (code, console.Lines[0]));
+        Assert.Equal((0, "manager m-1  no worker has a store"), (code, console.Lines[0]));
     }
 
     [Fact]

@@ -9,14 +9,14 @@ using ClusterActors.Store.Log;
 
 namespace ClusterActors.Node.Operator.Backups.Files;
 
-/// <summary>Reads a file of entries (<see cref="EntryFileHeader"/>), and verifies every byte of it on the way.</summary>
+/// <summary>Reads an export file (<see cref="EntryFileHeader"/>) and verifies every byte.</summary>
 internal sealed class EntryFileReader : IAsyncDisposable
 {
-    private const string Cut = "the file ends here, and is not complete; export it again";
+    private const string Cut = "the file is truncated; export it again";
 
-    // What is told of the file as a whole, by how it begins.
-    private const string CopiedAsText = "the line ends of the file were changed, as a copy in text mode does; copy it again as a binary file";
-    private const string SavedAsText = "an editor has saved the file as text, which destroys the entries; copy it again from where it was exported";
+    // Diagnoses for the whole file, based on its first bytes.
+    private const string CopiedAsText = "the line endings were changed, probably by a transfer in text mode; copy it again as a binary file";
+    private const string SavedAsText = "an editor has saved the file as text, which corrupts the entries; use the original export";
     private const string Compressed = "the file is compressed; unpack it first";
 
     private readonly string _path;
@@ -32,10 +32,9 @@ internal sealed class EntryFileReader : IAsyncDisposable
         _file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
     }
 
-    /// <summary>What the file is.</summary>
     public EntryFileHeader Header { get; private set; } = null!;
 
-    /// <summary>Entries so far.</summary>
+    /// <summary>The number of entries read so far.</summary>
     public long Count { get; private set; }
 
     private ReadOnlySpan<byte> Unread => _buffer.AsSpan(_start, _end - _start);
@@ -43,9 +42,9 @@ internal sealed class EntryFileReader : IAsyncDisposable
     private long Offset => _file.Position - Unread.Length;
 
     /// <summary>Opens a file.</summary>
-    /// <exception cref="EntryFileException">It is none of entries.</exception>
-    /// <exception cref="IOException">It cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be read.</exception>
+    /// <exception cref="EntryFileException">The file is not an export file.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static async Task<EntryFileReader> OpenAsync(string path, CancellationToken cancellation)
     {
         var reader = new EntryFileReader(path);
@@ -63,9 +62,9 @@ internal sealed class EntryFileReader : IAsyncDisposable
     }
 
     /// <summary>Reads the next entry.</summary>
-    /// <returns><see langword="null"/> behind the last one, once the whole file has proved to be as it was written.</returns>
-    /// <exception cref="EntryFileException">It is not as it was written.</exception>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <returns>Null after the last entry, once the checksum is verified.</returns>
+    /// <exception cref="EntryFileException">The file is corrupt.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
     public async ValueTask<FileEntry?> ReadAsync(CancellationToken cancellation)
     {
         while (true)
@@ -106,7 +105,7 @@ internal sealed class EntryFileReader : IAsyncDisposable
     /// <returns><see langword="null"/> when more of the file is needed.</returns>
     private FileEntry? TakeEntry()
     {
-        // So short it may be the end, and a record is never so short.
+        // These bytes may start the end marker. A record is always longer.
         if (Unread.Length < EntryFileHeader.End.Length)
             return null;
         var rest = Unread;
@@ -114,9 +113,9 @@ internal sealed class EntryFileReader : IAsyncDisposable
         if (status == RecordStatus.NeedMore)
             return null;
         if (status == RecordStatus.Violation)
-            throw Wrong($"this is no entry as it was written: {reason}; copy the file again as a binary one, or export it again");
+            throw Wrong($"corrupt entry: {reason}; copy the file again in binary mode, or export it again");
         if (record.Operation != RecordOperation.Put || !Utf8.IsValid(record.Key))
-            throw Wrong("there is a record that is no entry of a client; a file holds put records only, with keys of UTF-8");
+            throw Wrong("unexpected record; an export file contains only put records with UTF-8 keys");
         var entry = new FileEntry(Encoding.UTF8.GetString(record.Key), record.Value.ToArray(), record.Expiry);
         Skip(record.Length);
         Count++;
@@ -135,7 +134,7 @@ internal sealed class EntryFileReader : IAsyncDisposable
             return;
         throw Wrong(Unread.Length < seal.Length && seal.AsSpan().StartsWith(Unread)
             ? Cut
-            : $"the last line must be '{Encoding.ASCII.GetString(seal).TrimEnd()}' by what stands before it; the file was changed, copy it again as a binary one, or export it again");
+            : $"the last line must be '{Encoding.ASCII.GetString(seal).TrimEnd()}' to match the contents; the file was changed, so copy it again in binary mode, or export it again");
     }
 
     private void Skip(int count)
@@ -157,34 +156,31 @@ internal sealed class EntryFileReader : IAsyncDisposable
     private EntryFileException Wrong(string reason) => new(_path, Offset, reason);
 }
 
-/// <summary>A file of entries is not what it must be.</summary>
-/// <param name="path">The file.</param>
-/// <param name="offset">Where, in bytes from its beginning.</param>
-/// <param name="reason">What is wrong there, and what would be right, without a full stop at its end.</param>
+/// <summary>An export file is invalid at a byte offset. <paramref name="reason"/> has no final period.</summary>
 internal sealed class EntryFileException(string path, long offset, string reason)
     : Exception(string.Create(CultureInfo.InvariantCulture, $"{path}, byte {offset}: {reason}."));
 
 /// <summary>
-/// What a file of entries is, in its first line. The whole file, which <c>backup export</c> writes and <c>backup import</c> reads:
+/// The first line of an export file. <c>backup export</c> writes this format, and <c>backup import</c> reads it:
 /// <code>
 /// clusteractors-entries=1&amp;origin=worker-1&amp;point=3.1.17&amp;date=2026-01-02T12:00:00Z   LF; values as in PROTOCOL.md section 3
 /// a put record for each entry, as in the log (Store/Log/RecordLayout), in the order of the keys
-/// 00 00 00 00                                                                  LF; no record begins so
-/// count=1204&amp;sha256=[64 hex digits]                                            LF; SHA-256 of everything in front of this line
+/// 00 00 00 00                                                                  LF; no record starts with these bytes
+/// count=1204&amp;sha256=[64 hex digits]                                            LF; SHA-256 of everything before this line
 /// </code>
 /// </summary>
-/// <param name="Origin">Node id of the worker at which the data began.</param>
-/// <param name="Point">The last record that the entries hold.</param>
-/// <param name="Date">When they were like that.</param>
+/// <param name="Origin">The name of the store.</param>
+/// <param name="Point">The last log record that the export includes.</param>
+/// <param name="Date">The time of the snapshot.</param>
 internal sealed record EntryFileHeader(string Origin, EntryVersion Point, DateTimeOffset Date)
 {
-    /// <summary>Most bytes of the line, its end included.</summary>
+    /// <summary>The maximum length of the line, including its line feed.</summary>
     public const int MaxBytes = 1024;
 
     private const string DateForm = "yyyy-MM-dd'T'HH:mm:ss'Z'";
-    private const string Form = "a file of entries begins with a line like clusteractors-entries=1&origin=worker-1&point=3.1.17&date=2026-01-02T12:00:00Z";
+    private const string Form = "an export file begins with a line like clusteractors-entries=1&origin=worker-1&point=3.1.17&date=2026-01-02T12:00:00Z";
 
-    /// <summary>What stands behind the last record.</summary>
+    /// <summary>The marker after the last record.</summary>
     public static ReadOnlySpan<byte> End => "\0\0\0\0\n"u8;
 
     private static ReadOnlySpan<byte> Magic => "clusteractors-entries"u8;
@@ -193,7 +189,6 @@ internal sealed record EntryFileHeader(string Origin, EntryVersion Point, DateTi
     public static string Seal(long count, ReadOnlySpan<byte> sha256) =>
         string.Create(CultureInfo.InvariantCulture, $"count={count}&sha256={Convert.ToHexStringLower(sha256)}\n");
 
-    /// <summary>Writes the line.</summary>
     public void Write(IBufferWriter<byte> writer)
     {
         var line = new ParameterWriter(writer);
@@ -204,9 +199,7 @@ internal sealed record EntryFileHeader(string Origin, EntryVersion Point, DateTi
         writer.Write("\n"u8);
     }
 
-    /// <summary>Reads the line.</summary>
-    /// <param name="line">Without its end.</param>
-    /// <param name="reason">What is wrong with it, and what would be right.</param>
+    /// <summary>Parses the line without its line feed. Returns null and a reason if it is invalid.</summary>
     public static EntryFileHeader? Read(ReadOnlySpan<byte> line, out string? reason)
     {
         var given = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -217,7 +210,7 @@ internal sealed record EntryFileHeader(string Origin, EntryVersion Point, DateTi
         if (reader.Error is not null || !given.TryGetValue(Encoding.ASCII.GetString(Magic), out var version))
             reason = Form;
         else if (version != "1")
-            reason = $"the file has form {version}, and this program reads form 1; take a newer one";
+            reason = $"the file has format {version}, but this program reads only format 1; use a newer version";
         else if (!CommandRequest.IsName(given.GetValueOrDefault("origin"))
             || !EntryVersion.TryParse(Encoding.UTF8.GetBytes(given.GetValueOrDefault("point", "")), out var point)
             || !DateTimeOffset.TryParseExact(given.GetValueOrDefault("date"), DateForm, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var date))
@@ -228,8 +221,5 @@ internal sealed record EntryFileHeader(string Origin, EntryVersion Point, DateTi
     }
 }
 
-/// <summary>An entry of a file.</summary>
-/// <param name="Key">Its key.</param>
-/// <param name="Value">Its value.</param>
-/// <param name="Expiry">When it ends, in milliseconds since 1970 (UTC); 0 when it does not.</param>
+/// <summary>An entry of an export file. <paramref name="Expiry"/> is in Unix milliseconds, or 0 for no expiry.</summary>
 internal sealed record FileEntry(string Key, ReadOnlyMemory<byte> Value, long Expiry);

@@ -7,8 +7,8 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Node.Operator.Backups.Files;
 
 /// <summary>
-/// Writes a file of entries (<see cref="EntryFileHeader"/>) under a temporary name, which it loses when it is complete and on the disk. One that is
-/// not completed is deleted.
+/// Writes an export file (<see cref="EntryFileHeader"/>) under a temporary name, and renames it once it is complete and flushed.
+/// An incomplete file is deleted.
 /// </summary>
 internal sealed class EntryFileWriter : IAsyncDisposable
 {
@@ -22,18 +22,15 @@ internal sealed class EntryFileWriter : IAsyncDisposable
         _file = file;
     }
 
-    /// <summary>Entries so far.</summary>
+    /// <summary>The number of entries written so far.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Key of the last one; empty before the first.</summary>
+    /// <summary>The key of the last entry. Empty before the first.</summary>
     public ReadOnlyMemory<byte> LastKey { get; private set; }
 
-    /// <summary>Begins a file.</summary>
-    /// <param name="path">Its name; there must be none of that name.</param>
-    /// <param name="header">What it will hold.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <exception cref="IOException">The disk refused, or it is there.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be made.</exception>
+    /// <summary>Creates the file and writes its header.</summary>
+    /// <exception cref="IOException">The file already exists or cannot be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static async Task<EntryFileWriter> CreateAsync(string path, EntryFileHeader header, CancellationToken cancellation)
     {
         CheckFree(path);
@@ -44,26 +41,23 @@ internal sealed class EntryFileWriter : IAsyncDisposable
         return writer;
     }
 
-    /// <summary>Throws when there is a file of that name.</summary>
-    /// <exception cref="IOException">There is one.</exception>
+    /// <summary>Throws an <see cref="IOException"/> if the path exists.</summary>
     public static void CheckFree(string path)
     {
         if (Path.Exists(path))
-            throw new IOException($"{path} is there already; name another file, or delete it");
+            throw new IOException($"{path} already exists; choose another name or delete the file");
     }
 
-    /// <summary>Adds entries.</summary>
-    /// <param name="records">Put records.</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <exception cref="EntryFileException">They are none.</exception>
-    /// <exception cref="IOException">The disk refused.</exception>
+    /// <summary>Appends put records.</summary>
+    /// <exception cref="EntryFileException">A record is invalid or is not a put.</exception>
+    /// <exception cref="IOException">The write failed.</exception>
     public Task AddAsync(ReadOnlyMemory<byte> records, CancellationToken cancellation)
     {
         var rest = records.Span;
         while (!rest.IsEmpty)
         {
             if (RecordReader.TryRead(ref rest, out var record, out var reason) != RecordStatus.Done || record.Operation != RecordOperation.Put)
-                throw new EntryFileException(_path, _file.Position + records.Length - rest.Length, $"the worker sent what is no entry: {reason ?? "its end is missing"}");
+                throw new EntryFileException(_path, _file.Position + records.Length - rest.Length, $"the worker sent an invalid entry: {reason ?? "it is truncated"}");
             Count++;
             if (rest.IsEmpty)
                 LastKey = record.Key.ToArray();
@@ -72,8 +66,8 @@ internal sealed class EntryFileWriter : IAsyncDisposable
         return WriteAsync(records, cancellation);
     }
 
-    /// <summary>Ends the file, brings it to the disk, and gives it its name.</summary>
-    /// <exception cref="IOException">The disk refused, or there is a file of that name by now.</exception>
+    /// <summary>Writes the trailer, flushes the file to disk and renames it.</summary>
+    /// <exception cref="IOException">The write failed, or the final name is now in use.</exception>
     public async Task CompleteAsync(CancellationToken cancellation)
     {
         await WriteAsync(EntryFileHeader.End.ToArray(), cancellation);

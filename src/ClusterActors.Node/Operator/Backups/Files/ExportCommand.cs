@@ -7,22 +7,21 @@ using Spectre.Console;
 
 namespace ClusterActors.Node.Operator.Backups.Files;
 
-/// <summary><c>backup export FILE --origin NODE</c>: all entries of a body of data, as they are at one moment.</summary>
+/// <summary><c>backup export FILE --origin NODE</c>: writes a snapshot of a store to a file.</summary>
 internal static class ExportCommand
 {
-    /// <summary>The command.</summary>
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
-        var file = new Argument<string>("FILE") { Description = "The file to write; there must be none of that name." };
+        var file = new Argument<string>("FILE") { Description = "The file to write. It must not exist." };
         var origin = new Option<string?>("--origin")
         {
-            Description = "Node id of the worker where the data began, as in backup status.",
+            Description = "Name of the store: the node id of its original worker, as shown by 'backup status'.",
             HelpName = "NODE",
             Required = true,
             CustomParser = result => CommandTarget.Parse(result, "--origin"),
         };
-        var command = new Command("export", "Write all entries of data to a file, as they are at one moment. It is served on.") { file, origin };
+        var command = new Command("export", "Write a consistent snapshot of a store to a file. The store stays online.") { file, origin };
         options.AddTo(command);
         command.SetAction((parsed, cancellation) => FileWork.RunAsync(console, async () =>
         {
@@ -46,11 +45,11 @@ internal static class ExportCommand
         return command;
     }
 
-    /// <summary>The worker that has the data, when it can be asked; otherwise why there is none.</summary>
+    /// <summary>Returns the store's primary if it is reachable, otherwise an error.</summary>
     private static (ServerView? Owner, string? Mistake) OwnerOf(ViewReply view, string name)
     {
         if (FleetData.Of(view).FirstOrDefault(data => data.Origin == name) is not { } data)
-            return (null, $"No worker that manager {view.Manager} knows has data of {name}; see backup status.");
+            return (null, $"Manager {view.Manager} knows of no store named {name}. See 'clusteractors backup status'.");
         var owner = view.Nodes.FirstOrDefault(server => server.Node == data.Owner);
         return owner is { ClustersPort: > 0, State: not (ServerState.Unreachable or ServerState.Gone) }
             ? (owner, null)
@@ -73,28 +72,25 @@ internal static class ExportCommand
     }
 }
 
-/// <summary>Entries that went from data of the fleet to a file, or back.</summary>
-/// <param name="File">The file.</param>
-/// <param name="Origin">Node id of the worker at which the data began.</param>
-/// <param name="Node">The worker that serves it.</param>
-/// <param name="Count">How many entries went.</param>
+/// <summary>
+/// The result of an export or import. <paramref name="Node"/> is the primary of the store <paramref name="Origin"/>.
+/// </summary>
 internal sealed record FileTransfer(string File, string Origin, string Node, long Count)
 {
-    /// <summary>Of an export: the last record that the entries hold.</summary>
+    /// <summary>The last log record that an export includes.</summary>
     public EntryVersion? Point { get; init; }
 
-    /// <summary>Of an import: entries of the file whose time was over.</summary>
+    /// <summary>The entries that an import skipped because they had expired.</summary>
     public long? Expired { get; init; }
 
-    /// <summary>Of an import: entries that were left as they are in the fleet.</summary>
+    /// <summary>The entries that an import skipped because their keys existed.</summary>
     public long? Present { get; init; }
 }
 
-/// <summary>Work with a file that may end because of the file.</summary>
+/// <summary>Handles the file errors of export and import.</summary>
 internal static class FileWork
 {
-    /// <summary>Does it, and prints what is wrong with the file, if anything is.</summary>
-    /// <returns>One of <see cref="ExitCodes"/>.</returns>
+    /// <summary>Runs the work, prints any file error, and returns the exit code.</summary>
     public static async Task<int> RunAsync(OperatorConsole console, Func<Task<int>> work)
     {
         try
@@ -109,7 +105,7 @@ internal static class FileWork
     }
 }
 
-/// <summary>Shows how far entries are on their way: in place on a terminal, elsewhere a line for each tenth where it is known how many there are.</summary>
+/// <summary>Shows the progress of a transfer: in place on a terminal, otherwise a line per 10 % if the total is known.</summary>
 internal sealed class TransferProgress
 {
     private readonly Action<string> _show;
@@ -126,11 +122,7 @@ internal sealed class TransferProgress
         _show = show;
     }
 
-    /// <summary>Does some work, and shows how far it is.</summary>
-    /// <param name="console">Where to.</param>
-    /// <param name="json">Nothing is shown then.</param>
-    /// <param name="title">What is done.</param>
-    /// <param name="work">The work.</param>
+    /// <summary>Runs the work and shows its progress, unless the output is JSON.</summary>
     public static Task<T> FollowAsync<T>(OperatorConsole console, bool json, string title, Func<TransferProgress, Task<T>> work)
     {
         var terminal = console.Out.Profile.Capabilities;
@@ -140,9 +132,6 @@ internal sealed class TransferProgress
             live => work(new TransferProgress(title, isLive: true, terminal.Unicode, line => live.UpdateTarget(PlainText.Show(line)))));
     }
 
-    /// <summary>So much is done.</summary>
-    /// <param name="done">Entries.</param>
-    /// <param name="all">How many there are, where that is known.</param>
     public void Show(long done, long? all = null)
     {
         var words = (_isLive, all) switch

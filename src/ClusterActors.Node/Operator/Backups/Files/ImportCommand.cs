@@ -6,28 +6,29 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator.Backups.Files;
 
-/// <summary><c>backup import FILE [--origin NODE] [--missing-only]</c>: the entries of a file into data of the fleet.</summary>
+/// <summary>
+/// <c>backup import FILE [--origin NODE] [--missing-only]</c>: writes the entries of an export file to a store.
+/// </summary>
 internal static class ImportCommand
 {
-    /// <summary>The command.</summary>
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
-        var file = new Argument<string>("FILE") { Description = "A file that backup export has written." };
+        var file = new Argument<string>("FILE") { Description = "A file written by 'backup export'." };
         var origin = new Option<string?>("--origin")
         {
-            Description = "Node id of the worker whose data is to have the entries; when not given the one that they were exported from.",
+            Description = "Name of the store to import into. Default: the store that the file was exported from.",
             HelpName = "NODE",
             CustomParser = result => CommandTarget.Parse(result, "--origin"),
         };
-        var missing = new Option<bool>("--missing-only") { Description = "Leave entries as they are whose key is there." };
-        var command = new Command("import", "Put the entries of a file into data of the fleet. Done again it does no harm.") { file, origin, missing };
+        var missing = new Option<bool>("--missing-only") { Description = "Skip keys that already exist." };
+        var command = new Command("import", "Import the entries of an export file into a store. It is safe to repeat.") { file, origin, missing };
         options.AddTo(command);
         command.SetAction((parsed, cancellation) => FileWork.RunAsync(console, async () =>
         {
             var (path, json) = (parsed.GetRequiredValue(file), parsed.GetValue(options.Json));
 
-            // All of it is looked at before anything is written.
+            // Verify the whole file before writing anything.
             var (header, count) = await VerifyAsync(path, cancellation);
             var name = parsed.GetValue(origin) ?? header.Origin;
             await using var managers = options.Client(parsed, console);
@@ -39,7 +40,7 @@ internal static class ImportCommand
             catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.NoCapacity && parsed.GetValue(origin) is null)
             {
                 console.WriteError(refusal.Message);
-                console.WriteError($"The entries are those of {name}; --origin NODE puts them into the data of another worker.");
+                console.WriteError($"The file was exported from {name}. Use --origin NODE to import it into another store.");
                 return ExitCodes.Failed;
             }
 
@@ -56,7 +57,7 @@ internal static class ImportCommand
             catch (FleetException failure)
             {
                 console.WriteError(failure.Message);
-                console.WriteError($"{HumanUnits.Count(import.Done)} of {CommandLines.Entries(count)} are done; the same import begins anew, and does no harm to those.");
+                console.WriteError($"{HumanUnits.Count(import.Done)} of {CommandLines.Entries(count)} are done. You can safely run the import again; it starts from the beginning.");
                 return ExitCodes.Failed;
             }
 
@@ -79,16 +80,13 @@ internal static class ImportCommand
 
     private static string Line(FileTransfer done) => CommandLines.Line(
         done.Node,
-        $"import into the data of {done.Origin}: done, {CommandLines.Entries(done.Count)} put"
-        + (done.Present > 0 ? $", {HumanUnits.Count(done.Present)} left as they were" : "")
-        + (done.Expired > 0 ? $", {HumanUnits.Count(done.Expired)} left out whose time is over" : ""),
+        $"import into the data of {done.Origin}: done, {CommandLines.Entries(done.Count)} written"
+        + (done.Present > 0 ? $", {HumanUnits.Count(done.Present)} already present" : "")
+        + (done.Expired > 0 ? $", {HumanUnits.Count(done.Expired)} skipped as expired" : ""),
         0);
 }
 
-/// <summary>Puts the entries of a file into data of the fleet, many at a time, each with what is left of its life.</summary>
-/// <param name="data">The data.</param>
-/// <param name="isMissingOnly">Whether entries are left as they are whose key is there.</param>
-/// <param name="time">Clock of expiry.</param>
+/// <summary>Writes the entries of a file to a store in a pipeline, each with its remaining time to live.</summary>
 internal sealed class EntryImport(DataClient data, bool isMissingOnly, TimeProvider time)
 {
     private const int MostUnderWay = 500;
@@ -97,25 +95,21 @@ internal sealed class EntryImport(DataClient data, bool isMissingOnly, TimeProvi
     private readonly Queue<(Task<bool> Put, int Bytes)> _underWay = new();
     private int _bytes;
 
-    /// <summary>Entries that were put.</summary>
+    /// <summary>Entries written.</summary>
     public long Put { get; private set; }
 
-    /// <summary>Entries that were there and are left as they were.</summary>
+    /// <summary>Entries skipped because their keys existed.</summary>
     public long Present { get; private set; }
 
-    /// <summary>Entries whose time is over.</summary>
+    /// <summary>Entries skipped because they had expired.</summary>
     public long Expired { get; private set; }
 
-    /// <summary>Entries that are dealt with.</summary>
     public long Done => Put + Present + Expired;
 
-    /// <summary>Puts them.</summary>
-    /// <param name="file">Where the entries are.</param>
-    /// <param name="moved">Called when <see cref="Done"/> has grown.</param>
-    /// <param name="cancellation">Ends the wait; what is under way may still be put.</param>
-    /// <returns><see cref="Done"/>.</returns>
-    /// <exception cref="FleetException">The worker did not take one: those after it may be put or not.</exception>
-    /// <exception cref="EntryFileException">The file is not as it was written.</exception>
+    /// <summary>Imports the file and returns <see cref="Done"/>. Calls <paramref name="moved"/> on progress.</summary>
+    /// <remarks>After a cancellation or an error, the writes in flight may still be applied.</remarks>
+    /// <exception cref="FleetException">A write failed.</exception>
+    /// <exception cref="EntryFileException">The file is corrupt.</exception>
     public async Task<long> RunAsync(EntryFileReader file, Action moved, CancellationToken cancellation)
     {
         while (await file.ReadAsync(cancellation) is { } entry)
@@ -149,7 +143,7 @@ internal sealed class EntryImport(DataClient data, bool isMissingOnly, TimeProvi
         moved();
     }
 
-    /// <returns>False when it is there and is to be left.</returns>
+    /// <returns>False if the key exists and was skipped.</returns>
     private async Task<bool> PutAsync(FileEntry entry, TimeSpan? lifetime, CancellationToken cancellation)
     {
         try
@@ -163,6 +157,6 @@ internal sealed class EntryImport(DataClient data, bool isMissingOnly, TimeProvi
         }
     }
 
-    // Up, since a life has a second at least.
+    // Round up, because the minimum lifetime is one second.
     private static TimeSpan WholeSeconds(long milliseconds) => TimeSpan.FromSeconds(Math.Min(((milliseconds - 1) / 1000) + 1, DataLimits.MaxExpirySeconds));
 }

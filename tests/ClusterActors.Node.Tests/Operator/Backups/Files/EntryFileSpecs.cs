@@ -101,13 +101,13 @@ public sealed class EntryFileSpecs : IDisposable
     }
 
     [Theory]
-    [InlineData("", "byte 0: a file of entries begins with a line like clusteractors-entries=1&origin=")]
-    [InlineData("a,b\n", "byte 0: a file of entries begins with a line like")]
+    [InlineData("", "byte 0: an export file begins with a line like clusteractors-entries=1&origin=")]
+    [InlineData("a,b\n", "byte 0: an export file begins with a line like")]
     [InlineData("PK\u0003\u0004\n", "byte 0: the file is compressed; unpack it first.")]
-    [InlineData("\uFEFFclusteractors-entries=1&origin=w&point=1.1.1&date=2026-01-02T12:00:00Z\n", "byte 0: an editor has saved the file as text, which destroys the entries;")]
-    [InlineData("clusteractors-entries=1&origin=w&point=1.1.1&date=2026-01-02T12:00:00Z\r\n", "byte 0: the line ends of the file were changed, as a copy in text mode does; copy it again as a binary file.")]
-    [InlineData("clusteractors-entries=2&x=y\n", "byte 0: the file has form 2, and this program reads form 1; take a newer one.")]
-    [InlineData("clusteractors-entries=1&origin=w&point=1.1.1&date=2026-01-02T12:00:00Z\n", "byte 71: the file ends here, and is not complete; export it again.")]
+    [InlineData("\uFEFFclusteractors-entries=1&origin=w&point=1.1.1&date=2026-01-02T12:00:00Z\n", "byte 0: an editor has saved the file as text, which corrupts the entries;")]
+    [InlineData("clusteractors-entries=1&origin=w&point=1.1.1&date=2026-01-02T12:00:00Z\r\n", "byte 0: the line endings were changed, probably by a transfer in text mode; copy it again as a binary file.")]
+    [InlineData("clusteractors-entries=2&x=y\n", "byte 0: the file has format 2, but this program reads only format 1; use a newer version.")]
+    [InlineData("clusteractors-entries=1&origin=w&point=1.1.1&date=2026-01-02T12:00:00Z\n", "byte 71: the file is truncated; export it again.")]
     public async Task What_is_wrong_with_a_file_is_told_with_its_place(string content, string sentence)
     {
         await File.WriteAllTextAsync(FilePath, content);
@@ -128,7 +128,7 @@ public sealed class EntryFileSpecs : IDisposable
         await File.WriteAllTextAsync(FilePath, "mine");
         var console = new CapturedConsole();
         Assert.Equal(1, await console.RunAsync("backup", "export", FilePath, "--origin", "w-1", "--manager", "127.0.0.1:1"));
-        Assert.Equal($"{FilePath} is there already; name another file, or delete it.\n", console.Errors);
+        Assert.Equal($"{FilePath} already exists; choose another name or delete the file.\n", console.Errors);
         Assert.Equal("mine", await File.ReadAllTextAsync(FilePath));
     }
 
