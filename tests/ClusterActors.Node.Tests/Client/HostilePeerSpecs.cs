@@ -17,7 +17,7 @@ public class HostilePeerSpecs
             "did not accept the handshake: refused by the peer: go away")]
         [InlineData("HTTP/1.1 400 Bad Request\r\n\r\n",
             "did not accept the handshake: the first line is 'HTTP/1.1 400 Bad Request'; it must be CshBBrain")]
-        [InlineData("CshBBrain\r\nHo", "broke off in the middle of the handshake")]
+        [InlineData("CshBBrain\r\nHo", "closed the connection during the handshake")]
         public async Task A_wrong_answer_is_named(string answer, string reason)
         {
             await using var server = ScriptedServer.Start(async connection =>
@@ -90,7 +90,7 @@ public class HostilePeerSpecs
 
             var failure = await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.ViewAsync());
 
-            Assert.Equal("takes connections and closes them without an answer to the handshake (is this its port?)", Assert.Single(failure.Attempts).Reason);
+            Assert.Equal("accepts connections but closes them without answering the handshake (is this its port?)", Assert.Single(failure.Attempts).Reason);
         }
     }
 
@@ -98,12 +98,12 @@ public class HostilePeerSpecs
     {
         public static TheoryData<string, byte[], string> Answers => new()
         {
-            { "half a frame", [0x81, 0x20, .. "action=1000"u8], "broke off in the middle of a message" },
-            { "half a message", [0x01, 0x03, .. "act"u8], "broke off in the middle of a message" },
+            { "half a frame", [0x81, 0x20, .. "action=1000"u8], "closed the connection in the middle of a message" },
+            { "half a message", [0x01, 0x03, .. "act"u8], "closed the connection in the middle of a message" },
             { "nothing", [], "closed the connection" },
             { "a close", [0x88, 0x00], "closed the connection" },
             { "a close with a reason", [0x88, 0x07, 0x03, 0xf5, .. "later"u8], "closed the connection with code 1013: later" },
-            { "a reserved opcode", [0x83, 0x00], "broke the protocol: opcode 3 is reserved" },
+            { "a reserved opcode", [0x83, 0x00], "violated the protocol: opcode 3 is reserved" },
             { "binary", [0x82, 0x01, 0x00], "sent a binary message instead of a reply" },
             { "a done reply without what was asked for", [0x81, 0x11, .. "action=1000&seq=1"u8], "sent a reply that cannot be read: the reply has no count" },
             { "a reply that is none", [0x81, 0x15, .. "action=1000&seq=1&a=%"u8], "sent a reply that cannot be read" },

@@ -125,7 +125,7 @@ public class ManagerClientSpecs
             var failure = await Assert.ThrowsAsync<ManagerUnreachableException>(() => client.ViewAsync());
             await server.PlayedAsync();
 
-            Assert.Contains("broke the protocol: the message exceeds 1000 bytes: a frame of 1001 bytes", failure.Message, StringComparison.Ordinal);
+            Assert.Contains("violated the protocol: the message exceeds 1000 bytes: a frame of 1001 bytes", failure.Message, StringComparison.Ordinal);
             Assert.Equal([0x88, 0x02, 0x03, 0xf1], rest); // close 1009
         }
     }

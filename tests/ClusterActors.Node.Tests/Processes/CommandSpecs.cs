@@ -136,7 +136,7 @@ public static class CommandSpecs
                 await Eventually.HoldsAsync(() => console.Output.Contains("1 client", StringComparison.Ordinal), "the console says who is left");
             }
 
-            await DrainAsync(0, "takes clients again", "undrain", "worker");
+            await DrainAsync(0, "accepts clients again", "undrain", "worker");
             Assert.Equal("worker", (await Fleet.AllocateAsync(_manager.Manager)).Node);
             await ClientIsServedAsync();
         }
@@ -219,7 +219,7 @@ public static class CommandSpecs
             var events = await servers.CallAsync(0, "", "status", "--events", "50");
             Assert.Contains(", by alice@ops-1 (127.0.0.1)", events, StringComparison.Ordinal);
             Assert.Contains("worker reports to this manager: ", events, StringComparison.Ordinal);
-            Assert.Contains("holds management authority at epoch 1", events, StringComparison.Ordinal);
+            Assert.Contains("is the leader at epoch 1", events, StringComparison.Ordinal);
         }
 
         private static Task HasLoggedAsync(NodeProcess node, params string[] words) => Eventually.HoldsAsync(

@@ -26,7 +26,7 @@ public static class ExchangeSpecs
 
             var (code, console) = await OrderAsync(manager, "worker-1", "worker-2", "--content", "an order");
             Assert.True(code == 0, console.Errors);
-            Assert.StartsWith("worker-1  worker-2 answers: worker-2 has an order of worker-1  (", console.Output, StringComparison.Ordinal);
+            Assert.StartsWith("worker-1  worker-2 replied: worker-2 has an order of worker-1  (", console.Output, StringComparison.Ordinal);
 
             second.Send(Signal.Kill);
             await second.EndAsync();
@@ -59,7 +59,7 @@ public static class ExchangeSpecs
         {
             var (code, console) = await OrderAsync(manager, "worker-1", "worker-2", "--data", "user/");
             Assert.True(code == 0, console.Errors);
-            Assert.EndsWith("worker-1  handed 1,500 entries to worker-2, which has them all\n", console.Output, StringComparison.Ordinal);
+            Assert.EndsWith("worker-1  sent 1,500 entries to worker-2, transfer complete\n", console.Output, StringComparison.Ordinal);
         }
 
         await using var taker = await TextClient.ConnectAsync(second);
@@ -68,7 +68,7 @@ public static class ExchangeSpecs
 
         var (incomplete, told) = await OrderAsync(manager, "worker-1", "worker-2", "--keys", "user/7,other,user/x%2Cy");
         Assert.Equal((1, "worker-1  has no entry for 1 key: user/x,y\n"), (incomplete, told.Errors));
-        Assert.EndsWith("worker-1  handed 2 entries to worker-2, which has them all\n", told.Output, StringComparison.Ordinal);
+        Assert.EndsWith("worker-1  sent 2 entries to worker-2, transfer complete\n", told.Output, StringComparison.Ordinal);
         Assert.EndsWith("&value=stays", await taker.AskAsync("op=get&key=other"), StringComparison.Ordinal);
     }
 

@@ -62,9 +62,9 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
     [Theory]
     [InlineData(null, "refused (not-authorized): only an operator may send this request")]
     [InlineData("viewers --viewer", "refused (not-authorized): only an operator may send this request")]
-    [InlineData("viewers", "does not know the secret that was given as one of its operators")]
-    [InlineData("servers", "does not know the secret that was given as one of its operators")]
-    [InlineData("others", "does not know the secret that was given as one of its operators")]
+    [InlineData("viewers", "does not know the given operator secret")]
+    [InlineData("servers", "does not know the given operator secret")]
+    [InlineData("others", "does not know the given operator secret")]
     [InlineData("none", "Could not find file")]
     public async Task Others_command_nobody_and_are_told_why(string? secret, string reason)
     {

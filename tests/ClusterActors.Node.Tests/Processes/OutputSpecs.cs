@@ -24,7 +24,7 @@ public sealed class OutputSpecs : IDisposable
     {
         Skip.IfNot(File.Exists("/dev/full"), "there is no /dev/full here");
 
-        Assert.Equal((1, "The output cannot be written: No space left on device.\n"), await RunAsync("status", "> /dev/full"));
+        Assert.Equal((1, "Cannot write the output: No space left on device.\n"), await RunAsync("status", "> /dev/full"));
     }
 
     [Fact]

@@ -85,11 +85,11 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     {
         using var java = await LinkAsync();
 
-        await _manager!.HasLoggedAsync("an existing CshBBrain (Java) server at 127.0.0.1 is linked");
+        await _manager!.HasLoggedAsync("a CshBBrain (Java) server at 127.0.0.1 connected on link");
         var server = Assert.Single(await Fleet.ViewAsync(Port));
         Assert.Equal("late", server.GetProperty("state").GetString());
         Assert.StartsWith("127.0.0.1 link ", server.GetProperty("node").GetString(), StringComparison.Ordinal);
-        Assert.StartsWith("no report yet: an existing CshBBrain (Java) server, linked for 0 s.", server.GetProperty("notes")[0].GetString(), StringComparison.Ordinal);
+        Assert.StartsWith("no report yet: a CshBBrain (Java) server, linked for 0 s.", server.GetProperty("notes")[0].GetString(), StringComparison.Ordinal);
 
         await ReportAsync(java);
         Assert.Equal(Node, Assert.Single(await Fleet.ViewAsync(Port)).GetProperty("node").GetString());
@@ -99,7 +99,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     public async Task One_that_never_reports_is_not_promised_any_clients()
     {
         using var java = await LinkAsync();
-        await _manager!.HasLoggedAsync("an existing CshBBrain (Java) server at 127.0.0.1 is linked");
+        await _manager!.HasLoggedAsync("a CshBBrain (Java) server at 127.0.0.1 connected on link");
         _time.Advance(TimeSpan.FromSeconds(91));
 
         var note = Assert.Single(await Fleet.ViewAsync(Port)).GetProperty("notes")[0].GetString();
@@ -121,7 +121,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     public async Task One_that_goes_before_it_has_reported_is_shown_no_more()
     {
         using (await LinkAsync())
-            await _manager!.HasLoggedAsync("an existing CshBBrain (Java) server at 127.0.0.1 is linked");
+            await _manager!.HasLoggedAsync("a CshBBrain (Java) server at 127.0.0.1 connected on link");
 
         await _manager.HasLoggedAsync("it does not dial again by itself, restart it");
         for (var tries = 0; (await Fleet.ViewAsync(Port)).Count > 0; tries++)
@@ -141,10 +141,10 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
 
         await java.Tcp.SendAsync(Report);
 
-        await manager.HasLoggedAsync("reports to this manager alone, which does not hold management authority: it gets no clients and no commands");
+        await manager.HasLoggedAsync("reports only to this manager, which is not the leader: it gets no clients and no commands");
         await Fleet.ShowsAsync(manager.ClusterPort, Node, "up");
         var server = (await Fleet.FindAsync(manager.ClusterPort, Node))!.Value;
-        Assert.StartsWith("no clients: an existing CshBBrain (Java) server", server.GetProperty("notes")[0].GetString(), StringComparison.Ordinal);
+        Assert.StartsWith("no clients: this CshBBrain (Java) server", server.GetProperty("notes")[0].GetString(), StringComparison.Ordinal);
     }
 
     [Fact]

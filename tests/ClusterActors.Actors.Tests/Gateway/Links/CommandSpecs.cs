@@ -107,7 +107,7 @@ public sealed class CommandSpecs : IAsyncLifetime
         await worker.ReadTextAsync();
         var refused = new Parameters(await _time.UntilAsync(@operator.ReadTextAsync()));
         Assert.Equal(("timeout", "t_1"), (refused["code"], refused["seq"]));
-        Assert.Contains("the same again with seq t_1 asks for its outcome", refused["msg"], StringComparison.Ordinal);
+        Assert.Contains("repeat it with seq t_1 to get its outcome", refused["msg"], StringComparison.Ordinal);
 
         // The same again, and the worker answers it.
         await @operator.SendTextAsync("action=3&count=1&node=w-1&seq=t_1");

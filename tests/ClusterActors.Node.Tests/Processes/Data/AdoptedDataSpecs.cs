@@ -31,14 +31,14 @@ public sealed class AdoptedDataSpecs
         Assert.Contains("worker-2  export of worker-1: done, 1,202 entries", await OrderAsync(manager, "backup", "export", file, "--origin", "worker-1"), StringComparison.Ordinal);
         await using var fresh = await NodeProcess.RunWorkerAsync("worker-3", [manager.ClusterPort], Settings);
         await Fleet.SeesAsync(manager.Manager, "worker-3", ServerState.Up);
-        Assert.Contains("worker-3  import into the data of worker-3: done, 1,202 entries put", await OrderAsync(manager, "backup", "import", file, "--origin", "worker-3"), StringComparison.Ordinal);
+        Assert.Contains("worker-3  import into the data of worker-3: done, 1,202 entries written", await OrderAsync(manager, "backup", "import", file, "--origin", "worker-3"), StringComparison.Ordinal);
         await HasAllAsync(manager, "worker-3", "worker-3");
 
         // Done again it changes nothing, and may leave alone what is there.
         await using (var data = await ConnectAsync(manager, "worker-3"))
             await data.PutAsync("key-7", "newer");
         var again = await OrderAsync(manager, "backup", "import", file, "--origin", "worker-3", "--missing-only");
-        Assert.Contains("done, no entry put, 1,202 left as they were", again, StringComparison.Ordinal);
+        Assert.Contains("done, no entry written, 1,202 already present", again, StringComparison.Ordinal);
         await using (var data = await ConnectAsync(manager, "worker-3"))
             Assert.Equal("newer", (await data.GetAsync("key-7"))?.Text);
     }
