@@ -6,8 +6,8 @@ using ClusterActors.Protocol;
 namespace ClusterActors.Actors.Logs;
 
 /// <summary>
-/// Writes the log to the console (<c>akka.stdout-logger-class</c>). Colours are for a terminal only, and such that can be read on a light and on a dark
-/// one; what a peer has written can begin no line of its own.
+/// Writes the log to the console (<c>akka.stdout-logger-class</c>). It uses colours only on a terminal, and only those that are
+/// readable on light and dark backgrounds. Text from a peer cannot start a log line.
 /// </summary>
 internal sealed class ConsoleLogger : MinimalLogger
 {
@@ -18,7 +18,7 @@ internal sealed class ConsoleLogger : MinimalLogger
         && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"))
         && Environment.GetEnvironmentVariable("TERM") != "dumb";
 
-    /// <summary>Writes text on lines of its own, between the events of the log.</summary>
+    /// <summary>Writes text on its own lines, between log events.</summary>
     public static void Write(string text, ConsoleColor? colour = null)
     {
         try
@@ -27,11 +27,11 @@ internal sealed class ConsoleLogger : MinimalLogger
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // A full disk costs the line and nothing else: an exception here would end the log for good.
+            // Drop the line if the disk is full. An exception here would stop logging permanently.
         }
     }
 
-    /// <summary>The colour of a level; the usual ones have that of the terminal, since no other can be read on every one.</summary>
+    /// <summary>Info and debug use the terminal's own colour, the only one that is readable everywhere.</summary>
     public static ConsoleColor? ColourOf(LogLevel level) => level switch
     {
         LogLevel.ErrorLevel => ConsoleColor.Red,
@@ -39,7 +39,7 @@ internal sealed class ConsoleLogger : MinimalLogger
         _ => null,
     };
 
-    /// <summary>An event as it is shown: each line but the first begins with blanks.</summary>
+    /// <summary>Removes control characters and indents every line but the first.</summary>
     public static string Lines(string text)
     {
         if (!text.Contains('\n', StringComparison.Ordinal))
@@ -66,15 +66,15 @@ internal sealed class ConsoleLogger : MinimalLogger
 }
 
 /// <summary>
-/// Puts values into the lines of the log (<c>akka.logger-formatter</c>), whatever writes them afterwards. A value may come from a peer: it stays on the line,
-/// steers no terminal, and is cut where it is longer than anybody reads.
+/// Formats log messages for all loggers (<c>akka.logger-formatter</c>). Values may come from a peer, so they are truncated and
+/// cannot contain line breaks or terminal control characters.
 /// </summary>
 internal sealed class LogFormatter : ILogMessageFormatter
 {
-    /// <summary>Characters of one value.</summary>
+    /// <summary>The maximum length of one value.</summary>
     public const int MostCharacters = 1000;
 
-    // What peers call themselves and their orders.
+    // Properties that hold names and ids chosen by peers.
     private static readonly string[] Names = ["Node", "By", "Seq", "Origin", "Owner", "Informant"];
 
     /// <inheritdoc/>
@@ -89,7 +89,7 @@ internal sealed class LogFormatter : ILogMessageFormatter
         return SemanticLogMessageFormatter.Instance.Format(format, plain.ToArray());
     }
 
-    // Numbers and times say what they are, and take a format of their own.
+    // Numbers and times are safe, and may have a format specifier.
     private static object Plain(object? value, bool isName)
     {
         if (value is null or IFormattable)
@@ -98,7 +98,7 @@ internal sealed class LogFormatter : ILogMessageFormatter
         return isName ? Wording.Name(text) : Wording.WithoutControls(text);
     }
 
-    /// <summary>The name in the next pair of braces, which is where the next value goes.</summary>
+    /// <summary>Returns the name of the next placeholder.</summary>
     private static string NextName(string format, ref int at)
     {
         while (at < format.Length - 1)

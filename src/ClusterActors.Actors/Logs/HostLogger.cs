@@ -8,19 +8,18 @@ using AkkaLevel = Akka.Event.LogLevel;
 namespace ClusterActors.Actors.Logs;
 
 /// <summary>
-/// Hands the log to the <see cref="ILogger"/> of the host that a node is part of. The category is the type that logs, as in <c>"Logging": { "LogLevel": { "ClusterActors.Actors.Manager": "Warning" } }</c>; the values of
-/// a line go along under their names, and the path of the actor as <c>ActorPath</c>.
+/// Forwards the log to the host's <see cref="ILogger"/>, with the named values and the actor's path as <c>ActorPath</c>. The
+/// category is the type that logs, as in <c>"Logging": { "LogLevel": { "ClusterActors.Actors.Manager": "Warning" } }</c>.
 /// </summary>
 internal sealed class HostLogger : UntypedActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
-    private const string Format = "{OriginalFormat}"; // By this name loggers find the template among the values.
+    private const string Format = "{OriginalFormat}"; // The key of the message template.
 
     private readonly Dictionary<Type, ILogger> _loggers = [];
     private readonly ILoggerFactory _factory;
 
     public HostLogger() => _factory = Context.System.Settings.Setup.Get<LoggerFactorySetup>().Value.LoggerFactory;
 
-    /// <summary>The level that is called the same there.</summary>
     public static Microsoft.Extensions.Logging.LogLevel LevelOf(AkkaLevel level) => level switch
     {
         AkkaLevel.DebugLevel => Microsoft.Extensions.Logging.LogLevel.Debug,

@@ -10,8 +10,8 @@ using Akka.Util;
 namespace ClusterActors.Actors.Logs;
 
 /// <summary>
-/// Writes the log to the console as JSON, one object a line (<c>log.format = json</c>): <c>time</c>, <c>level</c>, <c>source</c>, <c>message</c>, then the values in the message under
-/// <c>values</c>, and <c>exception</c> where there is one.
+/// Writes one JSON object per line to the console (<c>log.format = json</c>): <c>time</c>, <c>level</c>, <c>source</c>,
+/// <c>message</c>, and optionally <c>values</c> and <c>exception</c>.
 /// </summary>
 internal sealed class JsonLogger : MinimalLogger
 {
@@ -21,7 +21,6 @@ internal sealed class JsonLogger : MinimalLogger
     public static void Write(LogLevel level, string source, string message, DateTimeOffset time) =>
         ConsoleLogger.Write(Line(time.UtcDateTime, level, source, message, null, null));
 
-    /// <summary>An event as a line.</summary>
     public static string Line(LogEvent entry)
     {
         ArgumentNullException.ThrowIfNull(entry);

@@ -5,8 +5,8 @@ using Akka.Event;
 namespace ClusterActors.Actors.Logs;
 
 /// <summary>
-/// Logs what strangers can cause as often as they like, such as refusals: the first of a kind at once, the others of the same kind as one line a minute that
-/// counts them. Used from any thread; every actor finds it by its actor system.
+/// Rate-limits log lines that a remote peer can trigger, such as rejections. The first of a kind is logged immediately, and the
+/// rest as one line per minute with a count. Thread-safe; one instance per actor system.
 /// </summary>
 internal sealed class LogThrottle : IExtension, IDisposable
 {
@@ -25,7 +25,7 @@ internal sealed class LogThrottle : IExtension, IDisposable
     /// <summary>Lines of one kind that were logged or counted since the last tick.</summary>
     private sealed record Kind(ILoggingAdapter Log, LogLevel Level, string Template, object[] Values, int Untold);
 
-    /// <summary>Kinds that are told apart within a minute; all others are counted together, so that nobody fills the log or the memory by new ones.</summary>
+    /// <summary>Further kinds within a minute share one counter, so that new kinds cannot fill the log or the memory.</summary>
     public const int MostKinds = 50;
 
     private const string Others = "";
@@ -40,18 +40,14 @@ internal sealed class LogThrottle : IExtension, IDisposable
     public LogThrottle(TimeProvider time) =>
         _timer = time.CreateTimer(static throttle => ((LogThrottle)throttle!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
-    /// <summary>The one of an actor system.</summary>
     public static LogThrottle Of(ActorSystem system) => Id.Instance.Apply(system);
 
-    /// <summary>Has an actor system go by another clock; to be called before anything is logged there.</summary>
+    /// <summary>Sets the clock of an actor system's throttle. Call it before anything is logged.</summary>
     public static void Install(ActorSystem system, TimeProvider time) => new Id(time).Apply(system);
 
-    /// <summary>Logs a line, or counts it.</summary>
-    /// <param name="log">Where to.</param>
-    /// <param name="level">How important it is.</param>
-    /// <param name="kind">What makes two lines the same, such as the reason without the address.</param>
-    /// <param name="template">The line, with names in braces.</param>
-    /// <param name="values">What stands for the names.</param>
+    /// <summary>
+    /// Logs a line or counts it. <paramref name="kind"/> groups lines, for example by reason without the address.
+    /// </summary>
     public void Log(ILoggingAdapter log, LogLevel level, string kind, string template, params object[] values)
     {
         if (_kinds.Count >= MostKinds && !_kinds.ContainsKey(kind))
@@ -77,7 +73,7 @@ internal sealed class LogThrottle : IExtension, IDisposable
 
     private void Tick()
     {
-        // A kind that was counted stays known, so that its next line is counted too and not logged at once.
+        // Keep the kinds that repeated, so that their next line is counted too instead of logged immediately.
         var kinds = _kinds;
         ImmutableInterlocked.Update(ref _kinds, now =>
         {

@@ -6,14 +6,14 @@ using HostLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace ClusterActors.Actors.Logs;
 
-/// <summary>Brings what business code logs to an <see cref="ILogger"/> into the log of its node.</summary>
-/// <param name="system">Whose log it is.</param>
-/// <param name="handler">The type of the business code, under which lines of unknown types stand.</param>
+/// <summary>Forwards a handler's <see cref="ILogger"/> output to the node's log.</summary>
+/// <param name="system">The node's actor system.</param>
+/// <param name="handler">The handler's type, used as the source for unknown categories.</param>
 internal sealed class NodeLoggerProvider(ActorSystem system, Type handler) : ILoggerProvider
 {
     private sealed class Logger(ILoggingAdapter log) : ILogger
     {
-        private const string Format = "{OriginalFormat}"; // By this name the template is found among the values.
+        private const string Format = "{OriginalFormat}"; // The key of the message template.
 
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;

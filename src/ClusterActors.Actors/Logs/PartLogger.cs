@@ -6,8 +6,8 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Logs;
 
 /// <summary>
-/// How much each part of a node logs. A part is what a top-level actor does with all its children: <c>manager</c>, <c>gateway</c>, <c>backup</c>. It can be changed while the node runs, which
-/// <c>akka.loglevel</c> cannot: Akka's own loggers remember it from their start. Used from any thread; found by the actor system.
+/// The log level of each part of a node. A part is a top-level actor with its children, such as <c>manager</c>. Unlike
+/// <c>akka.loglevel</c>, which Akka's loggers cache at startup, it can change at run time. Thread-safe; one per actor system.
 /// </summary>
 internal sealed class LogLevels : IExtension
 {
@@ -18,7 +18,7 @@ internal sealed class LogLevels : IExtension
         public override LogLevels CreateExtension(ExtendedActorSystem system) => new(system.EventStream);
     }
 
-    /// <summary>How much one part logs. Its loggers hold on to it, so that they see a change at once.</summary>
+    /// <summary>The level of one part. Its loggers share this object, so they see a change immediately.</summary>
     internal sealed class Part(LogLevel level)
     {
         private volatile int _level = (int)level;
@@ -40,10 +40,9 @@ internal sealed class LogLevels : IExtension
         _configured = bus.LogLevel;
     }
 
-    /// <summary>Those of an actor system.</summary>
     public static LogLevels Of(ActorSystem system) => Id.Instance.Apply(system);
 
-    /// <summary>The parts that have logged or may, with their levels.</summary>
+    /// <summary>The parts that have a logger, with their levels.</summary>
     public IReadOnlyDictionary<string, PartLogLevel> All => _parts.ToImmutableSortedDictionary(part => part.Key, part => Word(part.Value.Level), StringComparer.Ordinal);
 
     /// <summary>The part that an actor belongs to.</summary>
@@ -54,11 +53,7 @@ internal sealed class LogLevels : IExtension
         return ImmutableInterlocked.GetOrAdd(ref _parts, name, static (_, level) => new Part(level), _configured);
     }
 
-    /// <summary>Has a part log more or less from now on.</summary>
-    /// <param name="name">The part.</param>
-    /// <param name="level">From which level on.</param>
-    /// <param name="before">From which it was.</param>
-    /// <returns>Whether there is such a part.</returns>
+    /// <summary>Sets a part's level and returns the previous one. Returns false if the part does not exist.</summary>
     public bool TrySet(string name, PartLogLevel level, out PartLogLevel before)
     {
         before = PartLogLevel.Configured;
@@ -74,7 +69,7 @@ internal sealed class LogLevels : IExtension
             _ => _configured,
         };
 
-        // The loggers hear what the most talkative part says.
+        // The bus must pass the events of the most verbose part.
         _bus.SetLogLevel(_parts.Values.Select(each => each.Level).Append(_configured).Min());
         return true;
     }
@@ -88,7 +83,7 @@ internal sealed class LogLevels : IExtension
     };
 }
 
-/// <summary>The logger of an actor: what it lets through is decided by its part (<see cref="LogLevels"/>).</summary>
+/// <summary>An actor's logger, filtered by the level of its part (<see cref="LogLevels"/>).</summary>
 internal sealed class PartLogger : LoggingAdapterBase
 {
     private readonly EventStream _bus;
@@ -117,7 +112,6 @@ internal sealed class PartLogger : LoggingAdapterBase
     /// <inheritdoc/>
     public override bool IsErrorEnabled => _part.Level <= LogLevel.ErrorLevel;
 
-    /// <summary>The one of an actor.</summary>
     public static PartLogger Of(IActorContext context)
     {
         var system = (ExtendedActorSystem)context.System;
@@ -135,7 +129,6 @@ internal sealed class PartLogger : LoggingAdapterBase
     });
 }
 
-/// <summary>How an actor of a node gets its logger.</summary>
 internal static class PartLoggers
 {
     /// <summary>The logger of this actor, whose level can be changed while the node runs.</summary>

@@ -1,17 +1,15 @@
 namespace ClusterActors.Actors.Metrics;
 
-/// <summary>Where in the tree of cgroups this process is (cgroups(7), /proc/pid/cgroup).</summary>
+/// <summary>Locates this process in the cgroup tree (cgroups(7), /proc/pid/cgroup).</summary>
 internal static class CgroupPath
 {
-    /// <summary>
-    /// The directories of the cgroup of this process and of those above it, the nearest first.
-    /// </summary>
+    /// <summary>Returns the directories of this process's cgroup and its ancestors, nearest first.</summary>
     /// <param name="files">The file system.</param>
     /// <param name="mount">Where the hierarchy is mounted.</param>
     /// <param name="controller">Controller of a version 1 hierarchy, empty for version 2.</param>
     /// <remarks>
-    /// In a container without a cgroup namespace the path is that of the host, of which only the end is mounted. Parts that
-    /// are not there are skipped, which ends at the mount: the container's own cgroup.
+    /// In a container without a cgroup namespace, the path is the host's and only its end is mounted. Missing directories are
+    /// skipped. The walk ends at the mount, which is the container's own cgroup.
     /// </remarks>
     public static IEnumerable<string> Walk(SystemFiles files, string mount, string controller)
     {
@@ -45,8 +43,7 @@ internal static class CgroupPath
     }
 }
 
-/// <summary>Limits of the hierarchies of version 1, one per controller (kernel, cgroup-v1/).</summary>
-/// <param name="files">The file system.</param>
+/// <summary>Reads the limits of cgroup v1, which has one hierarchy per controller (kernel, cgroup-v1/).</summary>
 internal sealed class CgroupV1(SystemFiles files) : ICgroup
 {
     private const string Base = "/sys/fs/cgroup/";
@@ -64,7 +61,7 @@ internal sealed class CgroupV1(SystemFiles files) : ICgroup
         .Where(memory => memory is not null)
         .MinBy(memory => memory!.Value.Total);
 
-    // cpu and cpuacct are mounted each alone or both together, in either order.
+    // cpu and cpuacct are mounted separately, or together in either order.
     private string MountOf(string controller) => Base + (controller switch
     {
         "cpu" or "cpuacct" when files.HasDirectory(Base + "cpu,cpuacct") => "cpu,cpuacct",
@@ -96,7 +93,6 @@ internal sealed class CgroupV1(SystemFiles files) : ICgroup
 }
 
 /// <summary>Limits of a unified hierarchy: cpu.max, cpu.stat, memory.max, memory.current (kernel, cgroup-v2.rst).</summary>
-/// <param name="files">The file system.</param>
 internal sealed class CgroupV2(SystemFiles files) : ICgroup
 {
     private const string Mount = "/sys/fs/cgroup";
@@ -139,7 +135,7 @@ internal sealed class CgroupV2(SystemFiles files) : ICgroup
     }
 }
 
-/// <summary>The limits the cgroups of this process set, the tightest of its own and of all above it.</summary>
+/// <summary>The tightest limits among this process's cgroup and its ancestors.</summary>
 internal interface ICgroup
 {
     /// <summary>The CPU limit, <see langword="null"/> when there is none.</summary>

@@ -1,9 +1,9 @@
 namespace ClusterActors.Actors.Metrics;
 
-/// <summary>Makes usages of CPU counters: the average since the reading before.</summary>
+/// <summary>Computes the average CPU usage since the previous reading of the counters.</summary>
 internal sealed class CpuMeter
 {
-    // Five ticks of the usual 100 Hz counters: below that, one tick more or less is most of the figure.
+    // Five ticks of the usual 100 Hz counters. In a shorter interval, rounding dominates the result.
     private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly TimeProvider _time;
@@ -37,19 +37,17 @@ internal sealed class CpuMeter
     }
 }
 
-/// <summary>Counters of CPU time that only grow, read at one moment; two of them give a usage.</summary>
-/// <param name="Scope">What was counted: usages are only made of counters of the same scope and as many cores.</param>
-/// <param name="Busy">CPU time used in that scope; <see langword="null"/> where it cannot be read.</param>
-/// <param name="Capacity">CPU time there was in that scope; <see langword="null"/> when it follows from the time passed.</param>
-/// <param name="Process">CPU time this process used.</param>
-/// <param name="Cores">Cores, or part of one, that make up 100 percent.</param>
+/// <summary>A snapshot of monotonic CPU time counters. Two snapshots give a usage.</summary>
+/// <param name="Scope">What was counted. Only snapshots with the same scope and core count are comparable.</param>
+/// <param name="Busy">CPU time used in the scope; <see langword="null"/> if it cannot be read.</param>
+/// <param name="Capacity">CPU time available in the scope; <see langword="null"/> to derive it from the elapsed time.</param>
+/// <param name="Process">CPU time used by this process.</param>
+/// <param name="Cores">The cores that make up 100 percent. May be fractional.</param>
 internal readonly record struct CpuCounters(string Scope, TimeSpan? Busy, TimeSpan? Capacity, TimeSpan Process, double Cores)
 {
     private const double WholePercent = 100;
 
-    /// <summary>Usage of the scope and of this process between two readings, in percent; unknown where that cannot be told.</summary>
-    /// <param name="earlier">The reading before.</param>
-    /// <param name="passed">Time between the two.</param>
+    /// <summary>Returns the usage of the scope and of this process in percent, or null if it is unknown.</summary>
     public (double? Scope, double? Process) UsageSince(CpuCounters earlier, TimeSpan passed)
     {
         if (Scope != earlier.Scope || Cores != earlier.Cores)
@@ -63,7 +61,7 @@ internal readonly record struct CpuCounters(string Scope, TimeSpan? Busy, TimeSp
             Percent(Process - earlier.Process, whole));
     }
 
-    // A counter that went back was reset, as after a restore of a frozen machine: it says nothing about this interval.
+    // A counter that decreased was reset, for example by restoring a VM snapshot. Ignore this interval.
     private static double? Percent(TimeSpan? used, TimeSpan? whole) =>
         used is { } part && whole is { } all && part >= TimeSpan.Zero && all > TimeSpan.Zero
             ? Math.Round(Math.Min(part / all * WholePercent, WholePercent), 2, MidpointRounding.AwayFromZero)
@@ -71,14 +69,14 @@ internal readonly record struct CpuCounters(string Scope, TimeSpan? Busy, TimeSp
 }
 
 /// <summary>The CPU limit of a cgroup and what it used.</summary>
-/// <param name="Group">Which cgroup, to tell it from another one later.</param>
-/// <param name="Cores">CPU time it may use per time that passes: 1.5 is one and a half cores.</param>
+/// <param name="Group">The cgroup's path, to detect a move to another one.</param>
+/// <param name="Cores">The quota in cores, such as 1.5.</param>
 /// <param name="Used">CPU time its processes used; <see langword="null"/> where it cannot be read.</param>
 internal readonly record struct CpuQuota(string Group, double Cores, TimeSpan? Used);
 
 /// <summary>CPU time of the whole machine from /proc/stat (proc_stat(5)).</summary>
-/// <param name="Busy">Time of all cores in which something ran.</param>
-/// <param name="Total">Time of all cores.</param>
+/// <param name="Busy">Non-idle time of all cores.</param>
+/// <param name="Total">Total time of all cores.</param>
 /// <param name="Cores">Cores of the machine.</param>
 internal readonly record struct ProcStat(TimeSpan Busy, TimeSpan Total, int Cores)
 {
@@ -92,7 +90,7 @@ internal readonly record struct ProcStat(TimeSpan Busy, TimeSpan Total, int Core
     private const int Idle = 3;
     private const int IoWait = 4;
 
-    /// <summary>Reads the counters, <see langword="null"/> when they are not there.</summary>
+    /// <summary>Reads the counters. Returns <see langword="null"/> if they are unavailable.</summary>
     public static ProcStat? Read(SystemFiles files)
     {
         ProcStat? all = null;

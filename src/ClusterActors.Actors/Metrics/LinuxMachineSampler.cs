@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace ClusterActors.Actors.Metrics;
 
-/// <summary>Linux: /proc, and the cgroups this process is in.</summary>
+/// <summary>Samples a Linux machine from /proc and this process's cgroups.</summary>
 internal sealed class LinuxMachineSampler : IMachineSampler
 {
     private const string MachineScope = "machine";
@@ -13,10 +13,7 @@ internal sealed class LinuxMachineSampler : IMachineSampler
     private readonly ProcessProbe _process;
     private readonly CpuMeter _cpu;
 
-    /// <summary>Takes the first reading of the CPU counters.</summary>
-    /// <param name="time">The clock.</param>
-    /// <param name="root">Where the file system begins: <c>/</c>.</param>
-    /// <param name="process">This process.</param>
+    /// <summary>Takes the first reading of the CPU counters. <paramref name="root"/> is <c>/</c> except in tests.</summary>
     public LinuxMachineSampler(TimeProvider time, string root, ProcessProbe process)
     {
         _files = new SystemFiles(root);
@@ -32,7 +29,7 @@ internal sealed class LinuxMachineSampler : IMachineSampler
             var cpu = _cgroup.ReadCpuQuota() is { } quota
                 ? string.Create(CultureInfo.InvariantCulture, $"CPU is in percent of the cgroup's quota of {quota.Cores:0.##} cores")
                 : "CPU is in percent of the whole machine";
-            return IsMemoryLimited(out _) ? $"{cpu}, memory is that of the cgroup's limit." : $"{cpu}, memory is that of the machine.";
+            return IsMemoryLimited(out _) ? $"{cpu}, memory is relative to the cgroup's limit." : $"{cpu}, memory is relative to the machine.";
         }
     }
 
@@ -45,9 +42,9 @@ internal sealed class LinuxMachineSampler : IMachineSampler
             return (cpu, memory) switch
             {
                 (true, true) => null,
-                (true, false) => "/proc and /sys do not tell how much memory is used.",
-                (false, true) => "/proc and /sys do not tell how much CPU is used.",
-                _ => "/proc and /sys tell neither how much CPU nor how much memory is used.",
+                (true, false) => "/proc and /sys do not report memory usage.",
+                (false, true) => "/proc and /sys do not report CPU usage.",
+                _ => "/proc and /sys report neither CPU nor memory usage.",
             };
         }
     }
@@ -83,7 +80,7 @@ internal sealed class LinuxMachineSampler : IMachineSampler
 
     private MemoryFigures ReadMemory() => IsMemoryLimited(out var limited) ? limited : MemInfo.Read(_files);
 
-    // "No limit" is a number near 2^63 in version 1, and any limit above the machine's memory limits nothing.
+    // In version 1, "no limit" is a number near 2^63. A limit above the machine's memory has no effect.
     private bool IsMemoryLimited(out MemoryFigures limited)
     {
         limited = _cgroup.ReadMemory() ?? default;
@@ -97,7 +94,7 @@ internal static class MemInfo
     private const string Path = "/proc/meminfo";
     private const long KiB = 1024;
 
-    /// <summary>Bytes of memory, and of those the ones nothing could be given from; unknown where they are not there.</summary>
+    /// <summary>Returns the total and the unavailable memory in bytes, or null for a missing figure.</summary>
     public static MemoryFigures Read(SystemFiles files)
     {
         var total = files.Number(Path, "MemTotal") * KiB;
@@ -106,15 +103,13 @@ internal static class MemInfo
     }
 }
 
-/// <summary>Reads the small text files of /proc and /sys. A file that is gone, forbidden or not as expected reads as nothing.</summary>
-/// <param name="root">Where the file system begins: <c>/</c>.</param>
+/// <summary>Reads small text files in /proc and /sys. A missing, forbidden or malformed file reads as empty.</summary>
 internal sealed class SystemFiles(string root)
 {
     public bool HasDirectory(string path) => Directory.Exists(Full(path));
 
     public bool HasFile(string path) => File.Exists(Full(path));
 
-    /// <summary>The lines of a file, none when it cannot be read.</summary>
     public IReadOnlyList<string> Lines(string path)
     {
         try
@@ -127,7 +122,7 @@ internal sealed class SystemFiles(string root)
         }
     }
 
-    /// <summary>A file that holds one number.</summary>
+    /// <summary>Reads a file that holds one number.</summary>
     public long? Number(string path) => Lines(path) is [var line, ..] ? Parse(line) : null;
 
     /// <summary>The number after a name, in a file of lines <c>name number</c> or <c>name: number unit</c>.</summary>

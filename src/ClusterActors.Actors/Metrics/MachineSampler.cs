@@ -1,9 +1,9 @@
 namespace ClusterActors.Actors.Metrics;
 
-/// <summary>Chooses how this machine is measured.</summary>
+/// <summary>Creates the <see cref="IMachineSampler"/> for the current platform.</summary>
 public static class MachineSampler
 {
-    /// <summary>A sampler for this platform. CPU counters are read once now, so that the first sample has figures.</summary>
+    /// <summary>Creates a sampler and reads the CPU counters once, so that the first sample has CPU figures.</summary>
     /// <param name="time">The clock.</param>
     public static IMachineSampler Create(TimeProvider time)
     {
@@ -14,53 +14,51 @@ public static class MachineSampler
     }
 }
 
-/// <summary>Measures the machine. Not safe for use by several threads at once: an instance belongs to one actor.</summary>
+/// <summary>Measures CPU and memory usage. Not thread-safe: an instance belongs to one actor.</summary>
 public interface IMachineSampler
 {
-    /// <summary>What the figures are relative to, in a sentence: the machine, or the limits of a container.</summary>
+    /// <summary>Describes what the figures are relative to: the machine or a container's limits.</summary>
     string Limits { get; }
 
-    /// <summary>What this platform cannot tell, in a sentence; <see langword="null"/> when it tells everything.</summary>
+    /// <summary>Describes what this platform cannot measure; <see langword="null"/> if all figures are available.</summary>
     string? Missing { get; }
 
     /// <summary>
-    /// Measures now. CPU is the average since the sample before; a sample less than 50 ms after it repeats its CPU figures,
-    /// since the counters of a system are too coarse for less. Never throws: what cannot be read is <see langword="null"/>.
+    /// Takes a sample. CPU is the average since the previous sample. Within 50 ms the previous CPU figures are repeated, because
+    /// the system's counters are too coarse. Never throws: a figure that cannot be read is <see langword="null"/>.
     /// </summary>
     MachineSample Sample();
 }
 
-/// <summary>
-/// What a machine and this process use at one moment. In a container with a limit, the limit stands for the machine.
-/// </summary>
+/// <summary>The resource usage of the machine and this process. A container's limit replaces the machine's capacity.</summary>
 public sealed record MachineSample
 {
     /// <summary>
-    /// CPU used on the machine since the sample before, in percent of all its cores, or, where a cgroup quota is set, used by
-    /// that cgroup in percent of the quota; 0-100, two decimals. <see langword="null"/> where the platform cannot tell, and
-    /// while there is nothing to compare with.
+    /// The machine's CPU usage since the previous sample in percent of all cores, 0-100 with two decimals. With a cgroup
+    /// quota, it is
+    /// the cgroup's usage in percent of the quota. <see langword="null"/> if it is unavailable or there is no earlier reading.
     /// </summary>
     public double? CpuUsage { get; init; }
 
-    /// <summary>CPU used by this process, in percent of the same whole as <see cref="CpuUsage"/>.</summary>
+    /// <summary>The CPU usage of this process, on the same scale as <see cref="CpuUsage"/>.</summary>
     public double? ProcessCpuUsage { get; init; }
 
-    /// <summary>Bytes of memory of the machine, or the cgroup's limit where that is lower; <see langword="null"/> where the platform cannot tell.</summary>
+    /// <summary>The machine's memory in bytes, or the cgroup's limit if lower; <see langword="null"/> if unavailable.</summary>
     public long? MemoryTotal { get; init; }
 
     /// <summary>
-    /// Bytes used of <see cref="MemoryTotal"/>, without file cache that is given back under pressure; <see langword="null"/> where the platform cannot tell.
+    /// The used bytes of <see cref="MemoryTotal"/>, without reclaimable file cache; <see langword="null"/> if unavailable.
     /// </summary>
     public long? MemoryUsed { get; init; }
 
-    /// <summary>Bytes of this process that are in memory.</summary>
+    /// <summary>The working set of this process in bytes.</summary>
     public long? ProcessMemory { get; init; }
 
-    /// <summary>Cores this process may use; a quota of part of a core counts as a whole one.</summary>
+    /// <summary>The number of cores that this process may use. A fractional quota is rounded up.</summary>
     public required int CoreCount { get; init; }
 }
 
-/// <summary>Windows, macOS and any other platform: what the runtime tells.</summary>
+/// <summary>Samples Windows, macOS and other platforms through the .NET runtime.</summary>
 internal sealed class PortableMachineSampler : IMachineSampler
 {
     private const string Scope = "process";
@@ -80,9 +78,9 @@ internal sealed class PortableMachineSampler : IMachineSampler
         _cpu = new CpuMeter(time, () => new CpuCounters(Scope, Busy: null, Capacity: null, process.CpuTime(), process.CoreCount));
     }
 
-    public string Limits => "CPU is in percent of the cores this process may use, memory is what the runtime finds there is.";
+    public string Limits => "CPU is in percent of the cores this process may use, memory is the total that the runtime reports.";
 
-    public string? Missing => "The CPU of the machine and its used memory are not measured on this platform; those of this process are.";
+    public string? Missing => "On this platform, CPU and memory usage are measured for this process only, not for the machine.";
 
     public MachineSample Sample() => new()
     {
@@ -93,16 +91,15 @@ internal sealed class PortableMachineSampler : IMachineSampler
     };
 }
 
-/// <summary>Memory there is and memory used of it, in bytes; <see langword="null"/> where it cannot be told.</summary>
+/// <summary>Total and used memory in bytes; <see langword="null"/> if unavailable.</summary>
 internal readonly record struct MemoryFigures(long? Total, long? Used);
 
-/// <summary>What the runtime tells about this process.</summary>
+/// <summary>The runtime's figures for this process.</summary>
 /// <param name="CpuTime">CPU time used since the process started, on all cores together.</param>
 /// <param name="WorkingSet">Bytes in memory.</param>
 /// <param name="CoreCount">Cores the process may use.</param>
 internal sealed record ProcessProbe(Func<TimeSpan> CpuTime, Func<long> WorkingSet, int CoreCount)
 {
-    /// <summary>The process this runs in.</summary>
     public static ProcessProbe Current { get; } =
         new(() => Environment.CpuUsage.TotalTime, () => Environment.WorkingSet, Environment.ProcessorCount);
 }

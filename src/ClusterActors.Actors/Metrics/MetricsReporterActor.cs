@@ -10,8 +10,8 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Metrics;
 
 /// <summary>
-/// Reports this worker to every manager: once per interval, and at once when a manager has just been linked or a command has
-/// changed the worker. Each report is built from answers of the worker and the gateway and from a sample of the machine.
+/// Sends this worker's report to every manager: once per interval, and immediately after a manager connects or a command changes
+/// the worker. A report combines the status of the worker and the gateway with a machine sample.
 /// </summary>
 internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
 {
@@ -82,7 +82,7 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Tick or GatewayEvents.ManagerLinked or WorkerEvents.Changed:
-                // In this order: the worker's answer, which completes a report, comes behind the gateway's.
+                // Query the gateway first. The worker's reply, which comes second, completes the report.
                 _gateway.Tell(GatewayCommands.Describe.Instance);
                 break;
             case WorkerEvents.Happened happened:
@@ -122,13 +122,10 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
     }
 }
 
-/// <summary>What a report says of the machine, the threads and the clients of a worker.</summary>
+/// <summary>The machine, thread and client figures of a report.</summary>
 internal static class ReportFigures
 {
-    /// <summary>A report with these figures and nothing else.</summary>
-    /// <param name="worker">How the worker is.</param>
-    /// <param name="links">What the gateway has open.</param>
-    /// <param name="machine">What the machine is doing.</param>
+    /// <summary>Creates a report that has only these figures.</summary>
     public static ServerReport Of(WorkerQueries.Status worker, GatewayCommands.Status links, MachineSample machine) => new()
     {
         CoreCount = machine.CoreCount,
@@ -152,12 +149,12 @@ internal static class ReportFigures
     };
 }
 
-/// <summary>What a reporter is configured with.</summary>
+/// <summary>The settings of a worker's reporter.</summary>
 /// <param name="Node">Node id of this server.</param>
 /// <param name="Role">1 worker, 3 both.</param>
 /// <param name="Interval">Time between reports. <c>report.interval</c>.</param>
 public sealed record ReporterSettings(string Node, int Role, TimeSpan Interval)
 {
-    /// <summary>Where clients from outside connect to each of these business ports; empty where address and port say it all.</summary>
+    /// <summary>Maps client ports to their public URLs. The result is empty if the host and port are sufficient.</summary>
     public Func<IReadOnlyList<int>, IReadOnlyList<string>> UrlsOf { get; init; } = static _ => [];
 }

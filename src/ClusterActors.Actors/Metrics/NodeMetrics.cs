@@ -6,9 +6,9 @@ using ClusterActors.Actors.Manager;
 namespace ClusterActors.Actors.Metrics;
 
 /// <summary>
-/// The .NET meter <c>ClusterActors</c> of the node that runs in an actor system. Its parts count in numbers of their own, which <see cref="NodeInstruments"/> shows when
-/// somebody looks; only durations are recorded as they happen, and only while somebody listens. Nodes of one process have a meter each: the tag
-/// <c>clusteractors.node</c> tells them apart, and the actor system is the scope.
+/// A node's .NET meter <c>ClusterActors</c>. Components keep their own counters, which <see cref="NodeInstruments"/> reads on
+/// collection. Only durations are recorded as they happen, and only while a listener is attached. Each node in a process has
+/// its own meter, with the tag <c>clusteractors.node</c> and the actor system as its scope.
 /// </summary>
 internal sealed class NodeMetrics : IExtension, IDisposable
 {
@@ -24,48 +24,40 @@ internal sealed class NodeMetrics : IExtension, IDisposable
         }
     }
 
-    /// <summary>Name of the meter.</summary>
     public const string MeterName = "ClusterActors";
 
-    // In seconds: from what an echo takes to what keeps a client waiting, and from the length of a request to a day.
+    // Bucket bounds in seconds: from an echo to a noticeable delay, and from one request to a day.
     private static readonly double[] ShortTimes = [0.00001, 0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10];
     private static readonly double[] LongTimes = [0.1, 1, 10, 60, 300, 1800, 3600, 4 * 3600, 24 * 3600];
 
     private NodeMetrics(string node, ActorSystem system)
     {
         Meter = new Meter(new MeterOptions(MeterName) { Tags = [new("clusteractors.node", node)], Scope = system });
-        ConnectionDuration = Durations("clusteractors.client.connection.duration", "How long connections of clients lasted.", LongTimes);
-        HandlerDuration = Durations("clusteractors.handler.duration", "Time that business code took for the messages of one read of a client.", ShortTimes);
-        TimeInQueue = Durations("clusteractors.handler.time_in_queue", "Time that the messages of one read of a client waited for a worker thread.", ShortTimes);
-        SyncDuration = Durations("clusteractors.data.sync.duration", "Time that the disk took to make a group of writes durable.", ShortTimes);
+        ConnectionDuration = Durations("clusteractors.client.connection.duration", "Duration of client connections.", LongTimes);
+        HandlerDuration = Durations("clusteractors.handler.duration", "Time the handler took for the messages of one read from a client.", ShortTimes);
+        TimeInQueue = Durations("clusteractors.handler.time_in_queue", "Time the messages of one read from a client waited for a worker thread.", ShortTimes);
+        SyncDuration = Durations("clusteractors.data.sync.duration", "Time taken to sync a batch of writes to disk.", ShortTimes);
         TokenKeyLoads = Meter.CreateCounter<long>("clusteractors.token_keys.loads", "{load}", "Attempts to load the keys that verify tokens, by their result.");
     }
 
-    /// <summary>The meter.</summary>
     public Meter Meter { get; }
 
-    /// <summary>How long connections of clients lasted.</summary>
     public Histogram<double> ConnectionDuration { get; }
 
-    /// <summary>Time that business code took for the messages of one read of a client.</summary>
     public Histogram<double> HandlerDuration { get; }
 
-    /// <summary>Time that those waited for a worker thread.</summary>
     public Histogram<double> TimeInQueue { get; }
 
-    /// <summary>Time that the disk took to make a group of writes durable.</summary>
     public Histogram<double> SyncDuration { get; }
 
-    /// <summary>Attempts to load the keys that verify tokens.</summary>
     public Counter<long> TokenKeyLoads { get; }
 
-    /// <summary>What the manager of the node shows.</summary>
+    /// <summary>The figures that the node's manager publishes.</summary>
     public ManagerFigures Manager { get; } = new();
 
-    /// <summary>The one of an actor system.</summary>
     public static NodeMetrics Of(ActorSystem system) => Id.Instance.Apply(system);
 
-    /// <summary>Says which node runs in an actor system; to be called before anything else asks for its meter.</summary>
+    /// <summary>Sets the node id of an actor system's meter. Call it before the meter is first used.</summary>
     public static NodeMetrics Install(ActorSystem system, string node) => new Id(node).Apply(system);
 
     /// <inheritdoc/>
@@ -75,16 +67,13 @@ internal sealed class NodeMetrics : IExtension, IDisposable
         Meter.CreateHistogram(name, "s", description, tags: null, new InstrumentAdvice<double> { HistogramBucketBoundaries = bounds });
 }
 
-/// <summary>Measures how long something takes, if somebody wants to know.</summary>
+/// <summary>Measures durations while a listener is attached.</summary>
 internal static class Durations
 {
-    /// <summary>It begins.</summary>
-    /// <returns>What <see cref="End"/> needs; 0 while nobody listens.</returns>
+    /// <summary>Returns the start timestamp for <see cref="End"/>, or 0 if there is no listener.</summary>
     public static long Begin(this Histogram<double> durations) => durations.Enabled ? Stopwatch.GetTimestamp() : 0;
 
-    /// <summary>It has ended.</summary>
-    /// <param name="durations">Where to record it.</param>
-    /// <param name="begun">When it began; 0: nobody listened.</param>
+    /// <summary>Records the time since <paramref name="begun"/>, unless that is 0.</summary>
     public static void End(this Histogram<double> durations, long begun)
     {
         if (begun != 0)

@@ -128,7 +128,7 @@ public sealed class CgroupSpecs
             Memory("", 512 * MiB, 300 * MiB, inactiveFile: 0);
 
             Assert.Equal(
-                "CPU is in percent of the cgroup's quota of 1.5 cores, memory is that of the cgroup's limit.", _machine.Sampler().Limits);
+                "CPU is in percent of the cgroup's quota of 1.5 cores, memory is relative to the cgroup's limit.", _machine.Sampler().Limits);
         }
 
         [Theory]
@@ -202,7 +202,7 @@ public sealed class CgroupSpecs
             _machine.Write("/sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
             _machine.Write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
 
-            Assert.Equal("CPU is in percent of the whole machine, memory is that of the machine.", _machine.Sampler().Limits);
+            Assert.Equal("CPU is in percent of the whole machine, memory is relative to the machine.", _machine.Sampler().Limits);
         }
 
         public void Dispose() => _machine.Dispose();

@@ -88,7 +88,7 @@ public sealed class LinuxMachineSamplerSpecs
         {
             var sampler = _machine.Sampler();
 
-            Assert.Equal("CPU is in percent of the whole machine, memory is that of the machine.", sampler.Limits);
+            Assert.Equal("CPU is in percent of the whole machine, memory is relative to the machine.", sampler.Limits);
             Assert.Null(sampler.Missing);
         }
 
@@ -100,8 +100,8 @@ public sealed class LinuxMachineSamplerSpecs
         private readonly LinuxMachine _machine = new();
 
         [Theory]
-        [InlineData("/proc/stat", "/proc and /sys do not tell how much CPU is used.")]
-        [InlineData("/proc/meminfo", "/proc and /sys do not tell how much memory is used.")]
+        [InlineData("/proc/stat", "/proc and /sys do not report CPU usage.")]
+        [InlineData("/proc/meminfo", "/proc and /sys do not report memory usage.")]
         public void What_is_missing_is_said_in_words(string path, string sentence)
         {
             _machine.Remove(path);
@@ -122,7 +122,7 @@ public sealed class LinuxMachineSamplerSpecs
 
             Assert.Equal(
                 new MachineSample { ProcessCpuUsage = 25, ProcessMemory = 300 * MiB, CoreCount = 4 }, sample);
-            Assert.Equal("/proc and /sys tell neither how much CPU nor how much memory is used.", sampler.Missing);
+            Assert.Equal("/proc and /sys report neither CPU nor memory usage.", sampler.Missing);
         }
 
         [Theory]

@@ -24,7 +24,7 @@ public class PortableMachineSamplerSpecs
 
     [Fact]
     public void What_is_missing_is_said_in_words() => Assert.Equal(
-        "The CPU of the machine and its used memory are not measured on this platform; those of this process are.",
+        "On this platform, CPU and memory usage are measured for this process only, not for the machine.",
         Sampler(memoryTotal: 1).Missing);
 
     private PortableMachineSampler Sampler(long memoryTotal) =>
