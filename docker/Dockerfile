@@ -1,4 +1,4 @@
-# One image for every role; the role comes by environment (hocon/docker.hocon).
+# One image for all roles. Environment variables select the role (hocon/docker.hocon).
 # Build from the root of the repository: docker build -f docker/Dockerfile -t clusteractors .
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
@@ -10,14 +10,14 @@ FROM mcr.microsoft.com/dotnet/aspnet:10.0
 WORKDIR /app
 COPY --from=build /app ./
 COPY hocon ./hocon
-# What the node keeps (dataDirectory); mount a volume there to keep it over a new container.
+# The node's dataDirectory. Mount a volume here to keep the data when the container is replaced.
 RUN mkdir /data && chown $APP_UID /data
 ENV DATA_DIRECTORY=/data
 VOLUME /data
-# Clients / other servers / people and monitoring
+# Client port, cluster port, HTTP port
 EXPOSE 9090 9292 9280
 USER $APP_UID
-# SIGTERM leaves gracefully, which takes 20 s at most; give it 30 (docker stop -t 30).
+# SIGTERM starts a graceful shutdown of at most 20 s. Allow 30 s (docker stop -t 30).
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["dotnet", "ClusterActors.Node.dll"]
 CMD ["run", "--config", "hocon/docker.hocon"]

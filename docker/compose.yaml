@@ -1,14 +1,14 @@
-# Two managers and two workers. Make the secret by which they know each other once, then start them:
+# Two managers and two workers. Create their shared secret once, then start them:
 #   (umask 077; head -c 32 /dev/urandom | base64 > docker/fleet.secret)
-#   sudo chown 1654 docker/fleet.secret     # the user in the containers, who has to read it
+#   sudo chown 1654 docker/fleet.secret     # the container user must be able to read it
 #   docker compose -f docker/compose.yaml up --build
-# See and command them:
+# To show the fleet's status or send commands:
 #   docker compose -f docker/compose.yaml exec manager-1 dotnet ClusterActors.Node.dll status
 #
-# Either manager may die: worker-1 votes with them on which of them may command (CLUSTERS_WITNESS). What each has promised is in its
-# volume, so keep the volumes (docker compose down, without -v); a voter that lost its volume has to be readmitted.
+# The fleet survives the loss of either manager, because worker-1 is the third voter (CLUSTERS_WITNESS). Votes are stored
+# in the volumes, so keep them (docker compose down without -v). A voter that loses its volume must be readmitted.
 #
-# Clients reach the workers at the published business ports. The ports for other servers are not published, since the network "fleet" has them all.
+# Clients connect to the published client ports. The cluster ports are not published, because all nodes share the "fleet" network.
 name: clusteractors
 
 x-node: &node
@@ -19,7 +19,7 @@ x-node: &node
   networks: [fleet]
   secrets: [fleet]
   restart: unless-stopped
-  stop_grace_period: 30s # leaving takes 20 s at most
+  stop_grace_period: 30s # a graceful shutdown takes at most 20 s
 
 x-fleet: &fleet
   CLUSTERS_SERVER: manager-1:9292,manager-2:9292
@@ -48,7 +48,7 @@ services:
     ports: ["9091:9090"]
     volumes: ["manager-2:/data"]
 
-  # Clients are told HOST, other servers CLUSTERS_HOST.
+  # HOST is advertised to clients, and CLUSTERS_HOST to other nodes.
   worker-1:
     <<: *node
     environment:

@@ -4,14 +4,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Notes;
 
-/// <summary>Keeps notes for people, tells every client of the fleet when there is a new one, and asks other workers for theirs.</summary>
+/// <summary>Stores notes, notifies all clients in the fleet of a new one, and fetches notes from other workers.</summary>
 public sealed class NotesHandler(ILogger<NotesHandler> log) : IAsyncBusinessHandler
 {
-    private const string Help = "Say: put NAME TEXT, get NAME, or ask NODE NAME";
+    private const string Help = "Commands: put NAME TEXT, get NAME, or ask NODE NAME";
 
     private IBusinessHost? _host;
 
-    // The worker gets a store, which other workers of the fleet back up.
+    // The worker gets a local store, which is replicated to other workers.
     public bool UsesData => true;
 
     private IBusinessHost Host => _host!;
@@ -19,7 +19,7 @@ public sealed class NotesHandler(ILogger<NotesHandler> log) : IAsyncBusinessHand
     public void Start(IBusinessHost host)
     {
         _host = host;
-        log.LogInformation("{Node} keeps notes", host.Node);
+        log.LogInformation("{Node} stores notes", host.Node);
     }
 
     public ValueTask OnConnectedAsync(IClient client, CancellationToken cancellation)
@@ -28,7 +28,7 @@ public sealed class NotesHandler(ILogger<NotesHandler> log) : IAsyncBusinessHand
         return ValueTask.CompletedTask;
     }
 
-    // Waiting for the disk or for another worker holds no thread.
+    // Awaiting the disk or another worker does not block a thread.
     public async ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation) =>
         client.Send(message.Text.Split(' ', 3) switch
         {
@@ -38,7 +38,7 @@ public sealed class NotesHandler(ILogger<NotesHandler> log) : IAsyncBusinessHand
             _ => Help,
         });
 
-    // What another worker asks.
+    // Handles a request from another worker.
     public async ValueTask<ExchangeReply> OnExchangeAsync(string from, ExchangeMessage message) =>
         Words(message.Text, await Host.Data.GetTextAsync($"note/{message.Text}"));
 
@@ -48,14 +48,14 @@ public sealed class NotesHandler(ILogger<NotesHandler> log) : IAsyncBusinessHand
     {
         var written = await Host.Data.PutAsync($"note/{name}", text);
         if (written.Refusal is { } refusal)
-            return $"Not kept: {refusal.Msg}.";
+            return $"Not saved: {refusal.Msg}.";
         Host.SendToFleet($"{name} has a new note.");
-        return "Kept.";
+        return "Saved.";
     }
 
     private async Task<string> AskAsync(string node, string name)
     {
         var reply = await Host.ExchangeAsync(node, name);
-        return reply.IsAnswered ? $"{node} says: {reply.Text}" : $"{node} does not answer: {reply.Reason}.";
+        return reply.IsAnswered ? $"{node} replied: {reply.Text}" : $"{node} did not reply: {reply.Reason}.";
     }
 }

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Notes;
 
-// A node of a fleet inside a .NET host of one's own. Settings come from the command line: port=[9090] node=notes-1
+// Runs a node in your own .NET host. Pass settings on the command line: port=[9090] node=notes-1
 var builder = Host.CreateApplicationBuilder();
 builder.Services.AddAkka(
     NodeRegistration.SystemName,

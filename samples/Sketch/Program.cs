@@ -2,7 +2,7 @@ using ClusterActors.Actors;
 using Microsoft.Extensions.Hosting;
 using Sketch;
 
-// A worker and manager. With --environment=second it is another worker of the same fleet.
+// Runs a worker that is also a manager. Pass --environment=second to add a second worker to the fleet.
 var builder = Host.CreateApplicationBuilder(args);
 builder.Services.AddClusterActors<SketchHandler>(builder.Configuration);
 await builder.Build().RunAsync();

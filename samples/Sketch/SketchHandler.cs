@@ -6,15 +6,15 @@ using ClusterActors.Actors.Worker;
 namespace Sketch;
 
 /// <summary>
-/// One of a room draws a word, the others guess it, and who finds it draws next. People of one room may be at different workers. A round is kept by the worker of the
-/// one who draws, which judges what the others guess.
+/// A drawing game. One player in a room draws a word, and the player who guesses it draws next. Players may be connected to
+/// different workers. The drawer's worker holds the round and checks the guesses.
 /// </summary>
 public sealed class SketchHandler(TimeProvider time) : IAsyncBusinessHandler, IClientGate
 {
-    /// <summary>What a page says: one of these.</summary>
+    /// <summary>A message from the page. It sets the fields of one action.</summary>
     private sealed record Said(string? Enter, JsonElement? Draw, int[]? Line, string? Color, string? Guess);
 
-    /// <summary>What workers tell each other: somebody has come, guesses, or draws from now on.</summary>
+    /// <summary>A message between workers: a player has joined, guessed or started to draw.</summary>
     private sealed record Notice(string Room, string By, string? Guess = null, long Draws = 0);
 
     private sealed record Stroke(int[] Line, string? Color);
@@ -40,9 +40,9 @@ public sealed class SketchHandler(TimeProvider time) : IAsyncBusinessHandler, IC
 
     public void Start(IBusinessHost host) => _host = host;
 
-    // People are who they say they are. Where that matters, a token proves it.
+    // The name is not verified. Use signed tokens if identity matters.
     public ValueTask<ClientAdmission> AdmitAsync(ClientRequest request, CancellationToken cancellation) => ValueTask.FromResult(
-        request.Token is { Length: > 0 and <= 30 } name ? ClientAdmission.Accept(name) : ClientAdmission.Refuse("Say who you are.", 401));
+        request.Token is { Length: > 0 and <= 30 } name ? ClientAdmission.Accept(name) : ClientAdmission.Refuse("Enter a name of 1 to 30 characters.", 401));
 
     public async ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation)
     {
@@ -51,7 +51,7 @@ public sealed class SketchHandler(TimeProvider time) : IAsyncBusinessHandler, IC
         {
             client.State = entered;
 
-            // From here on all workers know that this person is in the room.
+            // After this call, all workers know that the player is in the room.
             await Host.Groups.AddAsync(client, entered);
             Tell(new Notice(entered, user));
             await ShowPeopleAsync(entered);
@@ -100,7 +100,7 @@ public sealed class SketchHandler(TimeProvider time) : IAsyncBusinessHandler, IC
         Host.SendJsonToUser(round.Drawer, new { round.Word, round.Since });
     }
 
-    // The worker that has the round may be this one or another.
+    // Any worker may hold the round, including this one.
     private void Tell(Notice notice)
     {
         Take(notice);

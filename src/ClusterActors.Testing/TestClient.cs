@@ -5,13 +5,13 @@ using ClusterActors.Actors.Worker;
 
 namespace ClusterActors.Testing;
 
-/// <summary>A client of a <see cref="TestWorker"/>, connected by WebSocket. For one test thread at a time.</summary>
+/// <summary>A WebSocket client of a <see cref="TestWorker"/>. Use it from one thread at a time.</summary>
 public sealed class TestClient : IAsyncDisposable
 {
-    // So long that only a fault reaches it.
+    // Long enough that only a real failure reaches it.
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
-    // How long the log of the worker may need to tell why the worker has closed a client.
+    // How long to wait for the worker to log why it closed a client.
     private static readonly TimeSpan LogLimit = TimeSpan.FromSeconds(5);
 
     private const int MostWaiting = 10_000;
@@ -28,7 +28,7 @@ public sealed class TestClient : IAsyncDisposable
         _receiving = ReceiveAllAsync();
     }
 
-    /// <summary>Sends a text.</summary>
+    /// <summary>Sends a text message.</summary>
     public Task SendAsync(string text, CancellationToken cancellation = default) =>
         _socket.SendAsync(Encoding.UTF8.GetBytes(text), WebSocketMessageType.Text, endOfMessage: true, cancellation);
 
@@ -41,9 +41,10 @@ public sealed class TestClient : IAsyncDisposable
     public async Task<string> ReceiveAsync(TimeSpan? within = null) => (await ReceiveMessageAsync(within).ConfigureAwait(false)).Text;
 
     /// <summary>Waits for the next message.</summary>
-    /// <param name="within">How long at most; 30 s by default. What comes later is received by the next call.</param>
-    /// <exception cref="TimeoutException">None came.</exception>
-    /// <exception cref="ClientClosedException">The worker has closed the connection; what the business code threw is its inner exception.</exception>
+    /// <param name="within">The timeout; 30 s by default. A message that arrives later is returned by the next call.</param>
+    /// <exception cref="TimeoutException">No message arrived in time.</exception>
+    /// <exception cref="ClientClosedException">The worker closed the connection. If the handler threw, that is the inner
+    /// exception.</exception>
     public async Task<TestMessage> ReceiveMessageAsync(TimeSpan? within = null)
     {
         var limit = within ?? Limit;
@@ -54,7 +55,7 @@ public sealed class TestClient : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException(FormattableString.Invariant($"The worker sent this client nothing within {limit.TotalSeconds:0.###} s."));
+            throw new TimeoutException(FormattableString.Invariant($"The client received no message within {limit.TotalSeconds:0.###} s."));
         }
         catch (ChannelClosedException)
         {
@@ -62,7 +63,7 @@ public sealed class TestClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends a text and waits for the next message, as text.</summary>
+    /// <summary>Sends a text message and waits for the next message, as text.</summary>
     /// <inheritdoc cref="ReceiveMessageAsync"/>
     public async Task<string> AskAsync(string text, TimeSpan? within = null)
     {
@@ -70,7 +71,7 @@ public sealed class TestClient : IAsyncDisposable
         return await ReceiveAsync(within).ConfigureAwait(false);
     }
 
-    /// <summary>Closes the connection, and waits until the worker has answered that.</summary>
+    /// <summary>Closes the connection and waits for the worker to confirm.</summary>
     public async ValueTask DisposeAsync()
     {
         try
@@ -81,10 +82,10 @@ public sealed class TestClient : IAsyncDisposable
         }
         catch (Exception failure) when (failure is WebSocketException or OperationCanceledException)
         {
-            // The worker was quicker.
+            // The worker closed first.
         }
 
-        // Messages that nobody receives any more are not to hold up the answer.
+        // Discard unread messages, which would block the close reply.
         while (!_receiving.IsCompleted && await _received.Reader.WaitToReadAsync().ConfigureAwait(false))
             _received.Reader.TryRead(out _);
         await _receiving.ConfigureAwait(false);
@@ -116,7 +117,7 @@ public sealed class TestClient : IAsyncDisposable
         }
         catch (Exception failure) when (failure is WebSocketException or OperationCanceledException)
         {
-            // The connection has ended without a close; whoever receives is told.
+            // The connection ended without a close frame. The next receive reports that.
         }
 
         _received.Writer.TryComplete();
@@ -139,7 +140,7 @@ public sealed class TestClient : IAsyncDisposable
 
     private async Task<ClientClosedException> WhyClosedAsync()
     {
-        // 1011: the business code failed (RFC 6455 section 7.4.1).
+        // 1011: the handler failed (RFC 6455 section 7.4.1).
         if (_socket.CloseStatus == WebSocketCloseStatus.InternalServerError)
             await Task.WhenAny(_log.Failure, Task.Delay(LogLimit)).ConfigureAwait(false);
         var cause = _socket.CloseStatus == WebSocketCloseStatus.InternalServerError && _log.Failure.IsCompleted ? await _log.Failure.ConfigureAwait(false) : null;
@@ -149,24 +150,27 @@ public sealed class TestClient : IAsyncDisposable
 
 /// <summary>A message that a worker has sent.</summary>
 /// <param name="Kind">Text or binary.</param>
-/// <param name="Payload">Its bytes.</param>
+/// <param name="Payload">The content.</param>
 public sealed record TestMessage(MessageKind Kind, ReadOnlyMemory<byte> Payload)
 {
     /// <summary>The content as text.</summary>
     public string Text => Encoding.UTF8.GetString(Payload.Span);
 }
 
-/// <summary>The worker has closed the connection of a client that waits for a message.</summary>
-/// <param name="code">Close code (RFC 6455 section 7.4.1); <see langword="null"/>: the connection broke.</param>
-/// <param name="reason">What the worker said.</param>
-/// <param name="cause">What the business code threw, if that was why.</param>
+/// <summary>The worker closed the connection while the client was waiting for a message.</summary>
+/// <param name="code">The close code (RFC 6455 section 7.4.1); <see langword="null"/> if the connection was lost.</param>
+/// <param name="reason">The close reason.</param>
+/// <param name="cause">The handler's exception, if it caused the close.</param>
 public sealed class ClientClosedException(int? code, string? reason, Exception? cause) : Exception(
-    (code is null ? "The connection to the worker broke" : $"The worker closed this client with {code} ({(string.IsNullOrEmpty(reason) ? "without a reason" : reason)})")
-    + (cause is null ? "." : $", since the business code threw {cause.GetType().Name}: {cause.Message}"), cause)
+    (code is null ? "The connection to the worker was lost" : $"The worker closed this client with {code} ({(string.IsNullOrEmpty(reason) ? "without a reason" : reason)})")
+    + (cause is null ? "." : $", because the handler threw {cause.GetType().Name}: {cause.Message}"), cause)
 {
-    /// <summary>Close code (RFC 6455 section 7.4.1): 1000 after <see cref="IClient.Close"/>, 1011 when the business code threw; <see langword="null"/>: the connection broke.</summary>
+    /// <summary>
+    /// The close code: 1000 after <see cref="IClient.Close"/>, 1011 if the handler threw, <see langword="null"/> if the
+    /// connection was lost (RFC 6455 section 7.4.1).
+    /// </summary>
     public int? Code { get; } = code;
 
-    /// <summary>What the worker said, as in <see cref="IClient.Close"/>.</summary>
+    /// <summary>The close reason, for example the one passed to <see cref="IClient.Close"/>.</summary>
     public string? Reason { get; } = reason;
 }

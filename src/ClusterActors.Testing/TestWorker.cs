@@ -14,8 +14,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace ClusterActors.Testing;
 
 /// <summary>
-/// A worker in the process of a test, with business code that is to be tested. It listens on free ports of this machine, is the manager of its own fleet, and keeps
-/// what the business code keeps in a temporary folder.
+/// Runs a handler in a worker inside the test process. The worker listens on free local ports, is its own manager and stores
+/// the handler's data in a temporary folder.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -48,40 +48,42 @@ public sealed class TestWorker : IAsyncDisposable
         ManagerPort = ports.ClusterPort ?? 0;
     }
 
-    /// <summary>The business port, on 127.0.0.1, for clients of one's own: <c>ws://127.0.0.1:PORT/</c>.</summary>
+    /// <summary>The client port, for connecting your own clients: <c>ws://127.0.0.1:PORT/</c>.</summary>
     public int Port { get; }
 
-    /// <summary>The cluster port, on 127.0.0.1, where a <c>ManagerClient</c> asks for this worker.</summary>
+    /// <summary>The cluster port on 127.0.0.1, where a <c>ManagerClient</c> can request this worker.</summary>
     public int ManagerPort { get; }
 
-    /// <summary>What the worker and the business code have logged so far, a line each; the last 10,000.</summary>
+    /// <summary>The last 10,000 log lines of the worker and the handler.</summary>
     public IReadOnlyList<string> Log => _log.Lines;
 
     /// <summary>Starts a worker, and waits until clients can connect.</summary>
-    /// <param name="handler">The business code.</param>
+    /// <param name="handler">The handler to test.</param>
     /// <param name="clock">
-    /// Clock of all time limits of the worker, which stands still until the test advances it; by default the time runs. A handler that needs the time is given the same one.
+    /// The clock for all of the worker's timeouts; real time by default. Pass the same clock to a handler that needs the time.
     /// </param>
-    /// <param name="settings"><c>key=value</c> as behind <c>--set</c>, over those of a test.</param>
-    /// <exception cref="Actors.Configuration.ConfigurationException">There are mistakes in the settings; all of them are in it.</exception>
-    /// <exception cref="StartupException">The worker cannot start; the message says why.</exception>
+    /// <param name="settings">Overrides of the form <c>key=value</c>, as for <c>--set</c>.</param>
+    /// <exception cref="Actors.Configuration.ConfigurationException">The settings are invalid. The exception lists all
+    /// errors.</exception>
+    /// <exception cref="StartupException">The worker cannot start.</exception>
     public static Task<TestWorker> StartAsync(IBusinessHandler handler, FakeTimeProvider? clock = null, params string[] settings)
     {
         ArgumentNullException.ThrowIfNull(handler);
         return StartAsync(HandlerServices.Given(handler), clock, settings);
     }
 
-    /// <summary>Starts a worker that makes the business code with what its constructor asks for, and waits until clients can connect.</summary>
-    /// <typeparam name="THandler">The business code.</typeparam>
+    /// <summary>Starts a worker that creates the handler by dependency injection, and waits until clients can connect.</summary>
+    /// <typeparam name="THandler">The handler to test.</typeparam>
     /// <param name="services">
-    /// Registers services, over those that a node gives business code: <c>ILogger&lt;T&gt;</c>, which writes to <see cref="Log"/>, <see cref="TimeProvider"/>, which is
-    /// <paramref name="clock"/>, <c>IConfiguration</c>, and what <c>ConfigureServices</c> in the assembly of the business code registers. Hosted services
-    /// start and stop with the worker.
+    /// Adds or replaces services. The defaults are <c>ILogger&lt;T&gt;</c> (which writes to <see cref="Log"/>),
+    /// <see cref="TimeProvider"/> (which is <paramref name="clock"/>), <c>IConfiguration</c>, and the services that
+    /// <c>ConfigureServices</c> in the handler's assembly registers. Hosted services start and stop with the worker.
     /// </param>
-    /// <param name="clock">As above.</param>
-    /// <param name="settings">As above.</param>
-    /// <exception cref="Actors.Configuration.ConfigurationException">There are mistakes in the settings; all of them are in it.</exception>
-    /// <exception cref="StartupException">The worker cannot start, or a service is missing; the message says which.</exception>
+    /// <param name="clock">The clock for all of the worker's timeouts; real time by default.</param>
+    /// <param name="settings">Overrides of the form <c>key=value</c>, as for <c>--set</c>.</param>
+    /// <exception cref="Actors.Configuration.ConfigurationException">The settings are invalid. The exception lists all
+    /// errors.</exception>
+    /// <exception cref="StartupException">The worker cannot start, or a service is missing.</exception>
     public static Task<TestWorker> StartAsync<THandler>(Action<IServiceCollection>? services = null, FakeTimeProvider? clock = null, params string[] settings)
         where THandler : class, IBusinessHandler => StartAsync(HandlerServices.OfTest<THandler>(clock ?? TimeProvider.System, services), clock, settings);
 
@@ -94,7 +96,7 @@ public sealed class TestWorker : IAsyncDisposable
             var configuration = ConfigurationLoader.Load(
                 file: null, [.. Basis, $"dataDirectory=\"{folder.FullName.Replace('\\', '/')}\"", .. settings]);
             if (configuration.Settings is not { RunsWorker: true, Ports.Count: > 0 })
-                throw new ArgumentException("The worker of a test needs a business port: leave out port and clustersRole=2.", nameof(settings));
+                throw new ArgumentException("A test worker needs a client port. Do not set port=[] or clustersRole=2.", nameof(settings));
             return await StartAsync(configuration, handler, clock, folder).ConfigureAwait(false);
         }
         catch
@@ -105,13 +107,13 @@ public sealed class TestWorker : IAsyncDisposable
     }
 
     /// <summary>Connects a client.</summary>
-    /// <param name="path">Path and query of the address that it opens, for business code that looks at them (<see cref="IClientGate"/>).</param>
-    /// <param name="cancellation">Gives up.</param>
-    /// <exception cref="System.Net.WebSockets.WebSocketException">The worker refuses it.</exception>
+    /// <param name="path">The path and query of the URL, for handlers that check them (<see cref="IClientGate"/>).</param>
+    /// <param name="cancellation">Cancels the attempt.</param>
+    /// <exception cref="System.Net.WebSockets.WebSocketException">The worker rejected the client.</exception>
     public Task<TestClient> ConnectAsync(string path = "/", CancellationToken cancellation = default) =>
         TestClient.ConnectAsync(new Uri(new Uri($"ws://127.0.0.1:{Port}/"), path), _log, cancellation);
 
-    /// <summary>Ends the worker with all its connections, and deletes what it kept.</summary>
+    /// <summary>Stops the worker, closes its connections and deletes its data.</summary>
     public async ValueTask DisposeAsync()
     {
         await EndAsync(_host, _clock).ConfigureAwait(false);
@@ -146,7 +148,7 @@ public sealed class TestWorker : IAsyncDisposable
         var end = host.Services.GetRequiredService<ActorSystem>().Terminate();
         while (!end.IsCompleted)
         {
-            // Connections that still close do so by the clock of the test.
+            // Closing connections wait on the test's clock.
             clock?.Advance(TimeSpan.FromSeconds(1));
             await Task.WhenAny(end, Task.Delay(20)).ConfigureAwait(false);
         }

@@ -4,7 +4,7 @@ using Akka.Event;
 
 namespace ClusterActors.Testing;
 
-/// <summary>Keeps what a worker logs, and tells of the first exception of its business code. Safe to share.</summary>
+/// <summary>Stores a worker's log lines and the first exception of its handler. Thread-safe.</summary>
 internal sealed class WorkerLog
 {
     private const int MostLines = 10_000;
@@ -16,14 +16,14 @@ internal sealed class WorkerLog
     /// <summary>The newest lines.</summary>
     public IReadOnlyList<string> Lines => [.. Volatile.Read(ref _lines)];
 
-    /// <summary>The first exception that was logged; never done while there is none.</summary>
+    /// <summary>Completes with the first exception that is logged.</summary>
     public Task<Exception> Failure => _failure.Task;
 
-    /// <summary>Begins to keep what an actor system logs. A system actor outlives the worker's own, and so sees the last of what they log.</summary>
+    /// <summary>Subscribes to the log. A system actor outlives the worker's actors, so it sees their last lines.</summary>
     public void Follow(ActorSystem system) =>
         system.EventStream.Subscribe(((ExtendedActorSystem)system).SystemActorOf(LogKeeper.Props(this), "test-log"), typeof(LogEvent));
 
-    /// <summary>Keeps a line. To be called by the one who follows the log.</summary>
+    /// <summary>Stores a line. Only the subscribing actor calls this.</summary>
     public void Add(LogEvent line)
     {
         var lines = _lines.Enqueue(line.ToString());
@@ -33,7 +33,7 @@ internal sealed class WorkerLog
     }
 }
 
-/// <summary>Hears what an actor system logs.</summary>
+/// <summary>Receives an actor system's log events.</summary>
 internal sealed class LogKeeper(WorkerLog log) : UntypedActor
 {
     public static Props Props(WorkerLog log) => Akka.Actor.Props.Create(() => new LogKeeper(log));

@@ -1,6 +1,6 @@
 using ClusterActors.Client;
 
-// Arguments are the managers to ask, each as host:port.
+// Pass the managers as arguments, each as host:port.
 var managers = new List<ServerAddress>();
 foreach (var text in args.DefaultIfEmpty("127.0.0.1:9292"))
 {
@@ -13,7 +13,7 @@ foreach (var text in args.DefaultIfEmpty("127.0.0.1:9292"))
     managers.Add(address);
 }
 
-// A session gets another worker when its own goes away. Ctrl-C ends it.
+// The session reconnects to another worker if its worker fails. Press Ctrl-C to exit.
 await using var manager = new ManagerClient(managers);
 var session = new FleetClient(manager).Open();
 await foreach (var news in session.ListenAsync())

@@ -2,7 +2,7 @@ using ClusterActors.Actors.Worker;
 
 namespace Shop_1;
 
-/// <summary>What a worker does for its clients.</summary>
+/// <summary>Handles the messages that clients send.</summary>
 public sealed class Greeter : IAsyncBusinessHandler
 {
     public async ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation) =>
