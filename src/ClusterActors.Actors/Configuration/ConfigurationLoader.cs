@@ -4,24 +4,27 @@ using Microsoft.Extensions.Configuration;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>Layers reference.hocon, a file and <c>--set</c>, the later over the earlier, and reads the settings of a node.</summary>
+/// <summary>Loads a node's settings. A file overrides reference.hocon, and <c>--set</c> overrides both.</summary>
 public static class ConfigurationLoader
 {
     private const string ReferenceName = "reference.hocon";
     private const string ReferenceResource = "ClusterActors.reference.hocon";
 
     /// <summary>Reads the configuration of a node.</summary>
-    /// <param name="file">HOCON file, <see langword="null"/> for the defaults alone. <c>include "name"</c> in it is relative to it. It must set something.</param>
-    /// <param name="sets">Values that lie over the file: <c>key=value</c>, the key below <c>clusterActors</c> or with the prefix
+    /// <param name="file">A HOCON file that is not empty, or <see langword="null"/> for the defaults. Includes are relative
+    /// to it.</param>
+    /// <param name="sets">Overrides of the form <c>key=value</c>. A key is relative to <c>clusterActors</c>, or starts with
     /// <c>clusterActors.</c> or <c>akka.</c>.</param>
-    /// <exception cref="ConfigurationException">There are mistakes; all of them are in it.</exception>
+    /// <exception cref="ConfigurationException">The configuration is invalid. The exception lists all errors.</exception>
     public static LoadedConfiguration Load(string? file, IReadOnlyList<string> sets) =>
         Load(file, sets, Environment.GetEnvironmentVariable, MachineNames.Own);
 
-    /// <summary>Reads the configuration of a node from that of a .NET host: section <c>ClusterActors</c>, with the keys of reference.hocon.</summary>
-    /// <param name="configuration">That of the host, such as <c>builder.Configuration</c>: <c>"ClusterActors": { "port": [9090] }</c> in appsettings.json, or
-    /// <c>ClusterActors__port__0=9090</c> in the environment.</param>
-    /// <exception cref="ConfigurationException">There are mistakes; all of them are in it.</exception>
+    /// <summary>
+    /// Reads the section <c>ClusterActors</c> of a .NET host's configuration. It has the keys of reference.hocon.
+    /// </summary>
+    /// <param name="configuration">For example <c>builder.Configuration</c>, with <c>"ClusterActors": { "port": [9090] }</c> in
+    /// appsettings.json or <c>ClusterActors__port__0=9090</c> in the environment.</param>
+    /// <exception cref="ConfigurationException">The configuration is invalid. The exception lists all errors.</exception>
     public static LoadedConfiguration Load(IConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
@@ -48,9 +51,9 @@ public static class ConfigurationLoader
         var resolved = Reading(() => HoconResolver.Resolve(written, environment));
         var loaded = Read(resolved, reference, machineName, journal, files.Mentioned);
 
-        // With the defaults a node is a manager, which nobody wants of a file that was cut short.
+        // A truncated file must not start a manager, which is the default role.
         return read is null || read.Members.ContainsKey(KnownKeys.Root) || read.Members.ContainsKey(KnownKeys.Akka) ? loaded : throw Refusal(
-            file!, "nothing is set in this file, as in one that was cut short; to start with the defaults name no file, or write clusterActors { }");
+            file!, "the file contains no settings and may be truncated; to use the defaults, omit the file or write clusterActors { }");
     }
 
     internal static NodeSettings Read(Config config, string source) =>
@@ -97,27 +100,27 @@ public static class ConfigurationLoader
         new([new ConfigurationError(source, string.Empty, null, problem, string.Empty)]);
 }
 
-/// <summary>A configuration that was read and found good.</summary>
-/// <param name="Settings">Section <c>clusterActors</c>.</param>
-/// <param name="Akka">Section <c>akka</c> for the actor system, empty when none was written.</param>
+/// <summary>A validated configuration.</summary>
+/// <param name="Settings">The section <c>clusterActors</c>.</param>
+/// <param name="Akka">The section <c>akka</c> for the actor system; empty if there is none.</param>
 public sealed record LoadedConfiguration(NodeSettings Settings, Config Akka);
 
-/// <summary>One mistake in a configuration.</summary>
-/// <param name="Source">Where it stands: a file and its line, <c>--set key=value</c>, or the name the caller gave.</param>
-/// <param name="Key">Full key, such as <c>clusterActors.worker.threads</c>; empty when the text itself cannot be read.</param>
-/// <param name="Value">The value as written; <see langword="null"/> when the mistake is not in a value.</param>
-/// <param name="Problem">What is wrong with it.</param>
-/// <param name="Allowed">What is allowed instead; empty when <paramref name="Problem"/> says it.</param>
+/// <summary>One error in a configuration.</summary>
+/// <param name="Source">The location: a file and line, <c>--set key=value</c>, or the name that the caller gave.</param>
+/// <param name="Key">The full key, such as <c>clusterActors.worker.threads</c>; empty if the text cannot be parsed.</param>
+/// <param name="Value">The value as written; <see langword="null"/> if the error is not in a value.</param>
+/// <param name="Problem">What is wrong.</param>
+/// <param name="Allowed">What is expected instead; empty if <paramref name="Problem"/> includes that.</param>
 public sealed record ConfigurationError(string Source, string Key, string? Value, string Problem, string Allowed)
 {
-    /// <summary>The mistake as one sentence for the operator.</summary>
+    /// <summary>The error as one human-readable sentence.</summary>
     public string Sentence
     {
         get
         {
             var what = Key.Length == 0 || Value is null ? Key : $"{Key} = {Value}";
             var where = what.Length == 0 ? Source : $"{Source}: {what}";
-            return Allowed.Length == 0 ? $"{where}: {Problem}." : $"{where}: {Problem}; allowed is {Allowed}.";
+            return Allowed.Length == 0 ? $"{where}: {Problem}." : $"{where}: {Problem}; expected {Allowed}.";
         }
     }
 
@@ -125,11 +128,11 @@ public sealed record ConfigurationError(string Source, string Key, string? Value
     public override string ToString() => Sentence;
 }
 
-/// <summary>The configuration has mistakes, all of which are named; the node does not start (exit code 2).</summary>
-/// <param name="errors">The mistakes, at least one.</param>
+/// <summary>The configuration is invalid, so the node does not start (exit code 2).</summary>
+/// <param name="errors">The errors, at least one.</param>
 public sealed class ConfigurationException(IReadOnlyList<ConfigurationError> errors)
     : Exception(string.Join(Environment.NewLine, errors))
 {
-    /// <summary>Every mistake that was found.</summary>
+    /// <summary>All errors that were found.</summary>
     public IReadOnlyList<ConfigurationError> Errors { get; } = errors;
 }

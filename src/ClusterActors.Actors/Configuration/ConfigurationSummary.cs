@@ -7,14 +7,13 @@ using ClusterActors.Protocol.Access;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>Says a configuration in sentences, for <c>check-config</c> and for the log of a start.</summary>
+/// <summary>Describes a configuration for <c>check-config</c> and the startup log.</summary>
 public static class ConfigurationSummary
 {
     private const int MaxUnused = 10;
 
     /// <summary>
-    /// What the node will be, the ports it opens and where, whom it dials, how far commands may change it, what deserves a warning,
-    /// and the settings that differ from their defaults; one line each.
+    /// Returns lines that describe the node's role, ports, managers, command limits, warnings and changed settings.
     /// </summary>
     /// <param name="settings">The node's settings.</param>
     public static IReadOnlyList<string> Describe(NodeSettings settings)
@@ -36,7 +35,7 @@ public static class ConfigurationSummary
         ];
     }
 
-    /// <summary>What is allowed and yet deserves a warning, at every start; one sentence each.</summary>
+    /// <summary>Returns a warning for each setting that is valid but risky. They are logged at every start.</summary>
     /// <param name="settings">The node's settings.</param>
     public static IReadOnlyList<string> Warnings(NodeSettings settings)
     {
@@ -50,13 +49,13 @@ public static class ConfigurationSummary
         {
             warnings.Add(
                 $"No ${{...}} refers to {string.Join(", ", settings.Unused.Take(MaxUnused))}{(settings.Unused.Count > MaxUnused ? ", ..." : "")}, "
-                + "so that it says nothing: settings stand in clusterActors { ... }.");
+                + "so it has no effect. Settings belong in clusterActors { ... }.");
         }
 
         if (settings.ClustersSwitch && settings.Security.Insecure)
         {
             warnings.Add(
-                "security.insecure is on: whoever reaches the cluster port can command this server, nobody has to prove who he is.");
+                "security.insecure is on: anyone who can reach the cluster port can command this node without authentication.");
         }
 
         if (settings.Http is { Enabled: true, IsOnLoopback: false } http)
@@ -65,45 +64,45 @@ public static class ConfigurationSummary
         if (settings.ClustersSwitch && settings.IsOutOfReach)
         {
             warnings.Add(
-                $"Others are told {settings.ClustersHost}, but the ports for other servers are open on loopback only, so only this machine reaches them; "
-                + "security.secretFile opens them to the network, for those who know the secret.");
+                $"Other nodes are given the address {settings.ClustersHost}, but the cluster ports listen on loopback only and cannot be reached from other machines. "
+                + "Set security.secretFile to open them to nodes that have the secret.");
         }
 
         if (settings.ClustersSwitch && settings.Voters.Count() == 2)
         {
             warnings.Add(
-                "Two servers vote on who may command: while either is gone nobody may, until the operator forces it (force-authority); "
-                + "name a worker in clustersWitness as the third.");
+                "There are only two voters: if either fails, there is no leader until an operator runs force-authority. "
+                + "Add a worker to clustersWitness as the third voter.");
         }
         else if (settings.ClustersSwitch && settings.Voters.Count() is > 2 and var voters && voters % 2 == 0)
         {
-            warnings.Add($"{voters} servers vote on who may command, which survives no more failures than {voters - 1}; 3 or 5 are best.");
+            warnings.Add($"{voters} voters tolerate no more failures than {voters - 1}. Use 3 or 5 voters.");
         }
 
         if (settings.RunsWorker && settings.Ports.Count == 0)
         {
-            warnings.Add("No business port is configured: no client is served until a manager opens one (action 7).");
+            warnings.Add("No client port is configured. Clients cannot connect until a manager opens one (action 7).");
         }
 
         if (settings is { ClustersSwitch: true, FormerNode: { } former })
         {
             warnings.Add(
-                $"This server is new and is called {settings.Node}. Version 0.5 would have called it {former}: if it had that name and lost its disk, "
-                + "start it with node set to that, and it gets its data back from the copies.");
+                $"This node is new and has the id {settings.Node}. Version 0.5 would have used {former}. If it had that id and lost its disk, "
+                + "set node to the old id to restore its data from the replicas.");
         }
 
         var named = settings.Changed.Any(change => change.Key == "node");
         if (settings.ClustersSwitch && !named && settings.ClustersPort == 0 && settings.Ports.All(port => port == 0))
         {
             warnings.Add(
-                $"The id {settings.Node} is shared by every server of this machine that takes any free port; give each its own node.");
+                $"The id {settings.Node} is shared by every node on this machine that uses only port 0. Set node to a unique id.");
         }
 
         if (settings.RunsWorker && settings.ClustersSwitch && settings.Links.Timeout <= settings.Report.Interval)
         {
             warnings.Add(
                 $"links.timeout ({SettingText.Of(settings.Links.Timeout)}) is not longer than report.interval "
-                + $"({SettingText.Of(settings.Report.Interval)}): a manager that answers every report can still seem silent.");
+                + $"({SettingText.Of(settings.Report.Interval)}), so links to a healthy manager can time out. Increase links.timeout.");
         }
 
         return warnings;
@@ -112,54 +111,54 @@ public static class ConfigurationSummary
     private static IEnumerable<string> OpenHttp(SecuritySettings security, HttpSettings http)
     {
         if (http.Tls is null)
-            yield return $"The port for people (http) is open on the network ({http.Host}) without a certificate (http.certificate): secrets that people sign in with, and all they see, can be read on the way.";
+            yield return $"The HTTP port is open on the network ({http.Host}) without a certificate, so sign-in secrets and all other traffic are unencrypted. Set http.certificate.";
         if (security.Secret is null)
         {
             yield return security.Insecure
-                ? "The port for people (http) is open on the network and there is no secret (security.secretFile): whoever reaches it can command the fleet."
-                : "The port for people (http) is open on the network and there is no secret (security.secretFile): whoever reaches it sees the fleet, and nobody can command it there.";
+                ? "The HTTP port is open on the network without a secret (security.secretFile). Anyone who can reach it can command the fleet."
+                : "The HTTP port is open on the network without a secret (security.secretFile). Anyone who can reach it can view the fleet, and commands are disabled on it.";
         }
     }
 
     private static string Role(NodeSettings settings) => $"Node {settings.Node} will be " + (settings switch
     {
-        { ClustersSwitch: false } => "a lone business server (clustersSwitch 0): no fleet, no cluster port.",
-        { ClustersRole: NodeRole.Worker } => "an ordinary server (clustersRole 1): it serves clients and reports to its managers.",
-        { ClustersRole: NodeRole.Manager } => "a managing server (clustersRole 2): it looks after others and does no business work.",
-        _ => "a managing server that serves clients too (clustersRole 3).",
+        { ClustersSwitch: false } => "a standalone worker (clustersSwitch 0), without a fleet or a cluster port.",
+        { ClustersRole: NodeRole.Worker } => "a worker (clustersRole 1): it serves clients and reports to its managers.",
+        { ClustersRole: NodeRole.Manager } => "a manager (clustersRole 2): it manages the workers and runs no handler.",
+        _ => "both a manager and a worker (clustersRole 3).",
     });
 
     private static string BusinessPorts(NodeSettings settings) => settings.Ports.Count == 0
-        ? "It opens no business port."
-        : $"It opens {Ports(settings.Ports)} on {Where(settings.BusinessBindAddress)} for clients, who are told {settings.Host}.";
+        ? "It opens no client port."
+        : $"It opens {Ports(settings.Ports)} on {Where(settings.BusinessBindAddress)} for clients, and advertises {settings.Host}.";
 
     private static IEnumerable<string> Encryption(TlsSettings tls)
     {
         if (tls.Common?.Loaded is { } common)
-            yield return $"Clients are encrypted (TLS) with the certificate of {common.Words}.";
+            yield return $"Client ports use TLS with the certificate of {common.Words}.";
         foreach (var (port, own) in tls.Ports.Where(port => port.Value != tls.Common))
-            yield return own?.Loaded is { } certificate ? $"Clients of port {port} are encrypted with the certificate of {certificate.Words}." : $"Clients of port {port} are not encrypted.";
+            yield return own?.Loaded is { } certificate ? $"Port {port} uses TLS with the certificate of {certificate.Words}." : $"Port {port} does not use TLS.";
     }
 
     private static IEnumerable<string> Outside(NodeSettings settings)
     {
         if (settings is { RunsWorker: true, PublicAddress.Length: > 0 })
-            yield return $"Clients from outside are told {string.Join(", ", PublicAddress.UrlsOf(settings).Distinct())}.";
+            yield return $"External clients are directed to {string.Join(", ", PublicAddress.UrlsOf(settings).Distinct())}.";
         foreach (var line in settings.RunsWorker ? settings.Tokens.Describe() : [])
             yield return line;
     }
 
-    /// <summary>Clients compare the name in a certificate with the address that they are told.</summary>
+    /// <summary>Warns if a certificate does not match the address that clients are given.</summary>
     private static IEnumerable<string> ForeignNames(NodeSettings settings)
     {
         if (!settings.RunsWorker)
             yield break;
         foreach (var (port, url) in settings.Ports.Zip(PublicAddress.UrlsOf(settings)))
         {
-            // Behind a proxy the client sees the certificate of that.
+            // A URL with a path belongs to a proxy, and the client sees the proxy's certificate.
             var uri = new Uri(url);
             if (settings.Tls.Of(port)?.Loaded is { } own && uri.AbsolutePath == "/" && !own.Certificate.MatchesHostname(uri.IdnHost.Trim('[', ']')))
-                yield return $"Clients are told {url}, and the certificate is for {own.Names}: they will not trust it. publicAddress tells them another address.";
+                yield return $"Clients are directed to {url}, but the certificate is for {own.Names}, so they will not trust it. Set publicAddress to a matching name.";
         }
     }
 
@@ -167,27 +166,27 @@ public static class ConfigurationSummary
         tls.Ports.Values.Prepend(tls.Common).Select(port => port?.Loaded).OfType<PortCertificate>();
 
     private static string ClusterPort(NodeSettings settings) => settings.ClustersSwitch
-        ? $"It opens {Ports([settings.ClustersPort])} on {Where(settings.ClustersBindAddress)} for other servers and operators"
-            + (settings.Security.AsksForProof ? ", who prove that they know the secret." : ".")
+        ? $"It opens {Ports([settings.ClustersPort])} on {Where(settings.ClustersBindAddress)} for other nodes and operators"
+            + (settings.Security.AsksForProof ? ", which must authenticate with the secret." : ".")
         : "It opens no cluster port.";
 
     private static string[] AkkaPort(NodeSettings settings) => settings switch
     {
         { ClustersSwitch: false } => [],
-        { AkkaMember: true, IsOutOfReach: true } => ["It is no member of an Akka.Cluster, since no other member could reach it (see the warning)."],
-        { AkkaMember: false } => ["It is known by its links alone (akkaMember off): no member of an Akka.Cluster."],
+        { AkkaMember: true, IsOutOfReach: true } => ["It does not join the Akka.Cluster, because other members could not reach it (see the warning)."],
+        { AkkaMember: false } => ["It does not join the Akka.Cluster (akkaMember off) and is monitored through its links only."],
         _ => [$"It opens {Ports([settings.AkkaPort])} on {Where(settings.ClustersBindAddress)} for the other members of the Akka.Cluster."],
     };
 
     private static string Http(HttpSettings http) => http.Enabled
-        ? $"It opens {Ports([http.Port])} on {(IPAddress.Any.Equals(http.Host) || IPAddress.IPv6Any.Equals(http.Host) ? "every address of this machine" : http.IsOnLoopback ? Where(http.Host) : http.Host)} for people and monitoring ({(http.Tls is null ? "http" : "https")})."
-        : "It opens no port for people and monitoring (http.enabled off).";
+        ? $"It opens {Ports([http.Port])} on {(IPAddress.Any.Equals(http.Host) || IPAddress.IPv6Any.Equals(http.Host) ? "every address of this machine" : http.IsOnLoopback ? Where(http.Host) : http.Host)} for the dashboard and monitoring ({(http.Tls is null ? "http" : "https")})."
+        : "It opens no HTTP port (http.enabled off).";
 
     private static string Dials(NodeSettings settings) => settings switch
     {
-        { ClustersSwitch: false } => "It dials nobody.",
-        { ClustersServer.Count: 0 } => "It knows no other manager and dials nobody.",
-        _ => $"The managers it knows are {string.Join(", ", settings.ClustersServer)}; it dials each that is not itself.",
+        { ClustersSwitch: false } => "It connects to no other node.",
+        { ClustersServer.Count: 0 } => "It has no other manager to connect to.",
+        _ => $"Its managers are {string.Join(", ", settings.ClustersServer)}; it connects to each of them except itself.",
     };
 
     private static IEnumerable<string> Commands(NodeSettings settings)
@@ -196,10 +195,10 @@ public static class ConfigurationSummary
             yield break;
         var worker = settings.Worker;
         var after = worker.KeepChanges
-            ? $"what they change is kept in {Path.Combine(settings.DataDirectory, NodeFolder.NameOf(settings.Node))} and holds after a restart."
-            : "a restart goes back to the configuration.";
-        yield return $"Commands may bring it to {worker.MaxThreads} worker threads, {worker.MaxReaderWriters} reader-writers and "
-            + $"{worker.MaxPorts} business ports; {after}";
+            ? $"their changes are saved in {Path.Combine(settings.DataDirectory, NodeFolder.NameOf(settings.Node))} and survive a restart."
+            : "a restart discards their changes.";
+        yield return $"Commands can scale it up to {worker.MaxThreads} worker threads, {worker.MaxReaderWriters} event loops and "
+            + $"{worker.MaxPorts} client ports; {after}";
     }
 
     private static IEnumerable<string> Changes(NodeSettings settings) => settings.Changed.Count == 0

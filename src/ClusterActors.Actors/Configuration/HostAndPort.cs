@@ -4,10 +4,10 @@ using System.Text.RegularExpressions;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>Address of a server that can be dialed.</summary>
+/// <summary>The host and port of a server.</summary>
 public readonly partial record struct HostAndPort
 {
-    /// <summary>Makes an address.</summary>
+    /// <summary>Creates an address.</summary>
     /// <param name="host">IP address without brackets, or DNS name.</param>
     /// <param name="port">TCP port, 1-65535.</param>
     /// <exception cref="ArgumentException"><paramref name="host"/> is neither an IP address nor a DNS name.</exception>
@@ -31,10 +31,10 @@ public readonly partial record struct HostAndPort
     /// <summary>TCP port, 1-65535.</summary>
     public int Port { get; }
 
-    /// <summary>Reads <c>host:port</c>; an IPv6 address stands in brackets, as in <c>[::1]:9292</c>.</summary>
-    /// <param name="text">The text.</param>
-    /// <param name="address">The address, when it is one.</param>
-    /// <returns>Whether it is one.</returns>
+    /// <summary>Parses <c>host:port</c>. An IPv6 address needs brackets, as in <c>[::1]:9292</c>.</summary>
+    /// <param name="text">The text to parse.</param>
+    /// <param name="address">The parsed address.</param>
+    /// <returns>Whether the text is a valid address.</returns>
     public static bool TryParse(string text, out HostAndPort address)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -51,7 +51,7 @@ public readonly partial record struct HostAndPort
         var bracketed = host is ['[', .., ']'];
         host = bracketed ? host[1..^1] : host;
 
-        // Without the brackets nobody can tell where an IPv6 address ends and its port begins.
+        // Without brackets, the end of an IPv6 address is ambiguous.
         if (!IsHost(host) || bracketed != IsIPv6(host))
         {
             return false;
@@ -70,14 +70,14 @@ public readonly partial record struct HostAndPort
     {
         if (IPAddress.TryParse(text, out var ip))
         {
-            // TryParse also takes "1" and "127.1" for IPv4; in a configuration those are slips.
+            // TryParse also accepts "1" and "127.1" as IPv4. In a configuration those are typos.
             return IsIPv6(text) ? text[0] != '[' : text == ip.ToString();
         }
 
         return text.Length <= 253 && DnsName().IsMatch(text) && !text.All(character => char.IsAsciiDigit(character) || character == '.');
     }
 
-    /// <summary>Whether a host is an IPv6 address: no other one has a colon.</summary>
+    /// <summary>Whether a host is an IPv6 address. No other host contains a colon.</summary>
     internal static bool IsIPv6(string host) => host.Contains(':', StringComparison.Ordinal);
 
     [GeneratedRegex(@"^[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?)*\z")]

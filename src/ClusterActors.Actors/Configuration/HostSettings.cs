@@ -7,10 +7,10 @@ namespace ClusterActors.Actors.Configuration;
 /// <summary>Reads settings from the configuration of a .NET host, such as appsettings.json or environment variables.</summary>
 internal static class HostSettings
 {
-    /// <summary>A section as a settings file would have it. The names there may be in any case, since environment variables are.</summary>
-    /// <param name="configuration">The host's configuration.</param>
-    /// <param name="key">The section's name.</param>
-    /// <param name="reference">The same section of reference.hocon, which has the names as they are written here.</param>
+    /// <summary>
+    /// Converts a section to HOCON. Keys may be in any case, as in environment variables, and get the spelling of
+    /// <paramref name="reference"/>.
+    /// </summary>
     public static HoconSection ToSection(IConfiguration configuration, string key, HoconSection reference)
     {
         var locate = AppSettingsFile.LocatorOf(configuration);
@@ -39,7 +39,7 @@ internal static class HostSettings
         if (children.Count > 0)
             return ToSection(from, reference as HoconSection, originOf);
 
-        // JSON's true comes as True.
+        // .NET turns JSON's true into "True".
         return from.Value switch
         {
             null => new HoconNull(origin),

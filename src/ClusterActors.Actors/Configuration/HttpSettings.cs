@@ -4,31 +4,33 @@ using System.Text;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>Section <c>http</c>: the port for people and for monitoring.</summary>
+/// <summary>Section <c>http</c>: the port for the dashboard, the HTTP API and monitoring.</summary>
 public sealed record HttpSettings
 {
-    /// <summary>Whether there is such a port. Key <c>enabled</c>, on or off.</summary>
+    /// <summary>Whether the port is opened. Key <c>enabled</c>, on or off.</summary>
     public required bool Enabled { get; init; }
 
-    /// <summary>The address of this machine that it is open on. Key <c>host</c>.</summary>
+    /// <summary>The local address to listen on. Key <c>host</c>.</summary>
     public required IPAddress Host { get; init; }
 
-    /// <summary>Its number, 0 = any free one, which is also taken where this one is in use. Key <c>port</c>.</summary>
+    /// <summary>The port number. If it is 0 or in use, any free port is used. Key <c>port</c>.</summary>
     public required int Port { get; init; }
 
-    /// <summary>How it is encrypted; <see langword="null"/>: not at all. Keys <c>certificate</c>, <c>key</c> and <c>passwordFile</c>.</summary>
+    /// <summary>
+    /// The TLS settings; <see langword="null"/> for plain HTTP. Keys <c>certificate</c>, <c>key</c> and <c>passwordFile</c>.
+    /// </summary>
     public required PortTlsSettings? Tls { get; init; }
 
     /// <summary>The host names under which a proxy or ingress publishes the port. Key <c>publicNames</c>.</summary>
     public ImmutableArray<string> PublicNames { get; init; } = [];
 
-    /// <summary>Whether only this machine reaches it.</summary>
+    /// <summary>Whether the port listens on loopback only.</summary>
     public bool IsOnLoopback => IPAddress.IsLoopback(Host);
 
     internal static HttpSettings Read(SettingsReader reader) => reader.Complete(new HttpSettings
     {
         Enabled = reader.OnOff("enabled"),
-        Host = AddressOf(reader.Text("host", "an IP address of this machine; 0.0.0.0 or \"::\" for all, 127.0.0.1 for itself alone", text => AddressOf(text) is not null))!,
+        Host = AddressOf(reader.Text("host", "an IP address of this machine: 0.0.0.0 or \"::\" for all, 127.0.0.1 for loopback only", text => AddressOf(text) is not null))!,
         Port = reader.Integer("port", 0, IPEndPoint.MaxPort),
         Tls = PortTlsSettings.ReadOwn(reader),
         PublicNames = reader.List(

@@ -3,28 +3,28 @@ using ClusterActors.Actors.Configuration.Hocon;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>Every key of reference.hocon, to tell an operator what he may have meant.</summary>
+/// <summary>The keys of reference.hocon, for suggestions after a typo.</summary>
 internal sealed class KnownKeys
 {
-    /// <summary>Name of the section of this program.</summary>
     public const string Root = "clusterActors";
 
-    /// <summary>Name of Akka's own section.</summary>
     public const string Akka = "akka";
 
-    // No key is nearly as long, and to compare a long name takes long.
+    // Far longer than any key. Comparing long names is slow.
     private const int MaxLength = 64;
 
     private readonly ImmutableArray<string> _keys;
 
     public KnownKeys(HoconSection reference) => _keys = [.. Walk(reference, Root).Prepend(Akka).Prepend(Root)];
 
-    /// <summary>The key that was probably meant in the section <paramref name="path"/>, if any is near.</summary>
+    /// <summary>
+    /// Returns the known key that is most similar to an unknown one in the section <paramref name="path"/>, if any.
+    /// </summary>
     public string? Nearest(string unknown, string path)
     {
         if (Leaf(unknown).Length > MaxLength)
             return null;
-        // Names differ by as many letters as one is longer, at least.
+        // The edit distance is at least the difference in length.
         var most = MostSlips(unknown);
         var nearest = _keys.Where(known => Math.Abs(Leaf(known).Length - Leaf(unknown).Length) <= most).MinBy(known => (Distance(known, unknown, path), Sections(known, path)));
         return nearest is not null && EditDistance.Between(Leaf(nearest), Leaf(unknown)) <= most ? nearest : null;
@@ -39,11 +39,11 @@ internal sealed class KnownKeys
 
     private static int MostSlips(string unknown) => Math.Max(1, Leaf(unknown).Length / 4);
 
-    // The right name in the wrong section is as likely a slip as a wrong letter in the right one.
+    // The right name in the wrong section is as likely as a typo in the right section.
     private static int Distance(string known, string unknown, string path) =>
         (2 * EditDistance.Between(Leaf(known), Leaf(unknown))) + (known.StartsWith(path + ".", StringComparison.Ordinal) ? 0 : 1);
 
-    // Several sections have a port.
+    // Breaks ties: several sections have a key "port".
     private static int Sections(string known, string path)
     {
         var (there, here) = (known.Split('.')[..^1], path.Split('.'));
@@ -52,12 +52,10 @@ internal sealed class KnownKeys
     }
 }
 
-/// <summary>How many slips of the finger lie between two names.</summary>
 internal static class EditDistance
 {
     /// <summary>
-    /// Letters inserted, removed, replaced, or swapped with their neighbour (optimal string alignment), upper and lower case
-    /// being the same.
+    /// Counts insertions, deletions, replacements and transpositions (optimal string alignment), ignoring case.
     /// </summary>
     public static int Between(string one, string other)
     {

@@ -6,13 +6,14 @@ using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>The node id of a server that is configured with none: name of the machine and port. Machines whose names differ get ids that differ.</summary>
+/// <summary>Builds the default node id from the machine name and a port. Different names give different ids.</summary>
 internal static class MachineNames
 {
     private const int HashLength = 8;
 
     /// <summary>
-    /// The whole name of this machine. <see cref="Environment.MachineName"/> ends at the first dot, or after 15 characters on Windows, but has the letter case that ids were made of before.
+    /// The full host name. <see cref="Environment.MachineName"/> is cut at the first dot, or after 15 characters on Windows,
+    /// but existing ids use its letter case.
     /// </summary>
     public static string Own
     {
@@ -23,9 +24,7 @@ internal static class MachineNames
         }
     }
 
-    /// <summary>The id of a server.</summary>
-    /// <param name="machine">Name of the machine.</param>
-    /// <param name="port">A port that only one server of the machine has.</param>
+    /// <summary>Returns the id for a machine name and a port that only one node on that machine uses.</summary>
     public static string IdOf(string machine, int port)
     {
         var plain = Plain(machine);
@@ -33,12 +32,12 @@ internal static class MachineNames
         if (plain == machine && plain.Length + suffix.Length <= NodeFolder.MaxNodeLength)
             return plain + suffix;
 
-        // An id that begins with dashes is taken for an option on the command line.
+        // The command line would parse a leading dash as an option.
         var readable = string.Join('-', plain.Split('-', StringSplitOptions.RemoveEmptyEntries));
         return Cut(readable, $"-{HashOf(machine)}{suffix}").TrimStart('-');
     }
 
-    /// <summary>The id that version 0.5 gave the same server: it took the name up to the first dot, and put a dash for whatever an id cannot hold.</summary>
+    /// <summary>The id in version 0.5, which cut the name at the first dot and replaced invalid characters with dashes.</summary>
     public static string FormerIdOf(string machine, int port) => Cut(Plain(machine.Split('.')[0]), Suffix(port));
 
     private static string Plain(string machine) => string.Concat(machine.Select(character => NodeFolder.IsNodeCharacter(character) ? character : '-'));

@@ -7,66 +7,65 @@ using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>
-/// Section <c>clusterActors</c>: what a node is. Defaults are in <c>reference.hocon</c> only.
-/// </summary>
+/// <summary>Section <c>clusterActors</c>: the settings of a node. The defaults are in <c>reference.hocon</c> only.</summary>
 public sealed record NodeSettings
 {
     /// <summary>
-    /// Id of this server, stable across restarts, 1-64 characters of <c>A-Z a-z 0-9 . _ : -</c>. Key <c>node</c>; empty there
-    /// makes it the machine's name and <c>clustersPort</c>, or the first business port where there is no cluster port.
+    /// The node id, stable across restarts: 1-64 characters of <c>A-Z a-z 0-9 . _ : -</c>. Key <c>node</c>. The default is the
+    /// machine name with <c>clustersPort</c>, or with the first client port if there is no cluster port.
     /// </summary>
     public required string Node { get; init; }
 
     /// <summary>
-    /// The id that version 0.5 would have given this server, where that is another one than <see cref="Node"/> and there is no directory of either; otherwise null.
+    /// The id in version 0.5, if it differs from <see cref="Node"/> and neither has a directory; otherwise null.
     /// </summary>
     internal string? FormerNode { get; init; }
 
-    /// <summary>IP address or DNS name other servers and clients are told. Key <c>host</c>.</summary>
+    /// <summary>The IP address or DNS name that is advertised to other nodes and to clients. Key <c>host</c>.</summary>
     public required string Host { get; init; }
 
     /// <summary>
-    /// What clients from outside are told about the business ports, where that is another address than <see cref="Host"/> and the port: a host, <c>host:port</c> or a
-    /// URL. Key <c>publicAddress</c>; empty: nothing else.
+    /// The address that is advertised to external clients: a host, <c>host:port</c> or a URL. If it is empty, they get
+    /// <see cref="Host"/> and the port. Key <c>publicAddress</c>.
     /// </summary>
     public required string PublicAddress { get; init; }
 
-    /// <summary>Which addresses the business ports are open on. Key <c>bind</c>.</summary>
+    /// <summary>The addresses that the client ports listen on. Key <c>bind</c>.</summary>
     public required BindScope Bind { get; init; }
 
-    /// <summary>Business ports, 0 = any free one; none on a server that opens its ports by command. Key <c>port</c>.</summary>
+    /// <summary>The client ports; 0 is any free port. May be empty if commands open the ports. Key <c>port</c>.</summary>
     public required IReadOnlyList<int> Ports { get; init; }
 
-    /// <summary>Whether this server belongs to a fleet; otherwise it is a lone business server. Key <c>clustersSwitch</c>, 0 or 1.</summary>
+    /// <summary>Whether this node belongs to a fleet; otherwise it is standalone. Key <c>clustersSwitch</c>, 0 or 1.</summary>
     public required bool ClustersSwitch { get; init; }
 
-    /// <summary>Port on which servers talk to each other, 0 = any free one. Key <c>clustersPort</c>.</summary>
+    /// <summary>The port for connections between nodes; 0 is any free port. Key <c>clustersPort</c>.</summary>
     public required int ClustersPort { get; init; }
 
     /// <summary>
-    /// IP address or DNS name that other servers are told for <see cref="ClustersPort"/>. Key <c>clustersHost</c>; empty there makes it <see cref="Host"/>.
+    /// The IP address or DNS name advertised for <see cref="ClustersPort"/>. Key <c>clustersHost</c>; defaults to
+    /// <see cref="Host"/>.
     /// </summary>
     public required string ClustersHost { get; init; }
 
-    /// <summary>What this server does in its fleet. Key <c>clustersRole</c>.</summary>
+    /// <summary>The node's role in the fleet. Key <c>clustersRole</c>.</summary>
     public required NodeRole ClustersRole { get; init; }
 
-    /// <summary>The managers, which vote on who of them may command. Key <c>clustersServer</c>.</summary>
+    /// <summary>The managers, which elect the leader. Key <c>clustersServer</c>.</summary>
     public required IReadOnlyList<HostAndPort> ClustersServer { get; init; }
 
-    /// <summary>Workers that vote too, for a fleet of two managers. Key <c>clustersWitness</c>.</summary>
+    /// <summary>Workers that also vote, as in a fleet with two managers. Key <c>clustersWitness</c>.</summary>
     public required IReadOnlyList<HostAndPort> ClustersWitness { get; init; }
 
-    /// <summary>Whether this server is to be a member of the fleet's Akka.Cluster. Key <c>akkaMember</c>, on or off.</summary>
+    /// <summary>Whether this node should join the fleet's Akka.Cluster. Key <c>akkaMember</c>, on or off.</summary>
     public required bool AkkaMember { get; init; }
 
-    /// <summary>Port of Akka.Remote, 0 = any free one. Key <c>akkaPort</c>.</summary>
+    /// <summary>The Akka.Remote port; 0 is any free port. Key <c>akkaPort</c>.</summary>
     public required int AkkaPort { get; init; }
 
     /// <summary>
-    /// Where everything is kept that this server keeps, in a directory named after <see cref="Node"/>; created when it is needed. Relative
-    /// to the directory the program is started in. Key <c>dataDirectory</c>.
+    /// The node stores all its files here, in a subdirectory named after <see cref="Node"/> that is created on demand.
+    /// A relative path starts at the working directory. Key <c>dataDirectory</c>.
     /// </summary>
     public required string DataDirectory { get; init; }
 
@@ -76,10 +75,10 @@ public sealed record NodeSettings
     /// <summary>Section <c>worker</c>.</summary>
     public required WorkerSettings Worker { get; init; }
 
-    /// <summary>What it keeps for its clients.</summary>
+    /// <summary>Section <c>store</c>.</summary>
     public required StoreSettings Store { get; init; }
 
-    /// <summary>How workers back up each other's data. Section <c>backup</c>.</summary>
+    /// <summary>Section <c>backup</c>.</summary>
     public required BackupSettings Backup { get; init; }
 
     /// <summary>Section <c>allocation</c>.</summary>
@@ -100,13 +99,13 @@ public sealed record NodeSettings
     /// <summary>Section <c>security</c>.</summary>
     public required SecuritySettings Security { get; init; }
 
-    /// <summary>How clients are encrypted. Section <c>tls</c>.</summary>
+    /// <summary>Section <c>tls</c>.</summary>
     public required TlsSettings Tls { get; init; }
 
     /// <summary>Section <c>tokens</c>.</summary>
     public required TokenSettings Tokens { get; init; }
 
-    /// <summary>The port for people and for monitoring. Section <c>http</c>.</summary>
+    /// <summary>Section <c>http</c>.</summary>
     public required HttpSettings Http { get; init; }
 
     /// <summary>Section <c>log</c>.</summary>
@@ -118,39 +117,40 @@ public sealed record NodeSettings
     /// <summary>Settings that differ from their defaults, in the order of reference.hocon.</summary>
     public IReadOnlyList<ChangedSetting> Changed { get; init; } = [];
 
-    /// <summary>Names beside the sections of the configuration that no substitution refers to, each with its place.</summary>
+    /// <summary>Top-level variables that no substitution uses, each with its location.</summary>
     internal IReadOnlyList<string> Unused { get; init; } = [];
 
-    /// <summary>Whether this node does business work: role 1 or 3, or a lone server.</summary>
+    /// <summary>Whether this node serves clients: it has role 1 or 3, or is standalone.</summary>
     public bool RunsWorker => !ClustersSwitch || ClustersRole.HasFlag(NodeRole.Worker);
 
     /// <summary>Whether this node manages others: role 2 or 3 in a fleet.</summary>
     public bool RunsManager => ClustersSwitch && ClustersRole.HasFlag(NodeRole.Manager);
 
-    /// <summary>Everyone who votes on who may command, managers first.</summary>
+    /// <summary>The nodes that elect the leader, managers first.</summary>
     public IEnumerable<HostAndPort> Voters => ClustersServer.Concat(ClustersWitness);
 
     /// <summary>
-    /// Whether this node runs Akka.Remote and Akka.Cluster: in a fleet, unless <see cref="AkkaMember"/> is off. Nor does one whose port
-    /// nobody can reach where others are told that it is: they would join it, miss it, and put each other out.
+    /// Whether this node runs Akka.Remote and Akka.Cluster. A fleet member does, unless <see cref="AkkaMember"/> is off or its
+    /// advertised address is unreachable. In that case members would join it, lose it and remove each other from the cluster.
     /// </summary>
     public bool JoinsAkkaCluster => ClustersSwitch && AkkaMember && !IsOutOfReach;
 
     /// <summary>
-    /// Address the business ports are bound to: loopback while clients are told a loopback address, else every address of
-    /// the machine, IPv4 and IPv6, since <see cref="Host"/> may be one that only a router or the container's host has.
+    /// The address that client ports bind to. By default it is loopback if <see cref="Host"/> is. Otherwise it is all IPv4 and
+    /// IPv6 addresses, because <see cref="Host"/> may belong to a router or to the container's host.
     /// </summary>
     public IPAddress BusinessBindAddress =>
         Bind == BindScope.Any || (Bind == BindScope.Auto && !IsLoopbackHost) ? IPAddress.IPv6Any : Loopback;
 
     /// <summary>
-    /// Address the cluster port and the port of Akka.Remote are bound to: every address of the machine, IPv4 and IPv6, where others are told an address of the
-    /// network and must prove who they are, or where <see cref="SecuritySettings.Insecure"/> says that this is meant without; else loopback (PROTOCOL.md section 6).
+    /// The address that the cluster port and Akka.Remote bind to (PROTOCOL.md section 6). It is loopback unless the node
+    /// advertises
+    /// a network address and requires authentication, or <see cref="SecuritySettings.Insecure"/> is on. Then it is all addresses.
     /// </summary>
     public IPAddress ClustersBindAddress =>
         Security.Insecure || (Security.AsksForProof && !IsLoopback(ClustersHost)) ? IPAddress.IPv6Any : Loopback;
 
-    /// <summary>Whether other servers are told an address of the network while the ports for them are open on loopback only.</summary>
+    /// <summary>Whether the node advertises a network address although its cluster ports listen on loopback only.</summary>
     internal bool IsOutOfReach => !IsLoopback(ClustersHost) && IPAddress.IsLoopback(ClustersBindAddress);
 
     internal bool IsLoopbackHost => IsLoopback(Host);
@@ -160,10 +160,10 @@ public sealed record NodeSettings
     private static bool IsLoopback(string host) =>
         IPAddress.TryParse(host, out var ip) ? IPAddress.IsLoopback(ip) : host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Reads the settings of a configuration that lies over reference.hocon.</summary>
-    /// <param name="config">Sections <c>clusterActors</c> and <c>akka</c>; any other is refused.</param>
-    /// <param name="source">What to call the configuration in mistakes, such as its file name.</param>
-    /// <exception cref="ConfigurationException">There are mistakes; all of them are in it.</exception>
+    /// <summary>Reads the settings from a configuration that overrides reference.hocon.</summary>
+    /// <param name="config">The sections <c>clusterActors</c> and <c>akka</c>. Any other section is an error.</param>
+    /// <param name="source">The name of the configuration in error messages, such as its file name.</param>
+    /// <exception cref="ConfigurationException">The configuration is invalid. The exception lists all errors.</exception>
     public static NodeSettings Create(Config config, string source)
     {
         ArgumentNullException.ThrowIfNull(config);
@@ -171,27 +171,27 @@ public sealed record NodeSettings
     }
 }
 
-/// <summary>What a node does in its fleet: <c>clustersRole</c>, with the numbers of the requirements.</summary>
+/// <summary>A node's role in the fleet. The numbers are the values of <c>clustersRole</c>.</summary>
 [Flags]
 public enum NodeRole
 {
-    /// <summary>Not a role; no configuration gives it.</summary>
+    /// <summary>No role. It cannot be configured.</summary>
     None = 0,
 
-    /// <summary>1: an ordinary server, which does business work only.</summary>
+    /// <summary>1: a worker, which only serves clients.</summary>
     Worker = 1,
 
-    /// <summary>2: a managing server, which does no business work.</summary>
+    /// <summary>2: a manager, which runs no handler.</summary>
     Manager = 2,
 
-    /// <summary>3: a managing server that does business work too.</summary>
+    /// <summary>3: both a manager and a worker.</summary>
     Both = Worker | Manager,
 }
 
-/// <summary>Section <c>allocation</c>: how a manager gives servers to clients (PROTOCOL.md section 4, action 0).</summary>
+/// <summary>Section <c>allocation</c>: how a manager assigns clients to workers (PROTOCOL.md section 4, action 0).</summary>
 public sealed record AllocationSettings
 {
-    /// <summary>Time a client has to come to its server before its place is free again, 1 s - 10 min. Key <c>leaseTime</c>.</summary>
+    /// <summary>How long a connection slot stays reserved for a client, 1 s - 10 min. Key <c>leaseTime</c>.</summary>
     public required TimeSpan LeaseTime { get; init; }
 
     internal static AllocationSettings Read(SettingsReader reader) => reader.Complete(new AllocationSettings
@@ -200,10 +200,12 @@ public sealed record AllocationSettings
     });
 }
 
-/// <summary>Section <c>authority</c>: how long management authority is held without word of its holder.</summary>
+/// <summary>Section <c>authority</c>: leader election.</summary>
 public sealed record AuthorityLeaseSettings
 {
-    /// <summary>The lease, 2 s - 5 min; the same on every server of a fleet. Key <c>lease</c>.</summary>
+    /// <summary>
+    /// How long the voters wait for a silent leader, 2 s - 5 min. Use the same value on every node. Key <c>lease</c>.
+    /// </summary>
     public required TimeSpan Lease { get; init; }
 
     internal static AuthorityLeaseSettings Read(SettingsReader reader) => reader.Complete(new AuthorityLeaseSettings
@@ -212,29 +214,33 @@ public sealed record AuthorityLeaseSettings
     });
 }
 
-/// <summary>Section <c>backup</c>: how workers back up each other's data.</summary>
+/// <summary>Section <c>backup</c>: how workers replicate each other's data.</summary>
 public sealed record BackupSettings
 {
     private const int MostCopies = 7;
     private const int MinKeep = 64 << 20;
     private const int MaxKeep = int.MaxValue;
 
-    /// <summary>Copies on other workers, 0 - 7. Key <c>copies</c>.</summary>
+    /// <summary>The number of replicas on other workers, 0 - 7. Key <c>copies</c>.</summary>
     public required int Copies { get; init; }
 
-    /// <summary>Where a write must be before it is acknowledged. Key <c>acks</c>.</summary>
+    /// <summary>Where a write must be stored before it is acknowledged. Key <c>acks</c>.</summary>
     public required AckLevel Acks { get; init; }
 
-    /// <summary>Whether fewer copies are made do with where there are too few; otherwise writes are refused. Key <c>whenShort</c>.</summary>
+    /// <summary>
+    /// Whether writes continue when too few replicas are available; otherwise they are rejected. Key <c>whenShort</c>.
+    /// </summary>
     public required bool Degrades { get; init; }
 
-    /// <summary>Bytes of log that are kept at most for a copy that is away, 64 MiB - 2 GiB. Key <c>keep</c>.</summary>
+    /// <summary>The most bytes of log retained for an offline replica, 64 MiB - 2 GiB. Key <c>keep</c>.</summary>
     public required int Keep { get; init; }
 
-    /// <summary>Time between two comparisons of the data with its copies, 1 min - 365 d; null: only on command. Key <c>scrubEvery</c>.</summary>
+    /// <summary>How often replicas are compared, 1 min - 365 d; null: only on command. Key <c>scrubEvery</c>.</summary>
     public required TimeSpan? ScrubEvery { get; init; }
 
-    /// <summary>Time after which the data of a worker that stays away is adopted by one that has a copy, 10 s - 365 d; null: only on command. Key <c>adoptAfter</c>.</summary>
+    /// <summary>
+    /// How long a primary may be offline before failover, 10 s - 365 d; null: only on command. Key <c>adoptAfter</c>.
+    /// </summary>
     public required TimeSpan? AdoptAfter { get; init; }
 
     internal static BackupSettings Read(SettingsReader reader) => reader.Complete(new BackupSettings
@@ -248,33 +254,36 @@ public sealed record BackupSettings
     });
 }
 
-/// <summary>Which addresses of the machine the business ports are open on: key <c>bind</c>.</summary>
+/// <summary>The addresses that the client ports listen on. Key <c>bind</c>.</summary>
 public enum BindScope
 {
-    /// <summary>Loopback while clients are told a loopback address, else every address.</summary>
+    /// <summary>Loopback if the advertised address is a loopback address; otherwise all addresses.</summary>
     Auto,
 
     /// <summary>Only this machine can connect.</summary>
     Loopback,
 
-    /// <summary>Every address, IPv4 and IPv6, whatever clients are told: for a container whose ports are published.</summary>
+    /// <summary>
+    /// All IPv4 and IPv6 addresses, regardless of the advertised one. Use it in a container with published ports.
+    /// </summary>
     Any,
 }
 
-/// <summary>Section <c>compat</c>: life with existing CshBBrain servers and their clients (PROTOCOL.md section 5).</summary>
+/// <summary>Section <c>compat</c>: compatibility with CshBBrain servers and their clients (PROTOCOL.md section 5).</summary>
 public sealed record CompatSettings
 {
-    /// <summary>How an allocation is answered. Key <c>allocationReply</c>.</summary>
+    /// <summary>The format of an allocation reply. Key <c>allocationReply</c>.</summary>
     public required AllocationReply AllocationReply { get; init; }
 
-    /// <summary>Clients that a CshBBrain server, which does not report it, is taken to serve at most, 1-1,000,000. Key <c>maxClientCount</c>.</summary>
+    /// <summary>The assumed capacity of a CshBBrain server, which reports none, 1-1,000,000. Key <c>maxClientCount</c>.</summary>
     public required int MaxClientCount { get; init; }
 
     /// <summary>A CshBBrain server without a report for this long is late, 1 s - 1 h. Key <c>lateAfter</c>.</summary>
     public required TimeSpan LateAfter { get; init; }
 
     /// <summary>
-    /// Where CshBBrain servers are that belong to the fleet, which cannot prove it: they may report and be commanded, and be reported to. Key <c>peers</c>.
+    /// The networks of the fleet's CshBBrain servers, which may exchange reports and commands without authentication. Key
+    /// <c>peers</c>.
     /// </summary>
     public required IReadOnlyList<IPNetwork> Peers { get; init; }
 
@@ -284,7 +293,7 @@ public sealed record CompatSettings
             "allocationReply", ("parameters", AllocationReply.Parameters), ("cshbbrain", AllocationReply.CshBBrain)),
         MaxClientCount = reader.Integer("maxClientCount", 1, 1_000_000),
         LateAfter = reader.Time("lateAfter", TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)),
-        Peers = reader.List<IPNetwork>("peers", "a list of addresses and networks, as 10.0.0.7 or 10.0.0.0/24", SettingParsers.Network),
+        Peers = reader.List<IPNetwork>("peers", "a list of addresses and networks, such as 10.0.0.7 or 10.0.0.0/24", SettingParsers.Network),
     });
 }
 
@@ -300,16 +309,16 @@ public sealed record LogSettings
     });
 }
 
-/// <summary>Section <c>manager</c>: what a manager keeps about its servers.</summary>
+/// <summary>Section <c>manager</c>: a manager's registry of nodes.</summary>
 public sealed record ManagerSettings
 {
-    /// <summary>A server that is unreachable for this long is gone, 1 s - 1 d. Key <c>forgetAfter</c>.</summary>
+    /// <summary>How long a node may be unreachable before it is marked as gone, 1 s - 1 d. Key <c>forgetAfter</c>.</summary>
     public required TimeSpan ForgetAfter { get; init; }
 
     /// <summary>A server that is gone stays listed for this long, 0 s - 7 d. Key <c>keepGone</c>.</summary>
     public required TimeSpan KeepGone { get; init; }
 
-    /// <summary>Servers the registry holds at most, 1-1,000,000. Key <c>maxServers</c>.</summary>
+    /// <summary>The maximum number of nodes in the registry, 1-1,000,000. Key <c>maxServers</c>.</summary>
     public required int MaxServers { get; init; }
 
     /// <summary>How long a worker may take to answer a command, 100 ms - 1 min. Key <c>commandTimeout</c>.</summary>
@@ -324,7 +333,7 @@ public sealed record ManagerSettings
     });
 }
 
-/// <summary>Section <c>report</c>: what a worker tells its managers (PROTOCOL.md section 4, action 1).</summary>
+/// <summary>Section <c>report</c>: a worker's reports to its managers (PROTOCOL.md section 4, action 1).</summary>
 public sealed record ReportSettings
 {
     /// <summary>Time between two reports to every manager, 100 ms - 1 h. Key <c>interval</c>.</summary>
@@ -336,20 +345,20 @@ public sealed record ReportSettings
     });
 }
 
-/// <summary>Section <c>store</c>: what a worker keeps for its clients.</summary>
+/// <summary>Section <c>store</c>: a worker's local store.</summary>
 public sealed record StoreSettings
 {
     private const int MinSegment = 1 << 20;
     private const int Most = 1 << 30;
     private const int MinMemory = 8 << 20;
 
-    /// <summary>Bytes of each file of the log, 1 MiB - 1 GiB. Key <c>segmentSize</c>.</summary>
+    /// <summary>The size of each log file in bytes, 1 MiB - 1 GiB. Key <c>segmentSize</c>.</summary>
     public required int SegmentSize { get; init; }
 
-    /// <summary>Bytes of memory for entries that were read or written lately, 8 MiB - 1 GiB. Key <c>memory</c>.</summary>
+    /// <summary>Bytes of memory for recently used entries, 8 MiB - 1 GiB. Key <c>memory</c>.</summary>
     public required int Memory { get; init; }
 
-    /// <summary>Free bytes on the disk below which no write is taken, 0 - 1 GiB. Key <c>reserve</c>.</summary>
+    /// <summary>Free disk space in bytes below which puts are rejected, 0 - 1 GiB. Key <c>reserve</c>.</summary>
     public required int Reserve { get; init; }
 
     /// <summary>How long a disk operation may take before the worker stops getting clients, 3 s - 1 h; null: no limit. Key <c>stallTimeout</c>.</summary>

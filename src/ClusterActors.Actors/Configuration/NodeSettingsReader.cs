@@ -5,16 +5,16 @@ using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>Makes <see cref="NodeSettings"/> of a configuration, or says everything that is wrong with it.</summary>
+/// <summary>Builds <see cref="NodeSettings"/> from a configuration and collects all its errors.</summary>
 internal static class NodeSettingsReader
 {
 
     /// <summary>Reads section <c>clusterActors</c>.</summary>
-    /// <param name="written">The whole configuration in effect, which lies over <paramref name="reference"/>.</param>
+    /// <param name="written">The effective configuration, including the defaults.</param>
     /// <param name="reference">reference.hocon.</param>
     /// <param name="machineName">For the default of <c>node</c>.</param>
-    /// <param name="journal">Takes mistakes and changes; what is returned has a meaning only if there are no mistakes.</param>
-    /// <param name="mentioned">The first names of all substitutions.</param>
+    /// <param name="journal">Collects errors and changes. The result is valid only if there are no errors.</param>
+    /// <param name="mentioned">The first path element of each substitution.</param>
     public static NodeSettings Read(
         HoconSection written, HoconSection reference, string machineName, SettingsJournal journal, IReadOnlySet<string> mentioned)
     {
@@ -32,7 +32,7 @@ internal static class NodeSettingsReader
             ClustersSwitch = reader.ZeroOrOne("clustersSwitch"),
             ClustersPort = reader.Integer("clustersPort", 0, IPEndPoint.MaxPort),
             ClustersHost = reader.Text(
-                "clustersHost", "an IP address or DNS name that other servers can reach, or empty for host", text => text.Length == 0 || IsReachableHost(text)),
+                "clustersHost", "an IP address or DNS name that other nodes can reach, or empty to use host", text => text.Length == 0 || IsReachableHost(text)),
             ClustersRole = reader.Choice(
                 "clustersRole", ("1", NodeRole.Worker), ("2", NodeRole.Manager), ("3", NodeRole.Both)),
             ClustersServer = reader.List<HostAndPort>(
@@ -80,10 +80,12 @@ internal static class NodeSettingsReader
         return value as HoconSection;
     }
 
-    /// <summary>Names beside the two sections are variables for substitutions, and one that none refers to may be a section or a setting in the wrong place.</summary>
+    /// <summary>
+    /// Other top-level names are variables for substitutions. An unused one may be a misplaced section or setting.
+    /// </summary>
     private static void CheckOtherNames(HoconSection written, KnownKeys keys, SettingsJournal journal, IReadOnlySet<string> mentioned)
     {
-        const string allowed = "clusterActors { ... }, akka { ... } and what a ${...} refers to";
+        const string allowed = "clusterActors { ... }, akka { ... } or a variable that a ${...} refers to";
         SectionOf(written, KnownKeys.Akka, journal);
         foreach (var (name, value) in written.Members)
         {
@@ -94,7 +96,7 @@ internal static class NodeSettingsReader
             // A misspelt section may refer to itself.
             if (mentioned.Contains(name) && near is not (KnownKeys.Root or KnownKeys.Akka))
                 continue;
-            var hint = near is null ? string.Empty : $", perhaps {near} is meant";
+            var hint = near is null ? string.Empty : $" (did you mean {near}?)";
             if (value is HoconSection)
                 journal.Refuse(name, value, "this section is unknown" + hint, allowed);
             else if (near is not null || journal.IsFull)
@@ -114,7 +116,7 @@ internal static class NodeSettingsReader
         !string.IsNullOrWhiteSpace(text) && text.IndexOfAny(Path.GetInvalidPathChars()) < 0 && !text.Any(char.IsControl);
 
     /// <summary>
-    /// The id of a server that is configured with none. One that has run before keeps the id of its directory: the data of the fleet, its votes and its copies are called by it.
+    /// Returns the default id. An existing node keeps the id of its directory, because its data, votes and replicas use it.
     /// </summary>
     private static (string Node, string? Former) DefaultNode(NodeSettings settings, string machineName)
     {

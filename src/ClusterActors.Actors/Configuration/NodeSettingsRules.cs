@@ -4,10 +4,10 @@ using ClusterActors.Actors.Leadership.Rules;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>Which values go together; each alone is good already.</summary>
+/// <summary>Checks combinations of values that are each valid alone.</summary>
 internal static class NodeSettingsRules
 {
-    /// <summary>Refuses a key with what is wrong, what is allowed, and the other keys it does not go with.</summary>
+    /// <summary>Reports an error for a key, with the problem, the expected value and the conflicting keys.</summary>
     public delegate void Refusal(string name, string problem, string allowed, params string[] others);
 
     public static void Check(NodeSettings settings, Refusal refuse)
@@ -25,7 +25,7 @@ internal static class NodeSettingsRules
 
     private static void CheckPorts(NodeSettings settings, Refusal refuse)
     {
-        // Zero may be there more than once: each time it is another free port.
+        // Zero may be repeated: each one is a different free port.
         if (FirstTwice(settings.Ports.Where(port => port > 0)) is { } twice)
         {
             refuse("port", $"{twice} is listed twice", "each port once");
@@ -33,18 +33,18 @@ internal static class NodeSettingsRules
 
         if (settings.RunsWorker && settings.Ports.Count > settings.Worker.MaxPorts)
         {
-            refuse("port", $"these are {settings.Ports.Count}", $"at most worker.maxPorts, which is {settings.Worker.MaxPorts}");
+            refuse("port", $"{settings.Ports.Count} ports are listed", $"at most worker.maxPorts, which is {settings.Worker.MaxPorts}");
         }
 
         if (settings.ClustersSwitch && settings.ClustersPort > 0 && settings.Ports.Contains(settings.ClustersPort))
         {
-            refuse("clustersPort", "it is a business port too", "a port of its own", "port", "clustersSwitch");
+            refuse("clustersPort", "it is also a client port", "a different port", "port", "clustersSwitch");
         }
 
         if (settings.JoinsAkkaCluster && settings.AkkaPort > 0 && (settings.AkkaPort == settings.ClustersPort || settings.Ports.Contains(settings.AkkaPort)))
         {
-            var other = settings.AkkaPort == settings.ClustersPort ? "it is the cluster port too" : "it is a business port too";
-            refuse("akkaPort", other, "a port of its own", "port", "clustersPort", "clustersSwitch", "akkaMember");
+            var other = settings.AkkaPort == settings.ClustersPort ? "it is also the cluster port" : "it is also a client port";
+            refuse("akkaPort", other, "a different port", "port", "clustersPort", "clustersSwitch", "akkaMember");
         }
     }
 
@@ -63,14 +63,14 @@ internal static class NodeSettingsRules
 
         if (settings.ClustersServer.Count == 0)
         {
-            refuse("clustersServer", "a server of clustersRole 1 has no manager to report to", "at least one host:port", "clustersRole", "clustersSwitch");
+            refuse("clustersServer", "a worker (clustersRole 1) needs a manager to report to", "at least one host:port", "clustersRole", "clustersSwitch");
         }
         else if (settings.ClustersServer.All(server => IsSelf(server, settings)))
         {
             refuse(
                 "clustersServer",
-                "it names only this server, which is no manager with clustersRole 1",
-                "the clustersPort of a manager, or another clustersPort for this server",
+                "it lists only this node, which is not a manager (clustersRole 1)",
+                "the clustersPort of a manager, or another clustersPort for this node",
                 "clustersRole",
                 "clustersSwitch",
                 "clustersPort",
@@ -87,7 +87,7 @@ internal static class NodeSettingsRules
 
         if (settings.ClustersWitness.FirstOrDefault(settings.ClustersServer.Contains) is { Port: > 0 } manager)
         {
-            refuse("clustersWitness", $"{manager} is a manager and votes already", "workers that are not in clustersServer", "clustersServer");
+            refuse("clustersWitness", $"{manager} is a manager and already votes", "workers that are not in clustersServer", "clustersServer");
         }
 
         var voters = settings.Voters.Count();
@@ -95,8 +95,8 @@ internal static class NodeSettingsRules
         {
             refuse(
                 settings.ClustersServer.Count > VoterSet.MaxVoters ? "clustersServer" : "clustersWitness",
-                $"together with {(settings.ClustersServer.Count > VoterSet.MaxVoters ? "clustersWitness" : "clustersServer")} these are {voters} that vote",
-                $"at most {VoterSet.MaxVoters}; 1, 3 or 5 are best",
+                $"together with {(settings.ClustersServer.Count > VoterSet.MaxVoters ? "clustersWitness" : "clustersServer")} there are {voters} voters",
+                $"at most {VoterSet.MaxVoters}, preferably 1, 3 or 5",
                 "clustersServer",
                 "clustersWitness");
         }
@@ -108,14 +108,14 @@ internal static class NodeSettingsRules
         {
             refuse(
                 "clustersRole",
-                "a server that only manages has nothing to do while clustersSwitch is 0",
+                "a standalone node (clustersSwitch 0) cannot be only a manager",
                 "1 or 3 with clustersSwitch 0",
                 "clustersSwitch");
         }
 
         if (settings.Ports.Count == 0)
         {
-            refuse("port", "a lone server (clustersSwitch 0) without a port can never be reached", "at least one port", "clustersSwitch");
+            refuse("port", "a standalone node (clustersSwitch 0) is unreachable without a port", "at least one port", "clustersSwitch");
         }
     }
 

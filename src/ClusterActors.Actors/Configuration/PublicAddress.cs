@@ -3,12 +3,14 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>Where clients from outside connect, where that is another address than the one on which a worker listens. Key <c>publicAddress</c>.</summary>
+/// <summary>
+/// The address for external clients, if it differs from the one that a worker listens on. Key <c>publicAddress</c>.
+/// </summary>
 internal sealed class PublicAddress
 {
-    /// <summary>What may be written, in words.</summary>
+    /// <summary>The valid forms, for error messages.</summary>
     public const string Form =
-        "a host, host:port or a URL such as wss://chat.example.com/worker-1, {port} in it for the number of the business port, or empty";
+        "a host, host:port or a URL such as wss://chat.example.com/worker-1 ({port} is replaced by the client port), or empty";
 
     private const string PortMark = "{port}";
 
@@ -17,29 +19,24 @@ internal sealed class PublicAddress
 
     private PublicAddress(string? host, string? url) => (_host, _url) = (host, url);
 
-    /// <summary>Reads a setting.</summary>
-    /// <param name="text">What is written; empty: clients from outside connect to where the worker listens.</param>
-    /// <param name="address">The address, when it is one.</param>
+    /// <summary>Parses the setting. An empty text means that clients connect to the address that the worker listens on.</summary>
     public static bool TryParse(string text, out PublicAddress? address)
     {
         address = text.Contains("://", StringComparison.Ordinal) ? OfUrl(text) : OfHost(text);
         return address is not null;
     }
 
-    /// <summary>Where clients from outside connect to the business ports of a configuration.</summary>
+    /// <summary>Returns the public URLs of the configured client ports.</summary>
     public static IReadOnlyList<string> UrlsOf(NodeSettings settings) => Of(settings)(settings.Ports);
 
-    /// <summary>Tells where clients from outside connect to business ports.</summary>
+    /// <summary>Returns a function that maps client ports to their public URLs.</summary>
     public static Func<IReadOnlyList<int>, IReadOnlyList<string>> Of(NodeSettings settings)
     {
         _ = TryParse(settings.PublicAddress, out var address);
         return ports => address!.UrlsOf(ports, settings.Host, port => settings.Tls.Of(port) is not null);
     }
 
-    /// <summary>Where clients from outside connect to business ports, in the order of these; empty where address and port say it all.</summary>
-    /// <param name="ports">Open ports.</param>
-    /// <param name="host">What clients are told otherwise: <c>host</c>.</param>
-    /// <param name="isEncrypted">Whether a port speaks TLS.</param>
+    /// <summary>Returns one URL per port, or none if <paramref name="host"/> and the port are all that a client needs.</summary>
     public IReadOnlyList<string> UrlsOf(IReadOnlyList<int> ports, string host, Func<int, bool> isEncrypted) =>
         _host is null && _url is null && !ports.Any(isEncrypted) ? [] : [.. ports.Select(port => UrlOf(port, host, isEncrypted(port)))];
 
@@ -53,7 +50,7 @@ internal sealed class PublicAddress
         return HostAndPort.IsHost(bare) ? new PublicAddress(Authority(bare, PortMark), null) : null;
     }
 
-    /// <summary>People write the address that they see in a browser, too.</summary>
+    /// <summary>Also accepts http and https URLs, as copied from a browser.</summary>
     private static PublicAddress? OfUrl(string text)
     {
         var (scheme, rest) = (text[..text.IndexOf("://", StringComparison.Ordinal)].ToLowerInvariant(), text[text.IndexOf("://", StringComparison.Ordinal)..]);

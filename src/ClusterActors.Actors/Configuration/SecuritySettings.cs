@@ -5,44 +5,45 @@ using ClusterActors.Store.Files;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>Section <c>security</c>: who may talk to this server, and how he proves it (PROTOCOL.md section 6).</summary>
+/// <summary>Section <c>security</c>: who may connect to this node, and how they authenticate (PROTOCOL.md section 6).</summary>
 public sealed record SecuritySettings
 {
-    /// <summary>What the servers of the fleet know; <see langword="null"/>: nobody has to prove who he is. Key <c>secretFile</c>, the file it is in.</summary>
+    /// <summary>The secret that all nodes share; <see langword="null"/> disables authentication. Key <c>secretFile</c>.</summary>
     public required SharedSecret? Secret { get; init; }
 
-    /// <summary>What operators know, where they are not to know <see cref="Secret"/>. Key <c>operatorSecretFile</c>.</summary>
+    /// <summary>
+    /// A separate secret for operators, so that they do not need <see cref="Secret"/>. Key <c>operatorSecretFile</c>.
+    /// </summary>
     public required SharedSecret? OperatorSecret { get; init; }
 
-    /// <summary>What those know who may see the fleet and not command it. Key <c>viewerSecretFile</c>.</summary>
+    /// <summary>The secret for read-only access. Key <c>viewerSecretFile</c>.</summary>
     public required SharedSecret? ViewerSecret { get; init; }
 
-    /// <summary>Whether the fleet can be seen without a proof. Key <c>anonymousView</c>, on or off.</summary>
+    /// <summary>Whether the fleet can be viewed without authentication. Key <c>anonymousView</c>, on or off.</summary>
     public required bool AnonymousView { get; init; }
 
-    /// <summary>
-    /// Whether the cluster port may be reached from other machines although nobody has to prove who he is. Key <c>insecure</c>, on or off.
-    /// </summary>
+    /// <summary>Whether other machines can use the cluster port without authentication. Key <c>insecure</c>, on or off.</summary>
     public required bool Insecure { get; init; }
 
     /// <summary>
-    /// Origins of web pages that business ports take although they are open on loopback only, <c>null</c> for pages from the disk, <c>*</c> for all. Key <c>allowedOrigins</c>.
+    /// The web origins that client ports accept, even on loopback: <c>null</c> for local files, <c>*</c> for all. Key
+    /// <c>allowedOrigins</c>.
     /// </summary>
     public ImmutableArray<string> AllowedOrigins { get; init; } = [];
 
-    /// <summary>Proxies and load balancers that business ports believe when they say whom they pass on. Key <c>trustedProxies</c>.</summary>
+    /// <summary>Proxies and load balancers that are trusted to report a client's address. Key <c>trustedProxies</c>.</summary>
     public ImmutableArray<IPNetwork> TrustedProxies { get; init; } = [];
 
     /// <summary>What each network in <see cref="TrustedProxies"/> is declared to send. Undeclared networks are absent.</summary>
     internal ImmutableDictionary<IPNetwork, ProxyKind> ProxyKinds { get; init; } = ImmutableDictionary<IPNetwork, ProxyKind>.Empty;
 
-    /// <summary>Warns of a secret that is none on this machine; <see langword="null"/> when only the owner of its file, and perhaps a group, can read it.</summary>
+    /// <summary>Returns a warning if every local user can read the secret's file; otherwise <see langword="null"/>.</summary>
     /// <param name="secret">The secret.</param>
     public static string? WhyNoSecret(SharedSecret? secret) => secret?.FilePath is { } file && OwnerFiles.IsOpenToOthers(file)
-        ? $"Every user of this machine can read the secret in {file}; 'chmod 600 {file}' leaves it to its owner."
+        ? $"Every user of this machine can read the secret in {file}. Restrict it with 'chmod 600 {file}'."
         : null;
 
-    /// <summary>Whether a link must prove what it is before it is treated so.</summary>
+    /// <summary>Whether links must authenticate.</summary>
     public bool AsksForProof => Secret is not null && !Insecure;
 
     internal static SecuritySettings Read(SettingsReader reader)
@@ -55,7 +56,7 @@ public sealed record SecuritySettings
             AnonymousView = reader.OnOff("anonymousView"),
             Insecure = reader.OnOff("insecure"),
             AllowedOrigins = reader.List<string>(
-                "allowedOrigins", "a list of origins like https://chat.example.com, of null for pages from the disk, or of * for all", SettingParsers.Origin),
+                "allowedOrigins", "a list of origins such as https://chat.example.com, null for local files, or * for all", SettingParsers.Origin),
         };
         settings = reader.Complete(WithProxies(settings, reader));
         if (settings.Secret is null)
@@ -65,7 +66,7 @@ public sealed record SecuritySettings
 
     private static SecuritySettings WithProxies(SecuritySettings settings, SettingsReader reader)
     {
-        const string Allowed = "a list of addresses and networks, as 10.0.0.7 or 10.0.0.0/24, each optionally followed by " +
+        const string Allowed = "a list of addresses and networks, such as 10.0.0.7 or 10.0.0.0/24, each optionally followed by " +
             $"{TrustedProxy.ProxyProtocolWord} or {TrustedProxy.XForwardedForWord}";
         var proxies = reader.List<TrustedProxy>("trustedProxies", Allowed, TrustedProxy.Parse);
         if (proxies.Distinct().GroupBy(proxy => proxy.Network).FirstOrDefault(same => same.Count() > 1) is { } conflict)
@@ -81,16 +82,16 @@ public sealed record SecuritySettings
     }
 
     private static SharedSecret? Read(SettingsReader reader, string name) => reader.Secret(
-        name, $"a file with {SharedSecret.MinBytes} to {SharedSecret.MaxBytes} random bytes, as 'head -c 32 /dev/urandom | base64' prints them, or empty");
+        name, $"a file with {SharedSecret.MinBytes} to {SharedSecret.MaxBytes} random bytes, such as the output of 'head -c 32 /dev/urandom | base64', or empty");
 
     private static void RefuseWhatNeedsSecret(SettingsReader reader, SecuritySettings settings)
     {
-        const string nobodyIsAsked = "the servers have no secret, so nobody is asked for one";
+        const string nobodyIsAsked = "authentication is off because secretFile is not set";
         if (settings.OperatorSecret is not null)
-            reader.Refuse("operatorSecretFile", nobodyIsAsked, "empty, or secretFile as well", "secretFile");
+            reader.Refuse("operatorSecretFile", nobodyIsAsked, "empty, or secretFile to be set too", "secretFile");
         if (settings.ViewerSecret is not null)
-            reader.Refuse("viewerSecretFile", nobodyIsAsked, "empty, or secretFile as well", "secretFile");
+            reader.Refuse("viewerSecretFile", nobodyIsAsked, "empty, or secretFile to be set too", "secretFile");
         if (!settings.AnonymousView)
-            reader.Refuse("anonymousView", "the servers have no secret, so everybody who reaches the port sees the fleet", "on, or secretFile as well", "secretFile");
+            reader.Refuse("anonymousView", "without secretFile, anyone who can reach the port can view the fleet", "on, or secretFile to be set too", "secretFile");
     }
 }

@@ -3,12 +3,12 @@ using ClusterActors.Actors.Configuration.Hocon;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>The option <c>--set key=value</c> of the command line, or <c>--set key+=value</c> for another element of a list.</summary>
+/// <summary>The option <c>--set key=value</c>, or <c>--set key+=value</c> to append to a list.</summary>
 internal static class SetOption
 {
     private const string Allowed = "key=value, as in worker.threads=4";
 
-    /// <summary><paramref name="written"/> with the option over it; an option that cannot be read is noted.</summary>
+    /// <summary>Applies the option to <paramref name="written"/>. An invalid option is recorded in the journal.</summary>
     public static HoconSection Apply(string option, HoconSection written, SettingsJournal journal)
     {
         var origin = new HoconOrigin($"--set {SettingText.Short(option)}", 0);
@@ -26,13 +26,13 @@ internal static class SetOption
         return written.With(FromRoot(path, written).AsSpan(), isAppended ? new HoconAppend(value, origin) : value);
     }
 
-    // A name beside the section of this program is a variable of the file; where both have it, the setting is meant.
+    // A top-level name is a variable of the file. If a setting has the same name, the setting wins.
     private static ImmutableArray<string> FromRoot(ImmutableArray<string> path, HoconSection written) =>
         path[0] is KnownKeys.Root or KnownKeys.Akka || (written.Members.ContainsKey(path[0]) && written.Find([KnownKeys.Root, path[0]]) is null)
             ? path
             : path.Insert(0, KnownKeys.Root);
 
-    // A shell has eaten quotes already, so what is neither a list, a section nor quoted is taken as it stands.
+    // The shell has already removed quotes, so anything but a list, a section or a quoted string is literal.
     private static HoconNode Value(string text, HoconOrigin origin)
     {
         if (text is not (['[', ..] or ['{', ..] or ['"', ..] or "null"))

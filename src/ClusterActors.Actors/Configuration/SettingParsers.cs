@@ -8,17 +8,17 @@ using ClusterActors.Protocol.Access;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>The forms in which values are written: numbers, times, sizes, switches, choices and lists.</summary>
+/// <summary>Parses setting values: numbers, durations, sizes, switches, choices and lists.</summary>
 internal static class SettingParsers
 {
-    // A page is kept in the memory, and one whose parts are elsewhere belongs behind a web server.
+    // The page is held in memory. Anything larger belongs on a web server.
     private const int MostPageBytes = 1 << 20;
 
     private const string OutOfRange = "it is out of range";
 
     private static readonly SearchValues<char> NumberCharacters = SearchValues.Create("0123456789.");
 
-    // The words of the HOCON specification, and those of people.
+    // The units of the HOCON specification, plus common abbreviations.
     private static readonly FrozenDictionary<string, double> MillisecondsOf = Units(
         (0.000_001, "ns nano nanos nanosecond nanoseconds"),
         (0.001, "us micro micros microsecond microseconds"),
@@ -29,7 +29,7 @@ internal static class SettingParsers
         (86_400_000, "d day days"),
         (604_800_000, "w week weeks"));
 
-    // As the HOCON specification has them: one letter is a power of two, as in java -Xmx2g, and MB is one of ten.
+    // As in the HOCON specification: a single letter is a power of two (java -Xmx2g), and MB is a power of ten.
     private static readonly FrozenDictionary<string, double> BytesOf = Units(
         (1, "b byte bytes"),
         (1_000, "kB kilobyte kilobytes"),
@@ -54,16 +54,16 @@ internal static class SettingParsers
         value = default;
         if (written is not HoconScalar scalar || !(TrySplitClock(scalar.Text, out var number, out var unit) || TrySplit(scalar.Text, out number, out unit)))
         {
-            return "it is not a time";
+            return "it is not a duration";
         }
 
         if (unit.Length == 0 && number != 0)
         {
-            return $"a time needs its unit, as in {scalar.Text.Trim()}ms or {scalar.Text.Trim()}s";
+            return $"a duration needs a unit, as in {scalar.Text.Trim()}ms or {scalar.Text.Trim()}s";
         }
 
         var milliseconds = number * (unit.Length == 0 ? 0 : MillisecondsOf.GetValueOrDefault(unit, double.NaN));
-        return double.IsNaN(milliseconds) ? $"'{unit}' is no unit of time; ms, s, m, h and d are"
+        return double.IsNaN(milliseconds) ? $"'{unit}' is not a time unit (ms, s, m, h or d)"
             : milliseconds < min.TotalMilliseconds || milliseconds > max.TotalMilliseconds ? OutOfRange
             : Found(TimeSpan.FromMilliseconds(milliseconds), out value);
     };
@@ -94,24 +94,24 @@ internal static class SettingParsers
         }
 
         var bytes = number * (unit.Length == 0 ? 1 : BytesOf.GetValueOrDefault(unit, double.NaN));
-        return double.IsNaN(bytes) ? $"'{unit}' is no unit of size; KiB, MiB and GiB are, and bytes have none"
+        return double.IsNaN(bytes) ? $"'{unit}' is not a size unit (KiB, MiB, GiB, or none for bytes)"
             : bytes < min || bytes > max ? OutOfRange
             : bytes != Math.Floor(bytes) ? "it is not a whole number of bytes"
             : Found((int)bytes, out value);
     };
 
-    /// <summary>The bytes of a size in a unit that not everybody takes for the same, as MB is.</summary>
+    /// <summary>Returns the size in bytes if its unit is ambiguous, such as MB.</summary>
     public static string? Meaning(HoconNode written, int bytes) =>
         written is HoconScalar scalar && TrySplit(scalar.Text, out _, out var unit) && unit is not ("" or "B" or "KiB" or "MiB" or "GiB")
             ? string.Create(CultureInfo.InvariantCulture, $"{bytes} bytes")
             : null;
 
-    /// <summary>The words of the HOCON specification in any case, and 1 and 0.</summary>
+    /// <summary>Accepts the booleans of the HOCON specification in any case, and 1 and 0.</summary>
     public static string? Switch(HoconNode written, out bool value)
     {
         var word = (written as HoconScalar)?.Text.Trim().ToUpperInvariant();
         value = word is "ON" or "TRUE" or "YES" or "1";
-        return value || word is "OFF" or "FALSE" or "NO" or "0" ? null : "it is none of the choices";
+        return value || word is "OFF" or "FALSE" or "NO" or "0" ? null : "it is not a valid option";
     }
 
     public static SettingParser<T> Choice<T>(params (string Name, T Value)[] choices) => (HoconNode written, out T value) =>
@@ -126,18 +126,18 @@ internal static class SettingParsers
         }
 
         value = choices[0].Value;
-        return "it is none of the choices";
+        return "it is not a valid option";
     };
 
-    /// <summary>A text, without the blanks around it where it is only good so.</summary>
+    /// <summary>Parses a string. It is trimmed only if it is invalid otherwise.</summary>
     public static SettingParser<string> Text(Func<string, bool> accepts) => (HoconNode written, out string value) =>
     {
         value = (written as HoconScalar)?.Text ?? string.Empty;
         value = accepts(value) ? value : value.Trim();
-        return written is not HoconScalar ? "it is not a text" : accepts(value) ? null : "it is not of that form";
+        return written is not HoconScalar ? "it is not a string" : accepts(value) ? null : "the format is invalid";
     };
 
-    /// <summary>A list in brackets, one element without them, or several in one text with commas, as environment variables have it.</summary>
+    /// <summary>Parses a list in brackets, a single element, or a comma-separated string as in environment variables.</summary>
     public static SettingParser<ImmutableArray<T>> List<T>(SettingParser<T> parseItem) =>
         (HoconNode written, out ImmutableArray<T> value) =>
         {
@@ -170,19 +170,19 @@ internal static class SettingParsers
             : "it is not host:port with a port from 1 to 65535";
     }
 
-    /// <summary>The secret in a named file, or none where the name is empty.</summary>
+    /// <summary>Reads the secret from a file. An empty name means no secret.</summary>
     public static string? Secret(HoconNode written, out SharedSecret? value)
     {
         value = null;
-        return written is not HoconScalar file ? "it is not the name of a file"
-            : file.Text.Any(char.IsControl) ? "it has a tab or another sign that no name has; in quotes a backslash is written \\\\"
+        return written is not HoconScalar file ? "it is not a file name"
+            : file.Text.Any(char.IsControl) ? "it contains a control character (inside quotes, write a backslash as \\\\)"
             : file.Text.Length == 0 || SharedSecret.TryRead(file.Text, out value, out var reason) ? null
             : reason;
     }
 
     /// <summary>
-    /// The full name of a file with a page; empty for on, <see langword="null"/> for off. A name without its folder is that of a file in the current one, or else beside
-    /// the program.
+    /// Returns the full path of a page file; empty for on, <see langword="null"/> for off. A relative path is looked up in the
+    /// working directory, then in the program's directory.
     /// </summary>
     public static string? Page(HoconNode written, out string? value)
     {
@@ -190,7 +190,7 @@ internal static class SettingParsers
         if (Switch(written, out var isOn) is null)
             return Found(isOn ? "" : null, out value);
         if (written is not HoconScalar { Text: { Length: > 0 } name } || name.Any(char.IsControl))
-            return "it is none of the choices, and no name of a file";
+            return "it is not on, off or a file name";
         var file = new[] { Path.GetFullPath(name), Path.Combine(AppContext.BaseDirectory, name) }.FirstOrDefault(File.Exists);
         return file is null ? $"there is no file {Path.GetFullPath(name)}"
             : new FileInfo(file).Length > MostPageBytes ? $"the file is larger than {SettingText.Of(MostPageBytes)}"
@@ -200,20 +200,20 @@ internal static class SettingParsers
     public static string? Network(HoconNode written, out IPNetwork value)
     {
         value = default;
-        return written is not HoconScalar scalar ? "it is no network"
+        return written is not HoconScalar scalar ? "it is not a network"
             : IPNetwork.TryParse(scalar.Text, out value) ? null
             : IPAddress.TryParse(scalar.Text, out var ip) ? Found(new IPNetwork(ip, ip.GetAddressBytes().Length * 8), out value)
-            : "it is no network and no address";
+            : "it is not an IP address or network";
     }
 
-    /// <summary>The origin of a web page as browsers write it, <c>null</c>, or <c>*</c>.</summary>
+    /// <summary>Parses a web origin as browsers send it, <c>null</c> or <c>*</c>.</summary>
     public static string? Origin(HoconNode written, out string value)
     {
-        // Without its quotes null is no text any more, and the configuration of a host of one's own has lost them.
+        // An unquoted null is not a string, and a .NET host's configuration loses the quotes.
         value = written is HoconNull ? "null" : (written as HoconScalar)?.Text.TrimEnd('/') ?? string.Empty;
         return value is "*" or "null" || (Uri.TryCreate(value, UriKind.Absolute, out var uri) && uri.Authority.Length > 0 && value.EndsWith(uri.Authority, StringComparison.OrdinalIgnoreCase))
             ? null
-            : "it is no origin";
+            : "it is not an origin";
     }
 
     private static string? Found<T>(T found, out T value)
@@ -229,7 +229,7 @@ internal static class SettingParsers
         HoconScalar { Text: var text } => text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .Select(element => new HoconScalar(element, written.Origin)),
 
-        // port.0 = 9090, port.1 = 9091: the list of who has only names and values to write with.
+        // port.0 = 9090, port.1 = 9091: a list from a source that has only keys and values.
         HoconSection { Members: { IsEmpty: false } members } when members.Keys.All(key => uint.TryParse(key, out _)) =>
             members.OrderBy(member => uint.Parse(member.Key, CultureInfo.InvariantCulture)).Select(member => member.Value),
         _ => null,
@@ -251,7 +251,7 @@ internal static class SettingParsers
         .SelectMany(unit => unit.Names.Split(' ').Select(name => KeyValuePair.Create(name, unit.Factor)))
         .ToFrozenDictionary(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>A time as .NET writes it, and so many an appsettings.json: <c>00:00:30</c>.</summary>
+    /// <summary>Parses the .NET format that is common in appsettings.json: <c>00:00:30</c>.</summary>
     private static bool TrySplitClock(string text, out double number, out string unit)
     {
         var isClock = TimeSpan.TryParseExact(text.Trim(), "c", CultureInfo.InvariantCulture, out var time) && text.Contains(':', StringComparison.Ordinal);
@@ -269,16 +269,13 @@ internal static class SettingParsers
     }
 }
 
-/// <summary>Makes a value of what is written.</summary>
-/// <param name="written">What is written.</param>
-/// <param name="value">The value, when it is one.</param>
-/// <returns>What is wrong with it, or <see langword="null"/>.</returns>
+/// <summary>Parses a value. Returns the error, or <see langword="null"/> if the value is valid.</summary>
 internal delegate string? SettingParser<T>(HoconNode written, out T value);
 
-/// <summary>Values as they are written in a configuration.</summary>
+/// <summary>Formats values as they are written in a configuration.</summary>
 internal static class SettingText
 {
-    // A text is quoted so that it can be found, which its beginning does.
+    // The start of a text is enough to find it.
     private const int MaxQuoted = 200;
 
     public static string Short(string text) => text.Length <= MaxQuoted ? text : $"{text[..MaxQuoted]}...";

@@ -7,14 +7,14 @@ using ClusterActors.Protocol.Access;
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>
-/// Reads the values of one section. A value that is refused is noted and its default taken, so that one reading finds every
-/// mistake; what was never asked for is an unknown key.
+/// Reads the values of one section. An invalid value is recorded and replaced by its default, so that one pass finds all
+/// errors. A key that is never read is unknown.
 /// </summary>
-/// <param name="path">Name of the section from the root, such as <c>clusterActors.worker</c>.</param>
-/// <param name="written">The section in effect, which lies over <paramref name="reference"/>.</param>
-/// <param name="reference">The section in reference.hocon: where all defaults are.</param>
+/// <param name="path">The section's full path, such as <c>clusterActors.worker</c>.</param>
+/// <param name="written">The effective section, including the defaults.</param>
+/// <param name="reference">The same section in reference.hocon.</param>
 /// <param name="keys">Every known key, for suggestions.</param>
-/// <param name="journal">Takes mistakes and changes.</param>
+/// <param name="journal">Collects errors and changes.</param>
 internal sealed class SettingsReader(
     string path, HoconSection written, HoconSection reference, KnownKeys keys, SettingsJournal journal)
 {
@@ -38,10 +38,10 @@ internal sealed class SettingsReader(
         Read(name, $"a whole number from {min} to {max}", SettingParsers.Integer(min, max));
 
     public TimeSpan Time(string name, TimeSpan min, TimeSpan max) =>
-        Read(name, $"a time from {SettingText.Of(min)} to {SettingText.Of(max)}", SettingParsers.Time(min, max));
+        Read(name, $"a duration from {SettingText.Of(min)} to {SettingText.Of(max)}", SettingParsers.Time(min, max));
 
     public TimeSpan? TimeOrOff(string name, TimeSpan min, TimeSpan max) =>
-        Read(name, $"a time from {SettingText.Of(min)} to {SettingText.Of(max)}, or off", SettingParsers.TimeOrOff(min, max));
+        Read(name, $"a duration from {SettingText.Of(min)} to {SettingText.Of(max)}, or off", SettingParsers.TimeOrOff(min, max));
 
     public int Size(string name, int min, int max) =>
         Read(name, $"a size from {SettingText.Of(min)} to {SettingText.Of(max)}", SettingParsers.Size(min, max), meaning: SettingParsers.Meaning);
@@ -56,10 +56,12 @@ internal sealed class SettingsReader(
     public string Text(string name, string allowed, Func<string, bool> accepts) =>
         Read(name, allowed, SettingParsers.Text(accepts));
 
-    /// <summary>The name of a file with a page; empty for on, <see langword="null"/> for off.</summary>
-    public string? Page(string name) => Read<string?>(name, "off, on for the page of handler chat, or the name of an html file of yours", SettingParsers.Page);
+    /// <summary>Reads the path of a page file; empty for on, <see langword="null"/> for off.</summary>
+    public string? Page(string name) => Read<string?>(name, "off, on for the chat handler's page, or the path of an HTML file", SettingParsers.Page);
 
-    /// <summary>A secret in a file, so that it is neither in the configuration nor in what is printed of it; null where no file is named.</summary>
+    /// <summary>
+    /// Reads a secret from a file, which keeps it out of the configuration and its printouts. Null if no file is set.
+    /// </summary>
     public SharedSecret? Secret(string name, string allowed) =>
         Read<SharedSecret?>(name, allowed, SettingParsers.Secret);
 
@@ -76,13 +78,14 @@ internal sealed class SettingsReader(
         Read(name, allowed, parse, equal: static (one, other) => one.SequenceEqual(other));
 
     /// <summary>
-    /// Reads a section in which single ports say otherwise than this one, each under its number: with a section like this one, or off. What it does not say is as here.
-    /// To be called when everything else of this section is read.
+    /// Reads per-port overrides of this section. Each port has a section like this one, or off, and inherits the keys that
+    /// it omits.
+    /// Call it after the rest of this section has been read.
     /// </summary>
-    /// <param name="name">The section.</param>
-    /// <param name="together">Settings that belong to the first of them: a port that has that of its own takes none of the others from here.</param>
-    /// <param name="read">Reads one.</param>
-    /// <returns>What was read by port; <see langword="null"/> for off.</returns>
+    /// <param name="name">The section that holds the overrides.</param>
+    /// <param name="together">Related keys. A port that sets the first one inherits none of the others.</param>
+    /// <param name="read">Reads one port's section.</param>
+    /// <returns>The settings by port; <see langword="null"/> for off.</returns>
     public ImmutableSortedDictionary<int, T?> PerPort<T>(string name, string[] together, Func<SettingsReader, T?> read)
         where T : class
     {
@@ -98,7 +101,7 @@ internal sealed class SettingsReader(
         {
             var key = $"{Key(name)}.{member}";
             if (!int.TryParse(member, NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port is < 1 or > IPEndPoint.MaxPort)
-                journal.Refuse(key, value, "this is no port", $"a port from 1 to {IPEndPoint.MaxPort}, as in {name} {{ 8443 {{ ... }} }}");
+                journal.Refuse(key, value, "this is not a port number", $"a port from 1 to {IPEndPoint.MaxPort}, as in {name} {{ 8443 {{ ... }} }}");
             else if (value is HoconSection own)
                 ports[port] = read(new SettingsReader(key, own, Below(own, together), keys, journal));
             else if (SettingParsers.Switch(value, out var isOn) is null && !isOn)
@@ -111,8 +114,8 @@ internal sealed class SettingsReader(
     }
 
     /// <summary>
-    /// Notes a value that does not go with others. Silent when one of them was refused already: a combination with the
-    /// default that took its place says nothing.
+    /// Records a value that conflicts with others. Does nothing if one of them was already rejected, because a conflict with
+    /// the default that replaced it is meaningless.
     /// </summary>
     public void Refuse(string name, string problem, string allowed, params string[] others)
     {
@@ -122,19 +125,19 @@ internal sealed class SettingsReader(
         }
     }
 
-    /// <summary>Ends the section: what is in it and was never asked for is unknown.</summary>
+    /// <summary>Finishes the section and reports every key that was never read as unknown.</summary>
     public T Complete<T>(T settings)
     {
         foreach (var (name, value) in written.Members.Where(member => !_asked.Contains(member.Key)))
         {
-            var hint = !journal.IsFull && keys.Nearest(Key(name), path) is { } near ? $", perhaps {near} is meant" : string.Empty;
-            journal.Refuse(Key(name), value, "this key is unknown" + hint, journal.IsFull ? path : $"in {path}: {string.Join(", ", _asked)}");
+            var hint = !journal.IsFull && keys.Nearest(Key(name), path) is { } near ? $" (did you mean {near}?)" : string.Empty;
+            journal.Refuse(Key(name), value, "this key is unknown" + hint, journal.IsFull ? path : $"a key of {path}: {string.Join(", ", _asked)}");
         }
 
         return settings;
     }
 
-    // A default is never wrong by itself: what was written and does not go with it is.
+    // A default is never wrong by itself, so name the user's settings that conflict with it.
     private string Blame(string name, string[] others) => Written(name) == Default(name)
         ? string.Concat(others
             .Select(other => (Name: other, Node: Written(other)))
@@ -142,7 +145,7 @@ internal sealed class SettingsReader(
             .Select(other => $" (with {other.Name} = {other.Node.Display} from {other.Node.Origin})"))
         : string.Empty;
 
-    // What was refused here has its default there.
+    // A port inherits the default in place of a rejected value.
     private HoconSection Below(HoconSection own, string[] together) => reference with
     {
         Members = reference.Members.SetItems(_asked
@@ -152,7 +155,7 @@ internal sealed class SettingsReader(
 
     private string Key(string name) => $"{path}.{name}";
 
-    // What is null, or was and got only some of its members back, has its default.
+    // A null value means the default, as does a key that is missing after its section was set to null.
     private HoconNode Written(string name) => written.Members.GetValueOrDefault(name) is { } value and not HoconNull ? value : Default(name);
 
     private HoconNode Default(string name) =>
@@ -183,10 +186,10 @@ internal sealed class SettingsReader(
     }
 }
 
-/// <summary>What reading one configuration brought to light: every mistake, and every setting that is not at its default.</summary>
+/// <summary>Collects the errors of a configuration and the settings that differ from their defaults.</summary>
 internal sealed class SettingsJournal
 {
-    // Nobody reads more at once, and one slip can make every line of a file a mistake.
+    // One typo can turn every line of a file into an error.
     private const int MaxErrors = 50;
 
     private readonly ImmutableArray<ConfigurationError>.Builder _errors = ImmutableArray.CreateBuilder<ConfigurationError>();
@@ -197,10 +200,10 @@ internal sealed class SettingsJournal
 
     public ImmutableArray<ChangedSetting> Changed => _changed.ToImmutable();
 
-    /// <summary>Variables that no substitution refers to, each with its place.</summary>
+    /// <summary>Variables that no substitution uses, each with its location.</summary>
     public IReadOnlyList<string> Unused => _unused;
 
-    /// <summary>Whether a further mistake is only counted, so that its reason need not be found.</summary>
+    /// <summary>Whether further errors are only counted, so that they need no explanation.</summary>
     public bool IsFull => _refused >= MaxErrors;
 
     public void Refuse(string key, HoconNode? written, string problem, string allowed)
@@ -216,23 +219,20 @@ internal sealed class SettingsJournal
             allowed));
     }
 
-    /// <param name="key">The setting.</param>
-    /// <param name="written">What is written.</param>
-    /// <param name="reference">Its default.</param>
-    /// <param name="meaning">What that comes to, where it does not say so itself.</param>
+    /// <summary>Records a changed setting. <paramref name="meaning"/> explains an ambiguous value.</summary>
     public void Change(string key, HoconNode written, HoconNode reference, string? meaning = null) =>
         _changed.Add(new ChangedSetting(
             key, meaning is null ? written.Display : $"{written.Display} ({meaning})", reference.Display, written.Origin.ToString()));
 
     public void LeaveUnused(string name, HoconNode written) => _unused.Add($"{SettingText.Short(name)} ({written.Origin})");
 
-    /// <exception cref="ConfigurationException">There was a mistake.</exception>
+    /// <exception cref="ConfigurationException">An error was recorded.</exception>
     public void ThrowIfRefused()
     {
         if (_errors.Count > 0)
         {
             if (_refused > MaxErrors)
-                _errors.Add(new ConfigurationError("configuration", string.Empty, null, $"there are {_refused - MaxErrors} more mistakes", string.Empty));
+                _errors.Add(new ConfigurationError("configuration", string.Empty, null, $"there are {_refused - MaxErrors} more errors", string.Empty));
             throw new ConfigurationException(_errors.ToImmutable());
         }
     }

@@ -3,17 +3,19 @@ using ClusterActors.Actors.Gateway.Certificates;
 
 namespace ClusterActors.Actors.Configuration;
 
-/// <summary>Section <c>tls</c>: how clients are encrypted.</summary>
+/// <summary>Section <c>tls</c>: TLS on the client ports.</summary>
 public sealed record TlsSettings
 {
-    /// <summary>How every business port is encrypted that has no word of its own; <see langword="null"/>: not at all. Keys <c>certificate</c> and so on.</summary>
+    /// <summary>
+    /// The settings of ports without an override; <see langword="null"/> for no TLS. Keys <c>certificate</c> and so on.
+    /// </summary>
     public required PortTlsSettings? Common { get; init; }
 
-    /// <summary>Business ports that have one, by their number; <see langword="null"/>: not encrypted. Key <c>ports</c>.</summary>
+    /// <summary>The overrides by port number; a <see langword="null"/> value disables TLS. Key <c>ports</c>.</summary>
     public required IReadOnlyDictionary<int, PortTlsSettings?> Ports { get; init; }
 
-    /// <summary>How a business port is encrypted; <see langword="null"/>: not at all.</summary>
-    /// <param name="port">Its number.</param>
+    /// <summary>Returns the TLS settings of a client port, or <see langword="null"/> if it is not encrypted.</summary>
+    /// <param name="port">The port number.</param>
     public PortTlsSettings? Of(int port) => Ports.TryGetValue(port, out var own) ? own : Common;
 
     internal static TlsSettings Read(SettingsReader reader)
@@ -30,24 +32,24 @@ public sealed record TlsSettings
     private static PortTlsSettings? OrNull(PortTlsSettings settings) => settings.Certificate.Length > 0 ? settings : null;
 }
 
-/// <summary>By what a business port proves who it is, and what it wants to know of its clients.</summary>
+/// <summary>The certificate of a port and its policy for client certificates.</summary>
 public sealed record PortTlsSettings
 {
     private const string PathOrNone = "the path of a file, or empty";
 
-    /// <summary>PEM file with the certificate and those between it and its authority, or a PFX file. Key <c>certificate</c>.</summary>
+    /// <summary>A PEM file with the certificate chain, or a PFX file. Key <c>certificate</c>.</summary>
     public required string Certificate { get; init; }
 
-    /// <summary>File with the private key; empty: it is in <see cref="Certificate"/>. Key <c>key</c>.</summary>
+    /// <summary>The file with the private key; empty if the key is in <see cref="Certificate"/>. Key <c>key</c>.</summary>
     public required string Key { get; init; }
 
-    /// <summary>File with the password that the private key is encrypted with; empty: it is not. Key <c>passwordFile</c>.</summary>
+    /// <summary>The file with the private key's password; empty if there is none. Key <c>passwordFile</c>.</summary>
     public required string PasswordFile { get; init; }
 
     /// <summary>Whether clients are asked for certificates of their own. Key <c>clientCertificates</c>.</summary>
     public required ClientCertificateDemand ClientCertificates { get; init; }
 
-    /// <summary>PEM file with those who issue them. Key <c>clientAuthorities</c>.</summary>
+    /// <summary>A PEM file with the certificate authorities for client certificates. Key <c>clientAuthorities</c>.</summary>
     public required string ClientAuthorities { get; init; }
 
     /// <summary>What the files held when the configuration was read.</summary>
@@ -55,8 +57,7 @@ public sealed record PortTlsSettings
 
     private (string, string, string, ClientCertificateDemand, string) Written => (Certificate, Key, PasswordFile, ClientCertificates, ClientAuthorities);
 
-    /// <param name="reader">The section.</param>
-    /// <param name="above">What holds for all ports: where this says the same, the files are not read again, nor a mistake in them told again.</param>
+    /// <summary>Reads a section. If it equals <paramref name="above"/>, the files are not loaded or reported again.</summary>
     internal static PortTlsSettings Read(SettingsReader reader, PortTlsSettings? above)
     {
         var settings = ReadFiles(reader) with
@@ -68,8 +69,7 @@ public sealed record PortTlsSettings
         return Load(reader, settings, above);
     }
 
-    /// <summary>Reads what a port needs that asks nobody for a certificate; <see langword="null"/>: it is not encrypted.</summary>
-    /// <param name="reader">The section.</param>
+    /// <summary>Reads the settings of a port without client certificates. Returns <see langword="null"/> for no TLS.</summary>
     internal static PortTlsSettings? ReadOwn(SettingsReader reader) =>
         Load(reader, ReadFiles(reader), above: null) is { Certificate.Length: > 0 } settings ? settings : null;
 
@@ -90,7 +90,7 @@ public sealed record PortTlsSettings
             return RefuseWhatNeedsCertificate(reader, settings);
         if (settings is { ClientCertificates: not ClientCertificateDemand.Off, ClientAuthorities: "" })
         {
-            reader.Refuse(TlsSetting.ClientAuthorities, "nobody is named whose certificates are good", "a PEM file with the certificates of those who issue them", "clientCertificates");
+            reader.Refuse(TlsSetting.ClientAuthorities, "client certificates cannot be verified without a certificate authority", "a PEM file with the CA certificates", "clientCertificates");
             return settings;
         }
 
@@ -107,34 +107,34 @@ public sealed record PortTlsSettings
 
     internal static string AllowedFor(string setting) => setting switch
     {
-        TlsSetting.Key => "a file with the private key of the certificate, PEM, or empty where the certificate's file has it",
+        TlsSetting.Key => "a file with the private key in PEM, or empty if the certificate file contains it",
         TlsSetting.PasswordFile => "a file with the password of the private key",
-        TlsSetting.ClientAuthorities => "a PEM file with the certificates of those who issue them",
-        _ => "a PEM file with the certificate and those between it and its authority, or a PFX file",
+        TlsSetting.ClientAuthorities => "a PEM file with the CA certificates",
+        _ => "a PEM file with the certificate chain, or a PFX file",
     };
 
     private static PortTlsSettings RefuseWhatNeedsCertificate(SettingsReader reader, PortTlsSettings settings)
     {
-        const string Plain = "there is no certificate, so clients are not encrypted";
+        const string Plain = "TLS is off because no certificate is set";
         if (settings.Key.Length > 0)
-            reader.Refuse(TlsSetting.Key, Plain, "empty, or certificate as well", TlsSetting.Certificate);
+            reader.Refuse(TlsSetting.Key, Plain, "empty, or certificate to be set too", TlsSetting.Certificate);
         if (settings.PasswordFile.Length > 0)
-            reader.Refuse(TlsSetting.PasswordFile, Plain, "empty, or certificate as well", TlsSetting.Certificate);
+            reader.Refuse(TlsSetting.PasswordFile, Plain, "empty, or certificate to be set too", TlsSetting.Certificate);
         return settings;
     }
 
     private static bool IsPathOrEmpty(string text) => text.IndexOfAny(Path.GetInvalidPathChars()) < 0 && !text.Any(char.IsControl);
 }
 
-/// <summary>What a business port wants to know of its clients: <c>tls.clientCertificates</c>.</summary>
+/// <summary>The policy for client certificates: <c>tls.clientCertificates</c>.</summary>
 public enum ClientCertificateDemand
 {
-    /// <summary>They are not asked for a certificate.</summary>
+    /// <summary>No certificate is requested.</summary>
     Off,
 
-    /// <summary>They are asked, and may have none.</summary>
+    /// <summary>A certificate is requested but optional.</summary>
     Ask,
 
-    /// <summary>Those without a good one are turned away.</summary>
+    /// <summary>Clients without a valid certificate are rejected.</summary>
     Require,
 }

@@ -54,8 +54,8 @@ public sealed record TokenSettings
     internal static TokenSettings Read(SettingsReader reader)
     {
         var keys = reader.Text(KeysKey, "the path of a file, a URL, or empty", HasNoControls);
-        var issuer = reader.Text(IssuerKey, "a text, or empty", HasNoControls);
-        var audiences = reader.WholeList<string>(AudienceKey, "a text, a list of texts, or empty", ParseAudiences);
+        var issuer = reader.Text(IssuerKey, "a string, or empty", HasNoControls);
+        var audiences = reader.WholeList<string>(AudienceKey, "a string, a list of strings, or empty", ParseAudiences);
         var settings = reader.Complete(new TokenSettings
         {
             Keys = keys,
@@ -78,7 +78,7 @@ public sealed record TokenSettings
     internal IEnumerable<string> Describe()
     {
         if (Keys.Length > 0)
-            yield return $"Clients must show a token that is signed by a key {(KeyLocation.IsUrl(Keys) ? "from" : "in")} {KeyLocation.Display(Keys)}.";
+            yield return $"Clients must present a token that is signed by a key {(KeyLocation.IsUrl(Keys) ? "from" : "in")} {KeyLocation.Display(Keys)}.";
         foreach (var warning in Warnings())
             yield return $"Warning: {warning}";
     }
@@ -145,7 +145,7 @@ public sealed record TokenSettings
         if (written is not HoconList list)
             return SettingParsers.List(SettingParsers.Text(IsName))(written, out audiences);
         audiences = [.. list.Items.Select(item => (item as HoconScalar)?.Text ?? "")];
-        return audiences.All(IsName) ? null : "an element is empty or is not a text";
+        return audiences.All(IsName) ? null : "an element is empty or is not a string";
     }
 
     private static bool HasNoControls(string text) => !text.Any(char.IsControl);

@@ -212,7 +212,7 @@ public class ConfigurationLoaderSpecs
         [InlineData("# clusterActors { clustersRole = 1 }\n\n")]
         [InlineData("zone = north\n")]
         public void That_sets_nothing_starts_no_manager(string text) => Assert.EndsWith(
-            "node.hocon: nothing is set in this file, as in one that was cut short; to start with the defaults name no file, or write clusterActors { }.",
+            "node.hocon: the file contains no settings and may be truncated; to use the defaults, omit the file or write clusterActors { }.",
             Assert.Single(Loading.Errors(() => Loading.Text(text))).Sentence,
             StringComparison.Ordinal);
 
@@ -263,18 +263,18 @@ public class ConfigurationLoaderSpecs
 
             Assert.Contains(
                 ConfigurationSummary.Warnings(settings),
-                warning => warning.StartsWith("No ${...} refers to zone (", StringComparison.Ordinal) && warning.EndsWith("node.hocon line 1), so that it says nothing: settings stand in clusterActors { ... }.", StringComparison.Ordinal));
+                warning => warning.StartsWith("No ${...} refers to zone (", StringComparison.Ordinal) && warning.EndsWith("node.hocon line 1), so it has no effect. Settings belong in clusterActors { ... }.", StringComparison.Ordinal));
         }
 
         [Theory]
         [InlineData("clusteractors { host = a, clustersHost = ${clusteractors.host} }", "clusterActors")]
         [InlineData("clusterActors { }, Akka { loglevel = DEBUG, stdout-loglevel = ${Akka.loglevel} }", "akka")]
         public void That_are_nearly_the_name_of_a_section_are_mistakes(string text, string meant) =>
-            Assert.Equal($"this section is unknown, perhaps {meant} is meant", Assert.Single(Loading.Errors(() => Loading.Text(text))).Problem);
+            Assert.Equal($"this section is unknown (did you mean {meant}?)", Assert.Single(Loading.Errors(() => Loading.Text(text))).Problem);
 
         [Fact]
         public void That_may_be_settings_in_the_wrong_place_are_mistakes() => Assert.Equal(
-            ["this key is unknown, perhaps clusterActors.port is meant", "this section is unknown, perhaps clusterActors.worker is meant"],
+            ["this key is unknown (did you mean clusterActors.port?)", "this section is unknown (did you mean clusterActors.worker?)"],
             Loading.Errors(() => Loading.Text("port = 9191\nworker { threads = 4 }")).Select(error => error.Problem));
     }
 

@@ -10,13 +10,13 @@ public class ConfigurationSummarySpecs
         [Fact]
         public void Says_what_a_node_without_configuration_will_be() => Assert.Equal(
             [
-                "Node box-9292 will be a managing server that serves clients too (clustersRole 3).",
-                "It opens port 9090 on loopback only (127.0.0.1) for clients, who are told 127.0.0.1.",
-                "It opens port 9292 on loopback only (127.0.0.1) for other servers and operators.",
+                "Node box-9292 will be both a manager and a worker (clustersRole 3).",
+                "It opens port 9090 on loopback only (127.0.0.1) for clients, and advertises 127.0.0.1.",
+                "It opens port 9292 on loopback only (127.0.0.1) for other nodes and operators.",
                 "It opens port 9393 on loopback only (127.0.0.1) for the other members of the Akka.Cluster.",
-                "The managers it knows are 127.0.0.1:9292; it dials each that is not itself.",
-                "It opens port 9280 on loopback only (127.0.0.1) for people and monitoring (http).",
-                "Commands may bring it to 256 worker threads, 64 reader-writers and 64 business ports; a restart goes back to the configuration.",
+                "Its managers are 127.0.0.1:9292; it connects to each of them except itself.",
+                "It opens port 9280 on loopback only (127.0.0.1) for the dashboard and monitoring (http).",
+                "Commands can scale it up to 256 worker threads, 64 event loops and 64 client ports; a restart discards their changes.",
                 "Every setting has its default.",
             ],
             ConfigurationSummary.Describe(Loading.Sets()));
@@ -24,15 +24,15 @@ public class ConfigurationSummarySpecs
         [Fact]
         public void Says_that_a_worker_of_another_machine_cannot_be_reached_by_servers() => Assert.Equal(
             [
-                "Node w will be an ordinary server (clustersRole 1): it serves clients and reports to its managers.",
-                "It opens any free port, port 7071 on every address of this machine for clients, who are told 10.0.0.2.",
-                "It opens port 9292 on loopback only (127.0.0.1) for other servers and operators.",
-                "It is no member of an Akka.Cluster, since no other member could reach it (see the warning).",
-                "The managers it knows are 10.0.0.1:9292; it dials each that is not itself.",
-                "It opens port 9280 on loopback only (127.0.0.1) for people and monitoring (http).",
-                "Commands may bring it to 256 worker threads, 64 reader-writers and 64 business ports; a restart goes back to the configuration.",
-                "Warning: Others are told 10.0.0.2, but the ports for other servers are open on loopback only, so only this machine reaches them; "
-                    + "security.secretFile opens them to the network, for those who know the secret.",
+                "Node w will be a worker (clustersRole 1): it serves clients and reports to its managers.",
+                "It opens any free port, port 7071 on every address of this machine for clients, and advertises 10.0.0.2.",
+                "It opens port 9292 on loopback only (127.0.0.1) for other nodes and operators.",
+                "It does not join the Akka.Cluster, because other members could not reach it (see the warning).",
+                "Its managers are 10.0.0.1:9292; it connects to each of them except itself.",
+                "It opens port 9280 on loopback only (127.0.0.1) for the dashboard and monitoring (http).",
+                "Commands can scale it up to 256 worker threads, 64 event loops and 64 client ports; a restart discards their changes.",
+                "Warning: Other nodes are given the address 10.0.0.2, but the cluster ports listen on loopback only and cannot be reached from other machines. "
+                    + "Set security.secretFile to open them to nodes that have the secret.",
                 "Settings that differ from their defaults:",
                 "node = w, default \"\" (--set node=w).",
                 "host = 10.0.0.2, default 127.0.0.1 (--set host=10.0.0.2).",
@@ -46,33 +46,33 @@ public class ConfigurationSummarySpecs
         [Fact]
         public void Says_that_a_lone_server_opens_no_cluster_port_and_dials_nobody() => Assert.Equal(
             [
-                "Node box-9090 will be a lone business server (clustersSwitch 0): no fleet, no cluster port.",
-                "It opens port 9090 on loopback only (127.0.0.1) for clients, who are told 127.0.0.1.",
+                "Node box-9090 will be a standalone worker (clustersSwitch 0), without a fleet or a cluster port.",
+                "It opens port 9090 on loopback only (127.0.0.1) for clients, and advertises 127.0.0.1.",
                 "It opens no cluster port.",
-                "It dials nobody.",
+                "It connects to no other node.",
             ],
             ConfigurationSummary.Describe(Loading.Sets("clustersSwitch=0")).Take(4));
 
         [Fact]
         public void Says_that_a_manager_may_be_alone_and_silent_to_clients() => Assert.Equal(
             [
-                "Node box-9292 will be a managing server (clustersRole 2): it looks after others and does no business work.",
-                "It opens no business port.",
-                "It opens port 9292 on loopback only (127.0.0.1) for other servers and operators.",
+                "Node box-9292 will be a manager (clustersRole 2): it manages the workers and runs no handler.",
+                "It opens no client port.",
+                "It opens port 9292 on loopback only (127.0.0.1) for other nodes and operators.",
                 "It opens port 9393 on loopback only (127.0.0.1) for the other members of the Akka.Cluster.",
-                "It knows no other manager and dials nobody.",
+                "It has no other manager to connect to.",
             ],
             ConfigurationSummary.Describe(Loading.Sets("clustersRole=2", "port=[]", "clustersServer=[]")).Take(5));
 
         [Fact]
         public void Says_that_a_server_is_known_by_its_links_alone() => Assert.Contains(
-            "It is known by its links alone (akkaMember off): no member of an Akka.Cluster.",
+            "It does not join the Akka.Cluster (akkaMember off) and is monitored through its links only.",
             ConfigurationSummary.Describe(Loading.Sets("akkaMember=off")));
 
         [Fact]
         public void Says_how_far_commands_may_go_and_where_their_changes_are_kept() => Assert.Contains(
-            "Commands may bring it to 300 worker threads, 65 reader-writers and 3 business ports; "
-                + $"what they change is kept in {Path.Combine("/srv/data", "a%3A1")} and holds after a restart.",
+            "Commands can scale it up to 300 worker threads, 65 event loops and 3 client ports; "
+                + $"their changes are saved in {Path.Combine("/srv/data", "a%3A1")} and survive a restart.",
             ConfigurationSummary.Describe(Loading.Sets(
                 "node=a:1", "dataDirectory=/srv/data", "worker.maxThreads=300", "worker.maxReaderWriters=65", "worker.maxPorts=3", "worker.keepChanges=on")));
 
@@ -91,18 +91,18 @@ public class ConfigurationSummarySpecs
             var warnings = ConfigurationSummary.Warnings(Loading.Sets("http.host=0.0.0.0"));
             Assert.Equal(2, warnings.Count);
             Assert.Contains("is open on the network (0.0.0.0) without a certificate", warnings[0], StringComparison.Ordinal);
-            Assert.Contains("whoever reaches it sees the fleet, and nobody can command it there", warnings[1], StringComparison.Ordinal);
+            Assert.Contains("Anyone who can reach it can view the fleet, and commands are disabled on it", warnings[1], StringComparison.Ordinal);
         }
 
         [Theory]
         [InlineData("security.insecure is on", "security.insecure=on")]
-        [InlineData("the ports for other servers are open on loopback only", "host=10.0.0.2")]
-        [InlineData("No business port is configured", "port=[]")]
-        [InlineData("give each its own node", "port=0", "clustersPort=0")]
+        [InlineData("the cluster ports listen on loopback only", "host=10.0.0.2")]
+        [InlineData("No client port is configured", "port=[]")]
+        [InlineData("Set node to a unique id", "port=0", "clustersPort=0")]
         [InlineData("links.timeout (10s) is not longer than report.interval (1m)", "report.interval=1m")]
-        [InlineData("Two servers vote on who may command", "clustersServer=127.0.0.1:9292,127.0.0.1:9293")]
-        [InlineData("Two servers vote on who may command", "clustersWitness=127.0.0.1:9293")] // whatever they are
-        [InlineData("4 servers vote on who may command, which survives no more failures than 3", "clustersServer=127.0.0.1:9292,127.0.0.1:9293,127.0.0.1:9294", "clustersWitness=127.0.0.1:9295")]
+        [InlineData("There are only two voters", "clustersServer=127.0.0.1:9292,127.0.0.1:9293")]
+        [InlineData("There are only two voters", "clustersWitness=127.0.0.1:9293")] // whatever they are
+        [InlineData("4 voters tolerate no more failures than 3", "clustersServer=127.0.0.1:9292,127.0.0.1:9293,127.0.0.1:9294", "clustersWitness=127.0.0.1:9295")]
         public void Are_given_for_what_is_allowed_and_risky(string part, params string[] sets) =>
             Assert.Contains(part, Assert.Single(ConfigurationSummary.Warnings(Loading.Sets(sets))), StringComparison.Ordinal);
 
@@ -120,7 +120,7 @@ public class ConfigurationSummarySpecs
 
             var warnings = ConfigurationSummary.Warnings(Loading.Sets($"security.secretFile={secret}", $"security.viewerSecretFile={secret}"));
 
-            string[] expected = [$"Every user of this machine can read the secret in {secret}; 'chmod 600 {secret}' leaves it to its owner."];
+            string[] expected = [$"Every user of this machine can read the secret in {secret}. Restrict it with 'chmod 600 {secret}'."];
             Assert.Equal(isWarnedAbout ? expected : [], warnings);
         }
 

@@ -7,83 +7,83 @@ public class MistakeSpecs
     public class OneValue
     {
         [Theory]
-        [InlineData("node=a b", "it is not of that form; allowed is 1 to 64 of the characters A-Z a-z 0-9 . _ : -.")]
-        [InlineData("node=a2345678901234567890123456789012345678901234567890123456789012345", "it is not of that form; allowed is 1 to 64 of the characters A-Z a-z 0-9 . _ : -.")]
-        [InlineData("host=two words", "it is not of that form; allowed is an IP address or DNS name that others can reach.")]
-        [InlineData("host=0.0.0.0", "it is not of that form; allowed is an IP address or DNS name that others can reach.")]
-        [InlineData("host=256.1.1.1", "it is not of that form; allowed is an IP address or DNS name that others can reach.")]
-        [InlineData("port=65536", "it is out of range; allowed is a list of ports from 0 to 65535.")]
-        [InlineData("port=[1, x]", "x: it is not a whole number; allowed is a list of ports from 0 to 65535.")]
-        [InlineData("port=[7070, 7070]", "7070 is listed twice; allowed is each port once.")]
-        [InlineData("clustersSwitch=2", "it is none of the choices; allowed is 0 or 1.")]
-        [InlineData("http.host=web", "it is not of that form; allowed is an IP address of this machine; 0.0.0.0 or \"::\" for all, 127.0.0.1 for itself alone.")]
-        [InlineData("http.port=70000", "it is out of range; allowed is a whole number from 0 to 65535.")]
-        [InlineData("http.key=x", "there is no certificate, so clients are not encrypted; allowed is empty, or certificate as well.")]
-        [InlineData("clustersPort=-1", "it is out of range; allowed is a whole number from 0 to 65535.")]
-        [InlineData("clustersPort=9090", "it is a business port too; allowed is a port of its own.")]
-        [InlineData("clustersRole=4", "it is none of the choices; allowed is 1, 2 or 3.")]
-        [InlineData("clustersServer=10.0.0.1", "it is not host:port with a port from 1 to 65535; allowed is a list of host:port, IPv6 as [::1]:9292.")]
-        [InlineData("clustersServer=a:1,a:1", "a:1 is listed twice; allowed is each manager once.")]
-        [InlineData("clustersWitness=10.0.0.1", "it is not host:port with a port from 1 to 65535; allowed is a list of host:port, IPv6 as [::1]:9292.")]
-        [InlineData("clustersWitness=a:1,a:1", "a:1 is listed twice; allowed is each witness once.")]
-        [InlineData("clustersWitness=127.0.0.1:9292", "127.0.0.1:9292 is a manager and votes already; allowed is workers that are not in clustersServer.")]
-        [InlineData("clustersWitness=a:1,a:2,a:3,a:4,a:5,a:6,a:7", "together with clustersServer these are 8 that vote; allowed is at most 7; 1, 3 or 5 are best.")]
-        [InlineData("clustersServer=a:1,a:2,a:3,a:4,a:5,a:6,a:7,a:8", "together with clustersWitness these are 8 that vote; allowed is at most 7; 1, 3 or 5 are best.")]
-        [InlineData("authority.lease=1999ms", "it is out of range; allowed is a time from 2s to 5m.")]
-        [InlineData("authority.lease=301s", "it is out of range; allowed is a time from 2s to 5m.")]
-        [InlineData("authority.lease=5", "a time needs its unit, as in 5ms or 5s; allowed is a time from 2s to 5m.")]
-        [InlineData("report.interval=5", "a time needs its unit, as in 5ms or 5s; allowed is a time from 100ms to 1h.")]
-        [InlineData("report.interval=99ms", "it is out of range; allowed is a time from 100ms to 1h.")]
-        [InlineData("report.interval=2 fortnights", "'fortnights' is no unit of time; ms, s, m, h and d are; allowed is a time from 100ms to 1h.")]
-        [InlineData("report.interval=soon", "it is not a time; allowed is a time from 100ms to 1h.")]
-        [InlineData("report=5", "it is a section, not a single value; allowed is report { ... }.")]
-        [InlineData("worker.threads=1025", "it is out of range; allowed is a whole number from 0 to 1024.")]
-        [InlineData("worker.threads=1.5", "it is not a whole number; allowed is a whole number from 0 to 1024.")]
-        [InlineData("worker.threads=[1]", "it is not a single number; allowed is a whole number from 0 to 1024.")]
-        [InlineData("worker.readerWriters=257", "it is out of range; allowed is a whole number from 0 to 256.")]
-        [InlineData("worker.maxClientCount=0", "it is out of range; allowed is a whole number from 1 to 1000000.")]
-        [InlineData("worker.limits=5", "it is a section, not a single value; allowed is limits { ... }.")]
-        [InlineData("worker.limits.messagesPerSecond=-1", "it is out of range; allowed is a whole number from 0 to 1000000.")]
+        [InlineData("node=a b", "the format is invalid; expected 1 to 64 of the characters A-Z a-z 0-9 . _ : -.")]
+        [InlineData("node=a2345678901234567890123456789012345678901234567890123456789012345", "the format is invalid; expected 1 to 64 of the characters A-Z a-z 0-9 . _ : -.")]
+        [InlineData("host=two words", "the format is invalid; expected an IP address or DNS name that others can reach.")]
+        [InlineData("host=0.0.0.0", "the format is invalid; expected an IP address or DNS name that others can reach.")]
+        [InlineData("host=256.1.1.1", "the format is invalid; expected an IP address or DNS name that others can reach.")]
+        [InlineData("port=65536", "it is out of range; expected a list of ports from 0 to 65535.")]
+        [InlineData("port=[1, x]", "x: it is not a whole number; expected a list of ports from 0 to 65535.")]
+        [InlineData("port=[7070, 7070]", "7070 is listed twice; expected each port once.")]
+        [InlineData("clustersSwitch=2", "it is not a valid option; expected 0 or 1.")]
+        [InlineData("http.host=web", "the format is invalid; expected an IP address of this machine: 0.0.0.0 or \"::\" for all, 127.0.0.1 for loopback only.")]
+        [InlineData("http.port=70000", "it is out of range; expected a whole number from 0 to 65535.")]
+        [InlineData("http.key=x", "TLS is off because no certificate is set; expected empty, or certificate to be set too.")]
+        [InlineData("clustersPort=-1", "it is out of range; expected a whole number from 0 to 65535.")]
+        [InlineData("clustersPort=9090", "it is also a client port; expected a different port.")]
+        [InlineData("clustersRole=4", "it is not a valid option; expected 1, 2 or 3.")]
+        [InlineData("clustersServer=10.0.0.1", "it is not host:port with a port from 1 to 65535; expected a list of host:port, IPv6 as [::1]:9292.")]
+        [InlineData("clustersServer=a:1,a:1", "a:1 is listed twice; expected each manager once.")]
+        [InlineData("clustersWitness=10.0.0.1", "it is not host:port with a port from 1 to 65535; expected a list of host:port, IPv6 as [::1]:9292.")]
+        [InlineData("clustersWitness=a:1,a:1", "a:1 is listed twice; expected each witness once.")]
+        [InlineData("clustersWitness=127.0.0.1:9292", "127.0.0.1:9292 is a manager and already votes; expected workers that are not in clustersServer.")]
+        [InlineData("clustersWitness=a:1,a:2,a:3,a:4,a:5,a:6,a:7", "together with clustersServer there are 8 voters; expected at most 7, preferably 1, 3 or 5.")]
+        [InlineData("clustersServer=a:1,a:2,a:3,a:4,a:5,a:6,a:7,a:8", "together with clustersWitness there are 8 voters; expected at most 7, preferably 1, 3 or 5.")]
+        [InlineData("authority.lease=1999ms", "it is out of range; expected a duration from 2s to 5m.")]
+        [InlineData("authority.lease=301s", "it is out of range; expected a duration from 2s to 5m.")]
+        [InlineData("authority.lease=5", "a duration needs a unit, as in 5ms or 5s; expected a duration from 2s to 5m.")]
+        [InlineData("report.interval=5", "a duration needs a unit, as in 5ms or 5s; expected a duration from 100ms to 1h.")]
+        [InlineData("report.interval=99ms", "it is out of range; expected a duration from 100ms to 1h.")]
+        [InlineData("report.interval=2 fortnights", "'fortnights' is not a time unit (ms, s, m, h or d); expected a duration from 100ms to 1h.")]
+        [InlineData("report.interval=soon", "it is not a duration; expected a duration from 100ms to 1h.")]
+        [InlineData("report=5", "it is a section, not a single value; expected report { ... }.")]
+        [InlineData("worker.threads=1025", "it is out of range; expected a whole number from 0 to 1024.")]
+        [InlineData("worker.threads=1.5", "it is not a whole number; expected a whole number from 0 to 1024.")]
+        [InlineData("worker.threads=[1]", "it is not a single number; expected a whole number from 0 to 1024.")]
+        [InlineData("worker.readerWriters=257", "it is out of range; expected a whole number from 0 to 256.")]
+        [InlineData("worker.maxClientCount=0", "it is out of range; expected a whole number from 1 to 1000000.")]
+        [InlineData("worker.limits=5", "it is a section, not a single value; expected limits { ... }.")]
+        [InlineData("worker.limits.messagesPerSecond=-1", "it is out of range; expected a whole number from 0 to 1000000.")]
         [InlineData(
             "worker.limits.bytesPerSecond=35089",
-            "a message of 1028KiB (connection.maxMessageBytes) would take more than 30s; allowed is 0 for no limit, or at least 35090.")]
-        [InlineData("worker.page=on", "on is the page of handler chat alone; allowed is off, the name of an html file of yours, or handler = chat.")]
-        [InlineData("worker.handler=ecko", "it is not of that form; allowed is data, chat, echo, broadcast or an assembly-qualified type name such as \"Shop.Orders, Shop\".")]
-        [InlineData("worker.execution=fast", "it is none of the choices; allowed is auto or threads.")]
-        [InlineData("allocation.leaseTime=11m", "it is out of range; allowed is a time from 1s to 10m.")]
-        [InlineData("manager.forgetAfter=0s", "it is out of range; allowed is a time from 1s to 1d.")]
-        [InlineData("manager.keepGone=8d", "it is out of range; allowed is a time from 0s to 7d.")]
-        [InlineData("manager.commandTimeout=99ms", "it is out of range; allowed is a time from 100ms to 1m.")]
-        [InlineData("manager.commandTimeout=61s", "it is out of range; allowed is a time from 100ms to 1m.")]
-        [InlineData("manager.maxServers=0", "it is out of range; allowed is a whole number from 1 to 1000000.")]
-        [InlineData("connection.handshakeTimeout=off", "it is not a time; allowed is a time from 100ms to 5m.")]
-        [InlineData("connection.maxHandshakeBytes=64MB", "it is out of range; allowed is a size from 128 to 64KiB.")]
-        [InlineData("connection.maxHandshakeBytes=64Mbit", "'Mbit' is no unit of size; KiB, MiB and GiB are, and bytes have none; allowed is a size from 128 to 64KiB.")]
-        [InlineData("connection.maxHttpHeadBytes=2MiB", "it is out of range; allowed is a size from 512 to 1MiB.")]
-        [InlineData("connection.maxMessageBytes=1", "it is out of range; allowed is a size from 1KiB to 1GiB.")]
-        [InlineData("connection.pingAfter=0s", "it is out of range; allowed is a time from 1s to 1d, or off.")]
-        [InlineData("security.allowedOrigins=chat.example.com", "it is no origin; allowed is a list of origins like https://chat.example.com, of null for pages from the disk, or of * for all.")]
-        [InlineData("connection.idleTimeout=never", "it is not a time; allowed is a time from 1s to 1d, or off.")]
-        [InlineData("connection.outputHighWater=5MiB", "it is above outputLimit; allowed is at most outputLimit, 4MiB.")]
-        [InlineData("connection.totalOutputLimit=1MiB", "it is below outputLimit; allowed is 0, or at least outputLimit, 4MiB.")]
-        [InlineData("connection.totalInputLimit=2MiB", "one message could take more than half of it; allowed is 0, or at least twice maxMessageBytes, 1028KiB.")]
-        [InlineData("connection.outputLimit=512KiB", "one message could exceed it and close its receiver; allowed is at least maxMessageBytes, 1028KiB.")]
-        [InlineData("connection.slowConsumerTimeout=2h", "it is out of range; allowed is a time from 100ms to 1h.")]
-        [InlineData("connection.closeTimeout=1ms", "it is out of range; allowed is a time from 10ms to 1m.")]
-        [InlineData("connection.keepAlive=0.5s", "it is out of range; allowed is a time from 1s to 1d.")]
-        [InlineData("connection.backlog=65536", "it is out of range; allowed is a whole number from 1 to 65535.")]
-        [InlineData("connection.engine=kqueue", "it is none of the choices; allowed is auto, epoll or sockets.")]
-        [InlineData("links.redialMin=1m", "it is above redialMax; allowed is at most redialMax, 10s.")]
-        [InlineData("links.redialMax=2h", "it is out of range; allowed is a time from 10ms to 1h.")]
-        [InlineData("links.timeout=999ms", "it is out of range; allowed is a time from 1s to 1h.")]
-        [InlineData("links.maxCount=0", "it is out of range; allowed is a whole number from 1 to 1000000.")]
-        [InlineData("security.insecure=maybe", "it is none of the choices; allowed is off or on.")]
-        [InlineData("security.secretFile=/nowhere/fleet.secret", "Could not find a part of the path '/nowhere/fleet.secret'; allowed is a file with 16 to 1024 random bytes, as 'head -c 32 /dev/urandom | base64' prints them, or empty.")]
-        [InlineData("security.secretFile=a\tb", "it has a tab or another sign that no name has; in quotes a backslash is written \\\\; allowed is a file with 16 to 1024 random bytes, as 'head -c 32 /dev/urandom | base64' prints them, or empty.")]
-        [InlineData("compat.peers=[10.0.0.0/8, lan]", "lan: it is no network and no address; allowed is a list of addresses and networks, as 10.0.0.7 or 10.0.0.0/24.")]
-        [InlineData("compat.allocationReply=json", "it is none of the choices; allowed is parameters or cshbbrain.")]
-        [InlineData("compat.maxClientCount=-5", "it is out of range; allowed is a whole number from 1 to 1000000.")]
-        [InlineData("compat.lateAfter=90", "a time needs its unit, as in 90ms or 90s; allowed is a time from 1s to 1h.")]
+            "a message of 1028KiB (connection.maxMessageBytes) would take more than 30s; expected 0 for no limit, or at least 35090.")]
+        [InlineData("worker.page=on", "on is the page of handler chat alone; expected off, the name of an html file of yours, or handler = chat.")]
+        [InlineData("worker.handler=ecko", "the format is invalid; expected data, chat, echo, broadcast or an assembly-qualified type name such as \"Shop.Orders, Shop\".")]
+        [InlineData("worker.execution=fast", "it is not a valid option; expected auto or threads.")]
+        [InlineData("allocation.leaseTime=11m", "it is out of range; expected a duration from 1s to 10m.")]
+        [InlineData("manager.forgetAfter=0s", "it is out of range; expected a duration from 1s to 1d.")]
+        [InlineData("manager.keepGone=8d", "it is out of range; expected a duration from 0s to 7d.")]
+        [InlineData("manager.commandTimeout=99ms", "it is out of range; expected a duration from 100ms to 1m.")]
+        [InlineData("manager.commandTimeout=61s", "it is out of range; expected a duration from 100ms to 1m.")]
+        [InlineData("manager.maxServers=0", "it is out of range; expected a whole number from 1 to 1000000.")]
+        [InlineData("connection.handshakeTimeout=off", "it is not a duration; expected a duration from 100ms to 5m.")]
+        [InlineData("connection.maxHandshakeBytes=64MB", "it is out of range; expected a size from 128 to 64KiB.")]
+        [InlineData("connection.maxHandshakeBytes=64Mbit", "'Mbit' is not a size unit (KiB, MiB, GiB, or none for bytes); expected a size from 128 to 64KiB.")]
+        [InlineData("connection.maxHttpHeadBytes=2MiB", "it is out of range; expected a size from 512 to 1MiB.")]
+        [InlineData("connection.maxMessageBytes=1", "it is out of range; expected a size from 1KiB to 1GiB.")]
+        [InlineData("connection.pingAfter=0s", "it is out of range; expected a duration from 1s to 1d, or off.")]
+        [InlineData("security.allowedOrigins=chat.example.com", "it is not an origin; expected a list of origins such as https://chat.example.com, null for local files, or * for all.")]
+        [InlineData("connection.idleTimeout=never", "it is not a duration; expected a duration from 1s to 1d, or off.")]
+        [InlineData("connection.outputHighWater=5MiB", "it is above outputLimit; expected at most outputLimit, 4MiB.")]
+        [InlineData("connection.totalOutputLimit=1MiB", "it is below outputLimit; expected 0, or at least outputLimit, 4MiB.")]
+        [InlineData("connection.totalInputLimit=2MiB", "one message could use more than half of it; expected 0, or at least twice maxMessageBytes, 1028KiB.")]
+        [InlineData("connection.outputLimit=512KiB", "one message could exceed it and close its receiver; expected at least maxMessageBytes, 1028KiB.")]
+        [InlineData("connection.slowConsumerTimeout=2h", "it is out of range; expected a duration from 100ms to 1h.")]
+        [InlineData("connection.closeTimeout=1ms", "it is out of range; expected a duration from 10ms to 1m.")]
+        [InlineData("connection.keepAlive=0.5s", "it is out of range; expected a duration from 1s to 1d.")]
+        [InlineData("connection.backlog=65536", "it is out of range; expected a whole number from 1 to 65535.")]
+        [InlineData("connection.engine=kqueue", "it is not a valid option; expected auto, epoll or sockets.")]
+        [InlineData("links.redialMin=1m", "it is above redialMax; expected at most redialMax, 10s.")]
+        [InlineData("links.redialMax=2h", "it is out of range; expected a duration from 10ms to 1h.")]
+        [InlineData("links.timeout=999ms", "it is out of range; expected a duration from 1s to 1h.")]
+        [InlineData("links.maxCount=0", "it is out of range; expected a whole number from 1 to 1000000.")]
+        [InlineData("security.insecure=maybe", "it is not a valid option; expected off or on.")]
+        [InlineData("security.secretFile=/nowhere/fleet.secret", "Could not find a part of the path '/nowhere/fleet.secret'; expected a file with 16 to 1024 random bytes, such as the output of 'head -c 32 /dev/urandom | base64', or empty.")]
+        [InlineData("security.secretFile=a\tb", "it contains a control character (inside quotes, write a backslash as \\\\); expected a file with 16 to 1024 random bytes, such as the output of 'head -c 32 /dev/urandom | base64', or empty.")]
+        [InlineData("compat.peers=[10.0.0.0/8, lan]", "lan: it is not an IP address or network; expected a list of addresses and networks, such as 10.0.0.7 or 10.0.0.0/24.")]
+        [InlineData("compat.allocationReply=json", "it is not a valid option; expected parameters or cshbbrain.")]
+        [InlineData("compat.maxClientCount=-5", "it is out of range; expected a whole number from 1 to 1000000.")]
+        [InlineData("compat.lateAfter=90", "a duration needs a unit, as in 90ms or 90s; expected a duration from 1s to 1h.")]
         public void Is_named_with_its_source_its_key_its_value_and_what_is_allowed(string set, string problem)
         {
             var error = Assert.Single(Loading.Errors(() => Loading.Sets(set)));
@@ -104,7 +104,7 @@ public class MistakeSpecs
             var file = files.Write("some.secret", "0123456789abcdef");
 
             Assert.Equal(
-                $"--set security.{key}={file}: clusterActors.security.{key} = {file}: the servers have no secret, so nobody is asked for one; allowed is empty, or secretFile as well.",
+                $"--set security.{key}={file}: clusterActors.security.{key} = {file}: authentication is off because secretFile is not set; expected empty, or secretFile to be set too.",
                 Assert.Single(Loading.Errors(() => Loading.Sets($"security.{key}={file}"))).Sentence);
         }
 
@@ -112,7 +112,7 @@ public class MistakeSpecs
         public void Is_what_it_takes_to_hide_the_fleet_from_others()
         {
             Assert.Equal(
-                "--set security.anonymousView=off: clusterActors.security.anonymousView = off: the servers have no secret, so everybody who reaches the port sees the fleet; allowed is on, or secretFile as well.",
+                "--set security.anonymousView=off: clusterActors.security.anonymousView = off: without secretFile, anyone who can reach the port can view the fleet; expected on, or secretFile to be set too.",
                 Assert.Single(Loading.Errors(() => Loading.Sets("security.anonymousView=off"))).Sentence);
 
             using var files = new TemporaryFiles();
@@ -132,7 +132,7 @@ public class MistakeSpecs
         [InlineData("security.tls.certificate=x", "clusterActors.tls")] // a whole section
         public void Is_refused_with_the_key_that_was_probably_meant(string set, string meant) =>
             Assert.Contains(
-                $"this key is unknown, perhaps {meant} is meant;",
+                $"this key is unknown (did you mean {meant}?);",
                 Assert.Single(Loading.Errors(() => Loading.Sets(set))).Sentence,
                 StringComparison.Ordinal);
 
@@ -141,7 +141,7 @@ public class MistakeSpecs
         [InlineData("report.zzzz=1", "clusterActors.report", "interval")]
         public void Is_refused_with_those_of_its_section_where_none_is_near(string set, string section, string known) =>
             Assert.EndsWith(
-                $": this key is unknown; allowed is in {section}: {known}.",
+                $": this key is unknown; expected a key of {section}: {known}.",
                 Assert.Single(Loading.Errors(() => Loading.Sets(set))).Sentence,
                 StringComparison.Ordinal);
 
@@ -175,15 +175,16 @@ public class MistakeSpecs
 
             var errors = Loading.Errors(() => Loading.File(file, [], "port=9292", "nonsense"));
 
+            var defaultLine = Array.IndexOf(File.ReadAllLines(Repository.PathOf("src/ClusterActors.Actors/reference.hocon")), "  clustersPort = 9292") + 1;
             Assert.Equal(
                 [
-                    "--set nonsense: it has no key before an equals sign; allowed is key=value, as in worker.threads=4.",
-                    $"{file} line 9: clusteractors: this section is unknown, perhaps clusterActors is meant; allowed is clusterActors {{ ... }}, akka {{ ... }} and what a ${{...}} refers to.",
-                    $"{file} line 2: clusterActors.clustersRole = 7: it is none of the choices; allowed is 1, 2 or 3.",
-                    $"{file} line 4: clusterActors.worker.threads = many: it is not a whole number; allowed is a whole number from 0 to 1024.",
-                    $"{file} line 5: clusterActors.worker.therads = 4: this key is unknown, perhaps clusterActors.worker.threads is meant; allowed is in clusterActors.worker: threads, maxThreads, readerWriters, maxReaderWriters, maxPorts, keepChanges, maxClientCount, handler, page, pageManagers, execution, processors, limits, groups.",
-                    $"{file} line 7: clusterActors.connection.outputHighWater = 8MiB: it is above outputLimit; allowed is at most outputLimit, 4MiB.",
-                    "reference.hocon line 31: clusterActors.clustersPort = 9292: it is a business port too (with port = 9292 from --set port=9292); allowed is a port of its own.",
+                    "--set nonsense: it has no key before an equals sign; expected key=value, as in worker.threads=4.",
+                    $"{file} line 9: clusteractors: this section is unknown (did you mean clusterActors?); expected clusterActors {{ ... }}, akka {{ ... }} or a variable that a ${{...}} refers to.",
+                    $"{file} line 2: clusterActors.clustersRole = 7: it is not a valid option; expected 1, 2 or 3.",
+                    $"{file} line 4: clusterActors.worker.threads = many: it is not a whole number; expected a whole number from 0 to 1024.",
+                    $"{file} line 5: clusterActors.worker.therads = 4: this key is unknown (did you mean clusterActors.worker.threads?); expected a key of clusterActors.worker: threads, maxThreads, readerWriters, maxReaderWriters, maxPorts, keepChanges, maxClientCount, handler, page, pageManagers, execution, processors, limits, groups.",
+                    $"{file} line 7: clusterActors.connection.outputHighWater = 8MiB: it is above outputLimit; expected at most outputLimit, 4MiB.",
+                    $"reference.hocon line {defaultLine}: clusterActors.clustersPort = 9292: it is also a client port (with port = 9292 from --set port=9292); expected a different port.",
                 ],
                 errors.Select(error => error.Sentence));
         }
@@ -194,8 +195,8 @@ public class MistakeSpecs
             var errors = Loading.Errors(() => Loading.Text($"clusterActors {{\n{string.Concat(Enumerable.Range(0, 60_000).Select(key => $"k{key} = 1\n"))}}}"));
 
             Assert.Equal(51, errors.Count);
-            Assert.EndsWith("line 2: clusterActors.k0 = 1: this key is unknown; allowed is in clusterActors: ", errors[0].Sentence[..(errors[0].Sentence.IndexOf("node, ", StringComparison.Ordinal))], StringComparison.Ordinal);
-            Assert.Equal("configuration: there are 59950 more mistakes.", errors[^1].Sentence);
+            Assert.EndsWith("line 2: clusterActors.k0 = 1: this key is unknown; expected a key of clusterActors: ", errors[0].Sentence[..(errors[0].Sentence.IndexOf("node, ", StringComparison.Ordinal))], StringComparison.Ordinal);
+            Assert.Equal("configuration: there are 59950 more errors.", errors[^1].Sentence);
         }
 
         [Fact]
@@ -219,14 +220,14 @@ public class MistakeSpecs
     public class ACombination
     {
         [Theory]
-        [InlineData("a server of clustersRole 1 has no manager to report to", "clustersRole=1", "clustersServer=[]")]
-        [InlineData("it names only this server, which is no manager with clustersRole 1", "clustersRole=1")]
-        [InlineData("a server that only manages has nothing to do while clustersSwitch is 0", "clustersRole=2", "clustersSwitch=0")]
-        [InlineData("a lone server (clustersSwitch 0) without a port can never be reached", "clustersSwitch=0", "port=[]")]
+        [InlineData("a worker (clustersRole 1) needs a manager to report to", "clustersRole=1", "clustersServer=[]")]
+        [InlineData("it lists only this node, which is not a manager (clustersRole 1)", "clustersRole=1")]
+        [InlineData("a standalone node (clustersSwitch 0) cannot be only a manager", "clustersRole=2", "clustersSwitch=0")]
+        [InlineData("a standalone node (clustersSwitch 0) is unreachable without a port", "clustersSwitch=0", "port=[]")]
         [InlineData("there may be fewer", "worker.threads=5", "worker.maxThreads=4")]
         [InlineData("there may be fewer", "worker.threads=257")]
         [InlineData("there may be fewer", "worker.readerWriters=65")]
-        [InlineData("these are 2", "port=[0, 0]", "worker.maxPorts=1")]
+        [InlineData("2 ports are listed", "port=[0, 0]", "worker.maxPorts=1")]
         public void That_cannot_work_is_refused(string problem, params string[] sets) =>
             Assert.StartsWith(problem, Assert.Single(Loading.Errors(() => Loading.Sets(sets))).Problem, StringComparison.Ordinal);
 

@@ -42,8 +42,8 @@ public class NodeSettingsSpecs
 
             Assert.Equal(
                 [
-                    "code: other: this section is unknown; allowed is clusterActors { ... }, akka { ... } and what a ${...} refers to.",
-                    "code: clusterActors.worker.threads = 9999: it is out of range; allowed is a whole number from 0 to 1024.",
+                    "code: other: this section is unknown; expected clusterActors { ... }, akka { ... } or a variable that a ${...} refers to.",
+                    "code: clusterActors.worker.threads = 9999: it is out of range; expected a whole number from 0 to 1024.",
                 ],
                 Loading.Errors(() => NodeSettings.Create(config, "code")).Select(error => error.Sentence));
         }

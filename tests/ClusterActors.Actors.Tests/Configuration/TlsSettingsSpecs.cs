@@ -24,7 +24,7 @@ public sealed class TlsSettingsSpecs : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Theory]
-    [InlineData("", "Clients are told wss://shop.example.com:9090/, and the certificate is for localhost: they will not trust it. publicAddress tells them another address.")]
+    [InlineData("", "Clients are directed to wss://shop.example.com:9090/, but the certificate is for localhost, so they will not trust it. Set publicAddress to a matching name.")]
     [InlineData("publicAddress = localhost", null)]
     [InlineData("publicAddress = \"wss://shop.example.com/worker-1\"", null)] // a proxy has a certificate of its own
     public void A_certificate_that_clients_will_not_trust_is_warned_about(string address, string? warning)
@@ -62,14 +62,14 @@ public sealed class TlsSettingsSpecs : IDisposable
             $"clusterActors.tls.key = \"\": the file of the certificate holds no private key; name the file that it is in (with certificate = {_certificate} from ",
             Mistake($$"""certificate = "{{_certificate}}", ports { 1 { }, 2 = off } """),
             StringComparison.Ordinal);
-        Assert.Contains($"tls.key = {_key}: the private key belongs to another certificate than other; allowed is a file with the private key", Mistake($$"""certificate = "{{_whole}}", key = "{{_key}}" """), StringComparison.Ordinal);
+        Assert.Contains($"tls.key = {_key}: the private key belongs to another certificate than other; expected a file with the private key", Mistake($$"""certificate = "{{_whole}}", key = "{{_key}}" """), StringComparison.Ordinal);
         Assert.Contains("tls.certificate = /nowhere: Could not find file '/nowhere'", Mistake("certificate = /nowhere"), StringComparison.Ordinal);
-        Assert.Contains("tls.key = x: there is no certificate, so clients are not encrypted; allowed is empty, or certificate as well", Mistake("key = x"), StringComparison.Ordinal);
-        Assert.Contains("tls.clientAuthorities = \"\": nobody is named whose certificates are good", Mistake($$"""certificate = "{{_whole}}", clientCertificates = ask"""), StringComparison.Ordinal);
-        Assert.Contains("tls.ports.x = off: this is no port; allowed is a port from 1 to 65535", Mistake("ports.x = off"), StringComparison.Ordinal);
-        Assert.Contains("tls.ports.1 = maybe: it is neither off nor a section; allowed is off, or 1 { ... }", Mistake("ports.1 = maybe"), StringComparison.Ordinal);
-        Assert.Contains("tls.ports.1.certificat = x: this key is unknown, perhaps clusterActors.tls.certificate is meant", Mistake("ports.1.certificat = x"), StringComparison.Ordinal);
-        Assert.Contains("tls.clientCertificates = maybe: it is none of the choices", Mistake("clientCertificates = maybe, ports { 1 { } }"), StringComparison.Ordinal);
+        Assert.Contains("tls.key = x: TLS is off because no certificate is set; expected empty, or certificate to be set too", Mistake("key = x"), StringComparison.Ordinal);
+        Assert.Contains("tls.clientAuthorities = \"\": client certificates cannot be verified without a certificate authority", Mistake($$"""certificate = "{{_whole}}", clientCertificates = ask"""), StringComparison.Ordinal);
+        Assert.Contains("tls.ports.x = off: this is not a port number; expected a port from 1 to 65535", Mistake("ports.x = off"), StringComparison.Ordinal);
+        Assert.Contains("tls.ports.1 = maybe: it is neither off nor a section; expected off, or 1 { ... }", Mistake("ports.1 = maybe"), StringComparison.Ordinal);
+        Assert.Contains("tls.ports.1.certificat = x: this key is unknown (did you mean clusterActors.tls.certificate?)", Mistake("ports.1.certificat = x"), StringComparison.Ordinal);
+        Assert.Contains("tls.clientCertificates = maybe: it is not a valid option", Mistake("clientCertificates = maybe, ports { 1 { } }"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -77,8 +77,8 @@ public sealed class TlsSettingsSpecs : IDisposable
     {
         var lines = ConfigurationSummary.Describe(Loading.Text($$"""clusterActors.tls { certificate = "{{_certificate}}", key = "{{_key}}", ports { 9090 = off } }""").Settings);
 
-        Assert.Contains("Clients are encrypted (TLS) with the certificate of localhost, valid until 2119-12-31 00:00 UTC.", lines);
-        Assert.Contains("Clients of port 9090 are not encrypted.", lines);
+        Assert.Contains("Client ports use TLS with the certificate of localhost, valid until 2119-12-31 00:00 UTC.", lines);
+        Assert.Contains("Port 9090 does not use TLS.", lines);
     }
 
     private static TlsSettings Read(string hocon) => Loading.Text($"clusterActors.tls {{ {hocon} }}").Settings.Tls;

@@ -24,7 +24,7 @@ public sealed class TokenSettingsSpecs
     [InlineData("keys = \"http://login.example.com/keys\"", "anyone on the network path could replace the keys")]
     [InlineData("keys = \"https://\"", "it is not a valid URL")]
     [InlineData("audience = [\"\"]", "an element is empty")]
-    [InlineData("refreshInterval = 1m", "a time from 5m to 1d")]
+    [InlineData("refreshInterval = 1m", "a duration from 5m to 1d")]
     public void An_unsafe_or_invalid_setting_stops_the_start(string hocon, string error) =>
         Assert.Contains(error, Assert.Single(Loading.Errors(() => Read(hocon))).Sentence, StringComparison.Ordinal);
 
