@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Configuration;
 /// <summary>The files in hocon/ say what their names promise.</summary>
 public class ShippedHoconSpecs
 {
-    private static readonly string Folder = FindFolder();
+    private static readonly string Folder = Repository.PathOf("hocon");
 
     private static readonly Dictionary<string, string> NoEnvironment = [];
 
@@ -17,13 +17,36 @@ public class ShippedHoconSpecs
     public void Every_file_is_free_of_mistakes(string name) => Assert.NotNull(Load(name));
 
     [Fact]
-    public void The_shared_base_has_every_key_at_its_default()
+    public void The_shared_base_has_only_the_four_fleet_settings_at_their_defaults()
     {
-        var settings = Load("node.hocon");
+        Assert.Empty(Load("node.hocon").Changed);
+        Assert.Equal(["clustersSwitch", "clustersPort", "clustersRole", "clustersServer"], Keys(Path.Combine(Folder, "node.hocon")));
+    }
 
-        Assert.Empty(settings.Changed);
-        var reference = Path.Combine(Folder, "..", "src", "ClusterActors.Actors", "reference.hocon");
-        Assert.Equal(Keys(reference), Keys(Path.Combine(Folder, "node.hocon")));
+    // Up to version 0.6, node.hocon repeated all of reference.hocon.
+    [Theory]
+    [MemberData(nameof(Files))]
+    public void A_file_that_includes_a_shipped_one_resolves_as_with_a_base_that_repeats_every_default(string name)
+    {
+        using var files = new TemporaryFiles();
+        foreach (var shipped in Directory.GetFiles(Folder, "*.hocon"))
+            files.Write(Path.GetFileName(shipped), File.ReadAllText(shipped));
+        var own = files.Write("own.hocon", $$"""
+            include "{{name}}"
+            clusterActors {
+              port += 7070
+              tokens.roleClaims += groups
+              worker.threads = ${clusterActors.worker.maxPorts}
+              security.allowedOrigins = ${clusterActors.security.allowedOrigins} ["https://a.example"]
+            }
+            """);
+        var withShortBase = Loading.File(own, NoEnvironment).Settings;
+
+        files.Write("node.hocon", File.ReadAllText(Repository.PathOf("src/ClusterActors.Actors/reference.hocon")));
+        var withFullBase = Loading.File(own, NoEnvironment).Settings;
+
+        Assert.Equal(withFullBase.Changed, withShortBase.Changed);
+        Assert.Equal(["roles", "role", "groups"], withShortBase.Tokens.RoleClaims.ToArray());
     }
 
     [Fact]
@@ -92,15 +115,4 @@ public class ShippedHoconSpecs
         .Select(line => line.Trim())
         .Where(line => line.Contains(" = ", StringComparison.Ordinal) && !line.StartsWith('#'))
         .Select(line => line[..line.IndexOf(' ', StringComparison.Ordinal)]);
-
-    private static string FindFolder()
-    {
-        var directory = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(directory.FullName, "ClusterActors.sln")))
-        {
-            directory = directory.Parent ?? throw new DirectoryNotFoundException("The tests do not run inside the repository.");
-        }
-
-        return Path.Combine(directory.FullName, "hocon");
-    }
 }
