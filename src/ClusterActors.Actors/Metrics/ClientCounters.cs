@@ -57,6 +57,9 @@ internal enum ClientCount
     /// <summary>Closed: this server leaves, or closes the port.</summary>
     ClosedLeaving,
 
+    /// <summary>Closed: messages for one of its groups were lost between workers.</summary>
+    ClosedForGap,
+
     /// <summary>Messages of clients.</summary>
     MessagesReceived,
 

@@ -62,6 +62,14 @@ public interface IAsyncBusinessHandler : IBusinessHandler
     /// </returns>
     ValueTask<ExchangeReply> OnExchangeAsync(string from, ExchangeMessage message) => ValueTask.FromResult(OnExchange(from, message));
 
+    /// <summary>The asynchronous form of <see cref="IBusinessHandler.OnMessageGap"/>, which it calls by default.</summary>
+    /// <param name="gap">The sender, and the affected groups and users.</param>
+    ValueTask OnMessageGapAsync(MessageGap gap)
+    {
+        OnMessageGap(gap);
+        return ValueTask.CompletedTask;
+    }
+
     /// <inheritdoc/>
     void IBusinessHandler.OnMessage(IClient client, in ClientMessage message) =>
         throw new NotSupportedException("The messages of an asynchronous handler go to OnMessageAsync.");

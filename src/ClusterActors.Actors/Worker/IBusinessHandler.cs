@@ -84,6 +84,15 @@ public interface IBusinessHandler
     /// <param name="message">The content.</param>
     /// <returns>The answer, or <see cref="ExchangeReply.Refuse"/>. An exception is logged, and answered with <c>internal</c>.</returns>
     ExchangeReply OnExchange(string from, ExchangeMessage message) => ExchangeReply.Refuse("the business code of this worker takes nothing from other servers");
+
+    /// <summary>
+    /// Called when messages from another worker may have been lost, for example after a long network partition. Unless
+    /// <c>worker.groups.closeOnGap</c> is off, the affected members are being disconnected. Runs like <see cref="OnExchange"/>.
+    /// </summary>
+    /// <param name="gap">The sender, and the affected groups and users.</param>
+    void OnMessageGap(MessageGap gap)
+    {
+    }
 }
 
 /// <summary>A message of a client, valid only while the handler looks at it.</summary>
@@ -149,6 +158,9 @@ public sealed record ExchangeReply
     /// <summary>The answer as text.</summary>
     /// <exception cref="InvalidOperationException">There is none; the message says why.</exception>
     public string Text => Answer?.Text ?? throw new InvalidOperationException($"The exchange was not answered, {Code}: {Reason}");
+
+    /// <summary>Describes the answer, or why there is none.</summary>
+    public override string ToString() => Answer is null ? $"ExchangeReply {{ Code = {Code}, Reason = {Reason} }}" : $"ExchangeReply {{ Answer = {Answer} }}";
 
     /// <summary>Makes an answer of a text.</summary>
     public static implicit operator ExchangeReply(string text) => FromString(text);

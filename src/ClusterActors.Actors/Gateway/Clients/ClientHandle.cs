@@ -42,7 +42,6 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, Clien
     private int _pushedBytes;
     private int _diverted;
     private ulong _buckets = DeliveryOrder.NoGroups;
-    private int _groups;
     private int _sentMessages;
     private long _sentBytes;
     private volatile bool _gone;
@@ -149,10 +148,6 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, Clien
         HandlerScope.OfThisThread.Flush();
         Interlocked.Or(ref _buckets, DeliveryOrder.BitOf(group));
     }
-
-    /// <summary>Counts the groups that the client is in, or is to be in.</summary>
-    /// <returns>How many there are then.</returns>
-    internal int CountGroups(int more) => Interlocked.Add(ref _groups, more);
 
     /// <summary>Makes <see cref="Services"/> available.</summary>
     internal void BeginCall() => _isInCall = true;
