@@ -54,6 +54,7 @@ public class LogLevelsSpecs() : TestKit("akka.loglevel = INFO")
     {
         var (talker, other, levels) = (Talk("manager"), Talk("worker"), LogLevels.Of(Sys));
         talker.Tell(1);
+        _ = Next(talker); // A part exists only after its actor has started.
         other.Tell(1);
         _ = Next(other);
         Assert.True(levels.TrySet("manager", PartLogLevel.Debug, out _));
