@@ -3,63 +3,74 @@ namespace ClusterActors.Actors.Configuration;
 /// <summary>Section <c>worker</c>: how clients are served.</summary>
 public sealed record WorkerSettings
 {
-    /// <summary>Names of the handlers that are built in.</summary>
     private static readonly string[] BuiltInHandlers = ["data", "chat", "echo", "broadcast"];
 
-    /// <summary>Business worker threads at the start, 0 - <see cref="MaxThreads"/>; 0 = from the number of cores. Key <c>threads</c>.</summary>
+    /// <summary>
+    /// The initial number of worker threads, 0 - <see cref="MaxThreads"/>; 0 derives it from the cores. Key <c>threads</c>.
+    /// </summary>
     public required int Threads { get; init; }
 
-    /// <summary>Business worker threads that commands may add up to, 1-1024. Key <c>maxThreads</c>.</summary>
+    /// <summary>The limit up to which commands can add worker threads, 1-1024. Key <c>maxThreads</c>.</summary>
     public required int MaxThreads { get; init; }
 
-    /// <summary>Reader-writer loops at the start, 0 - <see cref="MaxReaderWriters"/>; 0 = from the number of cores. Key <c>readerWriters</c>.</summary>
+    /// <summary>
+    /// The initial number of event loops, 0 - <see cref="MaxReaderWriters"/>; 0 derives it from the cores. Key
+    /// <c>readerWriters</c>.
+    /// </summary>
     public required int ReaderWriters { get; init; }
 
-    /// <summary>Reader-writer loops that commands may add up to, 1-256. Key <c>maxReaderWriters</c>.</summary>
+    /// <summary>The limit up to which commands can add event loops, 1-256. Key <c>maxReaderWriters</c>.</summary>
     public required int MaxReaderWriters { get; init; }
 
-    /// <summary>Business ports that may be open at once, 1-1024. Key <c>maxPorts</c>.</summary>
+    /// <summary>The maximum number of open client ports, 1-1024. Key <c>maxPorts</c>.</summary>
     public required int MaxPorts { get; init; }
 
-    /// <summary>Whether what commands change is kept in <see cref="NodeSettings.DataDirectory"/> and holds at the next start. Key <c>keepChanges</c>.</summary>
+    /// <summary>
+    /// Whether changes by commands are saved in <see cref="NodeSettings.DataDirectory"/> and survive a restart. Key
+    /// <c>keepChanges</c>.
+    /// </summary>
     public required bool KeepChanges { get; init; }
 
-    /// <summary>Client connections accepted at most, 1-1,000,000. Key <c>maxClientCount</c>.</summary>
+    /// <summary>The maximum number of client connections, 1-1,000,000. Key <c>maxClientCount</c>.</summary>
     public required int MaxClientCount { get; init; }
 
     /// <summary><c>data</c>, <c>chat</c>, <c>echo</c>, <c>broadcast</c>, or the name of a type: <c>Shop.Orders, Shop</c> or <c>Shop.Orders, path/to/Shop.dll</c>. Key <c>handler</c>.</summary>
     public required string Handler { get; init; }
 
-    /// <summary>Whether the business ports answer plain HTTP requests with a page.</summary>
+    /// <summary>Whether the client ports serve a page for plain HTTP requests.</summary>
     public bool Page => PageFile is not null;
 
-    /// <summary>Full name of the file with that page; empty for that of handler <c>chat</c>, <see langword="null"/> for none. Key <c>page</c>.</summary>
+    /// <summary>
+    /// The page's full path; empty for the <c>chat</c> handler's page, <see langword="null"/> for none. Key <c>page</c>.
+    /// </summary>
     public required string? PageFile { get; init; }
 
-    /// <summary>Business ports of managers that do nothing else, where that page asks for another worker. Key <c>pageManagers</c>.</summary>
+    /// <summary>
+    /// The client ports of dedicated managers, where the page requests another worker. Key <c>pageManagers</c>.
+    /// </summary>
     public required IReadOnlyList<HostAndPort> PageManagers { get; init; }
 
     /// <summary>Where the handler runs. Key <c>execution</c>.</summary>
     public required HandlerExecution Execution { get; init; }
 
-    /// <summary>Whether the processors of the machine are kept from sleeping while messages come often. Key <c>processors</c>.</summary>
+    /// <summary>Whether the CPUs are kept awake while messages arrive frequently. Key <c>processors</c>.</summary>
     public required bool ProcessorsAwake { get; init; }
 
-    /// <summary>How much clients may ask of the worker. Section <c>limits</c>.</summary>
+    /// <summary>Connection and rate limits for clients. Section <c>limits</c>.</summary>
     public required ClientLimitSettings Limits { get; init; }
 
-    /// <summary>Groups that clients are in. Section <c>groups</c>.</summary>
+    /// <summary>Limits for groups. Section <c>groups</c>.</summary>
     public required GroupSettings Groups { get; init; }
 
     internal static WorkerSettings Read(SettingsReader reader)
     {
         var settings = ReadEach(reader);
         if (settings.Threads > settings.MaxThreads)
-            reader.Refuse("threads", "there may be fewer", $"0 to maxThreads, which is {settings.MaxThreads}", "maxThreads");
+            reader.Refuse("threads", "it is above maxThreads", $"0 to maxThreads, which is {settings.MaxThreads}", "maxThreads");
         if (settings.ReaderWriters > settings.MaxReaderWriters)
-            reader.Refuse("readerWriters", "there may be fewer", $"0 to maxReaderWriters, which is {settings.MaxReaderWriters}", "maxReaderWriters");
+            reader.Refuse("readerWriters", "it is above maxReaderWriters", $"0 to maxReaderWriters, which is {settings.MaxReaderWriters}", "maxReaderWriters");
         if (settings is { PageFile: "", Handler: not "chat" })
-            reader.Refuse("page", "on is the page of handler chat alone", "off, the name of an html file of yours, or handler = chat", "handler");
+            reader.Refuse("page", "only the chat handler has a built-in page", "off, the path of an HTML file, or handler = chat", "handler");
         return settings;
     }
 
@@ -90,27 +101,27 @@ public sealed record WorkerSettings
         || (handler.Split(',') is { Length: > 1 } parts && parts.All(part => part.Trim().Length > 0));
 }
 
-/// <summary>Section <c>worker.limits</c>: how much clients may ask of a worker. 0 is no limit.</summary>
+/// <summary>Section <c>worker.limits</c>: connection and rate limits for clients. 0 means no limit.</summary>
 public sealed record ClientLimitSettings
 {
     private const string BytesPerSecondKey = "bytesPerSecond";
 
-    // Clients take a server for dead that answers none of their pings for a minute.
+    // Clients consider a server dead after a minute without a reply to their pings.
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
 
-    /// <summary>Connections from one address at once, 0-1,000,000. Key <c>connectionsPerAddress</c>.</summary>
+    /// <summary>Concurrent connections from one address, 0-1,000,000. Key <c>connectionsPerAddress</c>.</summary>
     public required int ConnectionsPerAddress { get; init; }
 
-    /// <summary>New connections a second, of all clients together, 0-1,000,000. Key <c>newConnectionsPerSecond</c>.</summary>
+    /// <summary>New connections per second from all clients, 0-1,000,000. Key <c>newConnectionsPerSecond</c>.</summary>
     public required int NewConnectionsPerSecond { get; init; }
 
-    /// <summary>Messages a second of each client, 0-1,000,000. Key <c>messagesPerSecond</c>.</summary>
+    /// <summary>Messages per second from each client, 0-1,000,000. Key <c>messagesPerSecond</c>.</summary>
     public required int MessagesPerSecond { get; init; }
 
-    /// <summary>Bytes a second of each client, 0-1 GiB. Key <c>bytesPerSecond</c>.</summary>
+    /// <summary>Bytes per second from each client, 0-1 GiB. Key <c>bytesPerSecond</c>.</summary>
     public required int BytesPerSecond { get; init; }
 
-    /// <summary>What a client may send at once: as much as in this time, 100 ms-1 h. Key <c>burst</c>.</summary>
+    /// <summary>A quiet client can send this much time's worth of its rate without delay, 100 ms-1 h. Key <c>burst</c>.</summary>
     public required TimeSpan Burst { get; init; }
 
     internal static ClientLimitSettings Read(SettingsReader reader)
@@ -126,9 +137,7 @@ public sealed record ClientLimitSettings
         });
     }
 
-    /// <summary>Refuses a limit at which a client that sends the longest message is not read for so long that it gives the worker up.</summary>
-    /// <param name="root">Reader of the whole configuration.</param>
-    /// <param name="maxMessageBytes">Longest message.</param>
+    /// <summary>Rejects a byte rate at which the longest message pauses reading until the client times out.</summary>
     internal void Check(SettingsReader root, int maxMessageBytes)
     {
         var least = (int)Math.Ceiling(maxMessageBytes / LongestPause.TotalSeconds);
@@ -142,19 +151,19 @@ public sealed record ClientLimitSettings
     }
 }
 
-/// <summary>Section <c>worker.groups</c>: bounds of the groups that business code puts clients into.</summary>
+/// <summary>Section <c>worker.groups</c>: limits for the groups that a handler adds clients to.</summary>
 public sealed record GroupSettings
 {
-    /// <summary>Groups that a client may be in, 1-100,000. Key <c>perClient</c>.</summary>
+    /// <summary>The maximum number of groups per client, 1-100,000. Key <c>perClient</c>.</summary>
     public required int PerClient { get; init; }
 
-    /// <summary>Memberships of all clients together, 1-100,000,000. Key <c>memberships</c>.</summary>
+    /// <summary>The maximum number of memberships of all clients, 1-100,000,000. Key <c>memberships</c>.</summary>
     public required int Memberships { get; init; }
 
-    /// <summary>Messages that are kept of each group, 1-10,000. Key <c>keepMessages</c>.</summary>
+    /// <summary>The length of each group's message history, 1-10,000. Key <c>keepMessages</c>.</summary>
     public required int KeepMessages { get; init; }
 
-    /// <summary>Memory for the messages that are kept of all groups, 0-2 GiB less a byte. Key <c>keepMemory</c>.</summary>
+    /// <summary>Bytes of memory for the message history of all groups, less than 2 GiB. Key <c>keepMemory</c>.</summary>
     public required int KeepMemory { get; init; }
 
     /// <summary>How long messages are held for a worker that confirms nothing, 1 s-10 min. Key <c>resendTimeout</c>.</summary>
@@ -178,12 +187,14 @@ public sealed record GroupSettings
     });
 }
 
-/// <summary>Where business handlers run: <c>worker.execution</c>.</summary>
+/// <summary>Where the handler runs: <c>worker.execution</c>.</summary>
 public enum HandlerExecution
 {
-    /// <summary>On a worker thread, except for what the handler declares not to block for: that is handled on the loop that read it.</summary>
+    /// <summary>
+    /// On the event loop if the handler declares that it does not block for the message; otherwise on a worker thread.
+    /// </summary>
     Auto,
 
-    /// <summary>On worker threads always.</summary>
+    /// <summary>Always on a worker thread.</summary>
     Threads,
 }

@@ -11,8 +11,8 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Metrics;
 
 /// <summary>
-/// What a node shows of itself, beside the durations of <see cref="NodeMetrics"/>: each instrument reads what its part of the node keeps anyway, when somebody looks. Names and
-/// units follow OpenTelemetry's semantic conventions; <c>docs/monitoring.md</c> explains them. No attribute tells of a client, and each has a few fixed values.
+/// A node's observable instruments, which read existing state on collection. The durations are in <see cref="NodeMetrics"/>. Names and units
+/// follow OpenTelemetry's conventions (<c>docs/reference/metrics.md</c>). Attributes have few, fixed values and never identify a client.
 /// </summary>
 internal static class NodeInstruments
 {
@@ -66,79 +66,76 @@ internal static class NodeInstruments
         Unreachable,
     }
 
-    /// <summary>Shows what every node has.</summary>
+    /// <summary>Registers the instruments of every node.</summary>
     public static void ShowNode(Meter meter, NodeFigures node)
     {
-        meter.CreateObservableUpDownCounter("clusteractors.output.usage", node.Output, "By", "Output that waits for slow clients and links, all together.");
-        meter.CreateObservableUpDownCounter("clusteractors.output.limit", () => node.OutputLimit, "By", "Above this the connections for which the most waits are closed.");
-        meter.CreateObservableUpDownCounter("clusteractors.input.usage", node.Input, "By", "Parts of messages that wait for their rest, all together.");
-        meter.CreateObservableUpDownCounter("clusteractors.input.limit", () => node.InputLimit, "By", "Above this those that have waited the longest with the most are given up.");
-        meter.CreateObservableUpDownCounter("clusteractors.reader_writer.count", node.ReaderWriters, "{thread}", "Threads that read and write connections.");
+        meter.CreateObservableUpDownCounter("clusteractors.output.usage", node.Output, "By", "Total pending output for slow clients and links.");
+        meter.CreateObservableUpDownCounter("clusteractors.output.limit", () => node.OutputLimit, "By", "Limit of pending output. Above it, the connections with the most are closed.");
+        meter.CreateObservableUpDownCounter("clusteractors.input.usage", node.Input, "By", "Total size of incomplete incoming messages.");
+        meter.CreateObservableUpDownCounter("clusteractors.input.limit", () => node.InputLimit, "By", "Limit of incomplete messages. Above it, the connections with the largest and oldest are closed.");
+        meter.CreateObservableUpDownCounter("clusteractors.reader_writer.count", node.ReaderWriters, "{thread}", "Event loops.");
         if (node.CertificateEnd is { } end)
-            meter.CreateObservableGauge("clusteractors.certificate.time_left", () => (end() - node.Time.GetUtcNow()).TotalSeconds, "s", "Time until the first certificate of a business port ends; negative when it has.");
+            meter.CreateObservableGauge("clusteractors.certificate.time_left", () => (end() - node.Time.GetUtcNow()).TotalSeconds, "s", "Time until the first client port certificate expires; negative after expiry.");
     }
 
-    /// <summary>Shows what a worker has.</summary>
+    /// <summary>Registers a worker's instruments.</summary>
     public static void ShowWorker(Meter meter, WorkerFigures worker)
     {
-        meter.CreateObservableUpDownCounter("clusteractors.client.count", () => worker.Clients.Taken, "{client}", "Clients that are connected.");
-        meter.CreateObservableUpDownCounter("clusteractors.client.limit", () => worker.Clients.Limit, "{client}", "Clients that may be connected: worker.maxClientCount.");
-        meter.CreateObservableCounter("clusteractors.client.accepted_connections", () => worker.Total(ClientCount.Accepted), "{connection}", "Connections of clients that were accepted.");
-        meter.CreateObservableCounter("clusteractors.client.refused_connections", () => Totals(worker, Reason, Refusals), "{connection}", "Connections that were refused.");
-        meter.CreateObservableCounter("clusteractors.client.closed_connections", () => Totals(worker, Reason, Ends), "{connection}", "Connections of clients that have ended.");
+        meter.CreateObservableUpDownCounter("clusteractors.client.count", () => worker.Clients.Taken, "{client}", "Connected clients.");
+        meter.CreateObservableUpDownCounter("clusteractors.client.limit", () => worker.Clients.Limit, "{client}", "Maximum number of clients (worker.maxClientCount).");
+        meter.CreateObservableCounter("clusteractors.client.accepted_connections", () => worker.Total(ClientCount.Accepted), "{connection}", "Accepted client connections.");
+        meter.CreateObservableCounter("clusteractors.client.refused_connections", () => Totals(worker, Reason, Refusals), "{connection}", "Refused client connections, by reason.");
+        meter.CreateObservableCounter("clusteractors.client.closed_connections", () => Totals(worker, Reason, Ends), "{connection}", "Closed client connections, by reason.");
         meter.CreateObservableCounter(
             "clusteractors.client.messages",
             () => Totals(worker, Direction, [(ClientCount.MessagesReceived, "receive"), (ClientCount.MessagesSent, "transmit")]),
             "{message}",
-            "Messages of clients and to them; one to all clients counts for each.");
+            "Messages from and to clients. A broadcast counts once per client.");
         meter.CreateObservableCounter(
             "clusteractors.client.io",
             () => Totals(worker, Direction, [(ClientCount.BytesReceived, "receive"), (ClientCount.BytesSent, "transmit")]),
             "By",
-            "Content of those messages, without frames and compression.");
-        meter.CreateObservableCounter("clusteractors.handler.failures", () => Failures(worker.Failures), "{failure}", "Exceptions of business code, by the handler and their type.");
-        meter.CreateObservableUpDownCounter("clusteractors.worker_thread.count", () => worker.Threads.Count, "{thread}", "Threads for business code that may block.");
-        meter.CreateObservableUpDownCounter("clusteractors.handler.queue.length", () => worker.Threads.Waiting, "{client}", "Clients whose messages wait for a worker thread, or are handled there.");
-        meter.CreateObservableGauge("clusteractors.worker.draining", () => worker.Readiness.WhyNot is null ? 0 : 1, unit: null, "1 while no new clients are wanted here: the worker drains, leaves or takes no writes.");
+            "Uncompressed payload of messages from and to clients, without framing.");
+        meter.CreateObservableCounter("clusteractors.handler.failures", () => Failures(worker.Failures), "{failure}", "Handler exceptions, by handler and exception type.");
+        meter.CreateObservableUpDownCounter("clusteractors.worker_thread.count", () => worker.Threads.Count, "{thread}", "Worker threads, which run handlers that may block.");
+        meter.CreateObservableUpDownCounter("clusteractors.handler.queue.length", () => worker.Threads.Waiting, "{client}", "Clients with messages queued for or running on a worker thread.");
+        meter.CreateObservableGauge("clusteractors.worker.draining", () => worker.Readiness.WhyNot is null ? 0 : 1, unit: null, "1 while the worker wants no new clients because it is draining, shutting down or unable to write.");
     }
 
-    /// <summary>Shows the messages between workers that did not take the normal path.</summary>
+    /// <summary>Registers the counters of messages between workers that did not take the normal path.</summary>
     public static void ShowDelivery(Meter meter, DeliveryCounters counters)
     {
         meter.CreateObservableCounter("clusteractors.delivery.refused_messages", () => counters[DeliveryCount.Refused], "{message}", "Sends to groups, users or all workers that returned false.");
         meter.CreateObservableCounter("clusteractors.delivery.resent_messages", () => counters[DeliveryCount.Resent], "{message}", "Messages sent to another worker again after a link was lost.");
-        meter.CreateObservableCounter("clusteractors.delivery.dropped_messages", () => counters[DeliveryCount.Dropped], "{message}", "Messages for another worker that were given up unconfirmed.");
+        meter.CreateObservableCounter("clusteractors.delivery.dropped_messages", () => counters[DeliveryCount.Dropped], "{message}", "Messages for another worker that were dropped without confirmation.");
         meter.CreateObservableCounter("clusteractors.delivery.gaps", () => counters[DeliveryCount.Gaps], "{gap}", "Gaps in the messages from other workers.");
     }
 
-    /// <summary>Shows what a manager has; nothing while the node is none.</summary>
+    /// <summary>Registers a manager's instruments. They report nothing while the node is not a manager.</summary>
     public static void ShowManager(Meter meter, ManagerFigures manager)
     {
-        meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.server.count", () => Servers(manager), "{server}", "Servers that this manager knows, by their state.");
-        meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.client.count", () => IfAny(manager.ClientCount), "{client}", "Clients of all workers that this manager hears from.");
-        meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.client.limit", () => IfAny(manager.ClientLimit), "{client}", "Clients that the workers take which are up.");
-        meter.CreateObservableCounter<long>("clusteractors.manager.allocations", () => Allocations(manager), "{allocation}", "Requests for a worker, by what came of them.");
-        meter.CreateObservableCounter<long>("clusteractors.manager.unclaimed_leases", () => IfAny(manager.UnclaimedLeases), "{lease}", "Places that clients were given and did not come for.");
+        meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.server.count", () => Servers(manager), "{server}", "Nodes in this manager's registry, by state.");
+        meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.client.count", () => IfAny(manager.ClientCount), "{client}", "Clients of all workers that report to this manager.");
+        meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.client.limit", () => IfAny(manager.ClientLimit), "{client}", "Total client capacity of the workers that are up.");
+        meter.CreateObservableCounter<long>("clusteractors.manager.allocations", () => Allocations(manager), "{allocation}", "Allocation requests, by result.");
+        meter.CreateObservableCounter<long>("clusteractors.manager.unclaimed_leases", () => IfAny(manager.UnclaimedLeases), "{lease}", "Reserved connection slots that clients did not claim.");
     }
 
-    /// <summary>Shows what a member of a fleet knows of management authority.</summary>
+    /// <summary>Registers a fleet member's leadership instruments.</summary>
     public static void ShowAuthority(Meter meter, LeadershipGate gate)
     {
-        meter.CreateObservableGauge("clusteractors.authority.held", () => gate.Epoch is null ? 0 : 1, unit: null, "1 while this node holds management authority.");
-        meter.CreateObservableGauge("clusteractors.authority.epoch", () => Math.Max(gate.Holder?.Epoch ?? 0, gate.FenceEpoch), unit: null, "Newest epoch of management authority that this node knows.");
+        meter.CreateObservableGauge("clusteractors.authority.held", () => gate.Epoch is null ? 0 : 1, unit: null, "1 while this node is the leader.");
+        meter.CreateObservableGauge("clusteractors.authority.epoch", () => Math.Max(gate.Holder?.Epoch ?? 0, gate.FenceEpoch), unit: null, "Newest leadership epoch known to this node.");
     }
 
-    /// <summary>Shows how the data stands that a worker keeps.</summary>
-    /// <param name="meter">Where.</param>
-    /// <param name="origins">What is known of the data.</param>
-    /// <param name="freeBytes">Free bytes on the disk of the data.</param>
+    /// <summary>Registers the instruments of a worker's stores and replicas.</summary>
     public static void ShowData(Meter meter, OriginStatusTable origins, Func<long> freeBytes)
     {
-        meter.CreateObservableUpDownCounter<long>("clusteractors.data.origin.count", () => Origins(origins), "{origin}", "Bodies of data that this worker owns or that began here, by their state.");
-        meter.CreateObservableUpDownCounter<long>("clusteractors.data.replica.count", () => Copies(origins), "{replica}", "Copies on other workers of the data that this one owns.");
-        meter.CreateObservableUpDownCounter("clusteractors.data.replica.desired", () => Owned(origins).Sum(origin => (long)origin.Wanted), "{replica}", "Copies that there should be: backup.copies.");
-        meter.CreateObservableGauge("clusteractors.data.replica.lag", () => Lag(origins), "s", "For how long the copy that is furthest behind has lacked something.");
-        meter.CreateObservableUpDownCounter("clusteractors.data.filesystem.available", () => Free(() => origins.Disk.FreeBytes ?? freeBytes()), "By", "Free space on the disk of the data.");
+        meter.CreateObservableUpDownCounter<long>("clusteractors.data.origin.count", () => Origins(origins), "{origin}", "Stores that this worker is the primary of or that originated here, by state.");
+        meter.CreateObservableUpDownCounter<long>("clusteractors.data.replica.count", () => Copies(origins), "{replica}", "Replicas of the stores that this worker is the primary of, by state.");
+        meter.CreateObservableUpDownCounter("clusteractors.data.replica.desired", () => Owned(origins).Sum(origin => (long)origin.Wanted), "{replica}", "Desired number of replicas (backup.copies).");
+        meter.CreateObservableGauge("clusteractors.data.replica.lag", () => Lag(origins), "s", "Replication lag of the slowest replica.");
+        meter.CreateObservableUpDownCounter("clusteractors.data.filesystem.available", () => Free(() => origins.Disk.FreeBytes ?? freeBytes()), "By", "Free space on the data disk.");
         meter.CreateObservableGauge("clusteractors.data.disk.stalled", () => origins.Disk.Stall is null ? 0 : 1, unit: null, "1 while the data disk does not respond: store.stallTimeout.");
     }
 
@@ -198,7 +195,7 @@ internal static class NodeInstruments
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // Not known is not zero.
+            // Report nothing, because zero would mean a full disk.
             return [];
         }
     }
@@ -206,13 +203,12 @@ internal static class NodeInstruments
     private static Measurement<long> Of(long value, string attribute, string text) => new(value, new KeyValuePair<string, object?>(attribute, text));
 }
 
-/// <summary>Where the figures of a node come from. What is a function may be called on any thread.</summary>
+/// <summary>The sources of a node's metrics. The functions may be called on any thread.</summary>
 internal sealed record NodeFigures
 {
-    /// <summary>Clock.</summary>
     public required TimeProvider Time { get; init; }
 
-    /// <summary>Reader-writers that run.</summary>
+    /// <summary>The number of running event loops.</summary>
     public required Func<int> ReaderWriters { get; init; }
 
     /// <summary>Bytes that wait to be sent.</summary>
@@ -221,20 +217,20 @@ internal sealed record NodeFigures
     /// <summary>Bytes of unfinished messages.</summary>
     public required Func<long> Input { get; init; }
 
-    /// <summary>How much output may wait.</summary>
+    /// <summary>The limit of <see cref="Output"/>.</summary>
     public required long OutputLimit { get; init; }
 
-    /// <summary>How much there may be of unfinished messages.</summary>
+    /// <summary>The limit of <see cref="Input"/>.</summary>
     public required long InputLimit { get; init; }
 
-    /// <summary>When the first certificate of a business port ends; null where none has one.</summary>
+    /// <summary>The earliest expiry of a client port's certificate; null without TLS.</summary>
     public Func<DateTimeOffset>? CertificateEnd { get; init; }
 }
 
-/// <summary>Where the figures of a worker come from. All of it may be read on any thread.</summary>
-/// <param name="Clients">The places of clients.</param>
-/// <param name="Total">Adds up what was counted of them.</param>
+/// <summary>The sources of a worker's metrics. All may be read on any thread.</summary>
+/// <param name="Clients">The connection slots.</param>
+/// <param name="Total">Sums a counter over all lanes.</param>
 /// <param name="Threads">The worker threads.</param>
-/// <param name="Failures">What business code has thrown.</param>
+/// <param name="Failures">The handler's exceptions.</param>
 /// <param name="Readiness">Whether new clients are wanted.</param>
 internal sealed record WorkerFigures(ConnectionLimit Clients, Func<ClientCount, long> Total, WorkerThreads Threads, BusinessFailures Failures, Readiness Readiness);

@@ -47,7 +47,7 @@ public class MistakeSpecs
         [InlineData(
             "worker.limits.bytesPerSecond=35089",
             "a message of 1028KiB (connection.maxMessageBytes) would take more than 30s; expected 0 for no limit, or at least 35090.")]
-        [InlineData("worker.page=on", "on is the page of handler chat alone; expected off, the name of an html file of yours, or handler = chat.")]
+        [InlineData("worker.page=on", "only the chat handler has a built-in page; expected off, the path of an HTML file, or handler = chat.")]
         [InlineData("worker.handler=ecko", "the format is invalid; expected data, chat, echo, broadcast or an assembly-qualified type name such as \"Shop.Orders, Shop\".")]
         [InlineData("worker.execution=fast", "it is not a valid option; expected auto or threads.")]
         [InlineData("allocation.leaseTime=11m", "it is out of range; expected a duration from 1s to 10m.")]
@@ -224,9 +224,9 @@ public class MistakeSpecs
         [InlineData("it lists only this node, which is not a manager (clustersRole 1)", "clustersRole=1")]
         [InlineData("a standalone node (clustersSwitch 0) cannot be only a manager", "clustersRole=2", "clustersSwitch=0")]
         [InlineData("a standalone node (clustersSwitch 0) is unreachable without a port", "clustersSwitch=0", "port=[]")]
-        [InlineData("there may be fewer", "worker.threads=5", "worker.maxThreads=4")]
-        [InlineData("there may be fewer", "worker.threads=257")]
-        [InlineData("there may be fewer", "worker.readerWriters=65")]
+        [InlineData("it is above maxThreads", "worker.threads=5", "worker.maxThreads=4")]
+        [InlineData("it is above maxThreads", "worker.threads=257")]
+        [InlineData("it is above maxReaderWriters", "worker.readerWriters=65")]
         [InlineData("2 ports are listed", "port=[0, 0]", "worker.maxPorts=1")]
         public void That_cannot_work_is_refused(string problem, params string[] sets) =>
             Assert.StartsWith(problem, Assert.Single(Loading.Errors(() => Loading.Sets(sets))).Problem, StringComparison.Ordinal);

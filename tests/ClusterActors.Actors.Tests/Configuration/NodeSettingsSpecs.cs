@@ -83,7 +83,7 @@ public class NodeSettingsSpecs
             string[] sets = [$"dataDirectory={files.Root}"];
             var fresh = ConfigurationLoader.Load(null, sets, _ => null, machine).Settings;
             Assert.NotEqual(before, fresh.Node);
-            Assert.Contains(ConfigurationSummary.Warnings(fresh), warning => warning.Contains($"called it {before}:", StringComparison.Ordinal));
+            Assert.Contains(ConfigurationSummary.Warnings(fresh), warning => warning.Contains($"would have used {before}.", StringComparison.Ordinal));
 
             Directory.CreateDirectory(Path.Combine(files.Root, before));
             var upgraded = ConfigurationLoader.Load(null, sets, _ => null, machine).Settings;
