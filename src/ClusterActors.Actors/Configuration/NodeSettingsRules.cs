@@ -1,7 +1,3 @@
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Rules;
-
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>Checks combinations of values that are each valid alone.</summary>
@@ -91,12 +87,12 @@ internal static class NodeSettingsRules
         }
 
         var voters = settings.Voters.Count();
-        if (voters > VoterSet.MaxVoters)
+        if (voters > LeadershipLimits.MaxVoters)
         {
             refuse(
-                settings.ClustersServer.Count > VoterSet.MaxVoters ? "clustersServer" : "clustersWitness",
-                $"together with {(settings.ClustersServer.Count > VoterSet.MaxVoters ? "clustersWitness" : "clustersServer")} there are {voters} voters",
-                $"at most {VoterSet.MaxVoters}, preferably 1, 3 or 5",
+                settings.ClustersServer.Count > LeadershipLimits.MaxVoters ? "clustersServer" : "clustersWitness",
+                $"together with {(settings.ClustersServer.Count > LeadershipLimits.MaxVoters ? "clustersWitness" : "clustersServer")} there are {voters} voters",
+                $"at most {LeadershipLimits.MaxVoters}, preferably 1, 3 or 5",
                 "clustersServer",
                 "clustersWitness");
         }

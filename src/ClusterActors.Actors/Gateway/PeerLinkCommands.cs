@@ -57,6 +57,12 @@ public static class PeerLinkCommands
 /// </summary>
 public static class PeerLinkEvents
 {
+    /// <summary>All known managers are CshBBrain (Java) servers, so there will be no leader to confirm the primary.</summary>
+    internal sealed record ServeAlone : INoSerializationVerificationNeeded
+    {
+        public static ServeAlone Instance { get; } = new();
+    }
+
     /// <summary>
     /// Another worker wants a link for backup messages. The sender is that link, and gets <see cref="PeerLinkCommands.Accept"/> or
     /// <see cref="PeerLinkCommands.Refuse"/> within a few seconds.
@@ -104,6 +110,9 @@ public static class PeerLinkEvents
 /// <summary>What those who exchange business data tell the gateway and its links to other workers (PROTOCOL.md section 4.11).</summary>
 internal static class ExchangeLinkCommands
 {
+    /// <summary>How many requests may be in flight on one link.</summary>
+    public const int Window = 32;
+
     /// <summary>
     /// To the gateway: open a link to another worker. One attempt, answered with <see cref="ExchangeLinkEvents.Opened"/> or
     /// <see cref="ExchangeLinkEvents.Failed"/>; the sender owns the link, which ends with it.

@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Client;
+using ClusterActors.Node.Dev;
 using ClusterActors.Node.Operator.Backups;
 using ClusterActors.Node.Run;
 
@@ -84,6 +85,7 @@ internal static class CommandLine
         var root = new RootCommand(
             "ClusterActors: a fleet of business servers and the managers that look after them. Without a command it runs a node.");
         run.AddTo(root, runNode);
+        root.Add(DevCommand.Create(console));
         root.Add(CheckConfigCommand.Create(console));
         root.Add(StatusCommand.Create(console));
         root.Add(DashboardCommand.Create(console));

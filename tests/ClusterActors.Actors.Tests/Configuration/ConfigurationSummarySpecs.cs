@@ -113,6 +113,7 @@ public class ConfigurationSummarySpecs
         [UnsupportedOSPlatform("windows")]
         public void Are_given_once_for_a_secret_that_every_user_of_the_machine_can_read(string mode, bool isWarnedAbout)
         {
+            Requires.Linux("file modes");
             using var files = new TemporaryFiles();
             var secret = files.Write("fleet.secret", "0123456789abcdef0123456789abcdef");
             File.SetUnixFileMode(files.Root, (UnixFileMode)0b111_101_101);

@@ -68,7 +68,8 @@ public sealed class PortActorSpecs : TestKit
     [Fact]
     public void A_port_that_needs_privileges_is_out_of_range()
     {
-        if (!OperatingSystem.IsLinux() || Environment.IsPrivilegedProcess)
+        Requires.Linux("privileged ports");
+        if (Environment.IsPrivilegedProcess)
             return;
         var io = Sys.ActorOf(IoActor.Props(_loops, 1, PollEngine.Auto, TimeProvider.System), "io");
 

@@ -174,7 +174,7 @@ public class StatusCommandSpecs
 
             Assert.Equal(1, await console.RunAsync("status", "--timeout", "0.9", "--manager", manager.Address.ToString()));
 
-            Assert.Contains("it is an existing CshBBrain (Java) server", console.Errors, StringComparison.Ordinal);
+            Assert.Contains("it is a CshBBrain (Java) server", console.Errors, StringComparison.Ordinal);
         }
 
         [Fact]

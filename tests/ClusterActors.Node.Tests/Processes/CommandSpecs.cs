@@ -27,8 +27,10 @@ public static class CommandSpecs
 
         public async Task DisposeAsync()
         {
-            await Worker.DisposeAsync();
-            await Manager.DisposeAsync();
+            if (Worker is not null)
+                await Worker.DisposeAsync();
+            if (Manager is not null)
+                await Manager.DisposeAsync();
         }
 
         /// <summary>Gives the worker two threads, whatever was done to it.</summary>

@@ -39,6 +39,7 @@ public sealed class OutputSpecs : IDisposable
 
     private async Task<(int ExitCode, string Output)> RunAsync(string command, string where, string environment = "")
     {
+        Requires.Linux("a shell");
         await using var manager = ScriptedServer.Start(ShowAsync);
         var program = Path.Combine(AppContext.BaseDirectory, "ClusterActors.Node.dll");
         return await Tools.RunAsync("sh", _folder.Path, "-c", $"{environment} dotnet '{program}' {command} --manager {manager.Address} {where}");

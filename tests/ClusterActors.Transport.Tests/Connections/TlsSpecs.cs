@@ -108,6 +108,7 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
         await using var stream = new SslStream(new NetworkStream(peer.Socket));
 
         // TCP_CORK, tcp(7): what is written is held back for a moment, and then leaves in one piece.
+        Requires.Linux("TCP_CORK");
         peer.Socket.SetRawSocketOption(6, 3, BitConverter.GetBytes(1));
         await ShakeAsync(stream);
         await stream.WriteAsync("early"u8.ToArray());

@@ -20,6 +20,7 @@ internal sealed class ListenerProcess : IAsyncDisposable
     /// <param name="descriptors">How many descriptors it may open once it listens; <see langword="null"/>: no limit.</param>
     public static ListenerProcess Start(IReadOnlyList<string> prefix, PollEngine engine, int port, int? descriptors = null)
     {
+        Requires.Linux("limits of a process");
         var dotnet = Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "dotnet");
         List<string> command = [.. prefix, dotnet, typeof(ListenerProgram).Assembly.Location, engine.ToString(), Text(port)];
         if (descriptors is { } limit)

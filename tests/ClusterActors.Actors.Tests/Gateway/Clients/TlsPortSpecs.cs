@@ -149,6 +149,7 @@ public sealed class TlsPortSpecs : IDisposable
     [Fact]
     public async Task New_clients_get_the_certificate_that_a_link_leads_to_now_and_those_that_are_there_stay()
     {
+        Requires.Linux("symbolic links");
         var time = new FakeTimeProvider(DateTimeOffset.UnixEpoch.AddYears(56));
         var link = Path.Combine(_files.Root, "live.pem");
         File.CreateSymbolicLink(link, _files.Write("archive/1.pem", Whole("one")));

@@ -17,7 +17,7 @@ public sealed class HostilePeerSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _pair!.DisposeAsync();
 
     [Theory]
-    [InlineData(Wire.BinaryOpcode, "garbage", "a backup message begins with a line of parameters")]
+    [InlineData(Wire.BinaryOpcode, "garbage", "a backup message must begin with a line of parameters")]
     [InlineData(Wire.BinaryOpcode, "action=46&ownership=4&check=00000000\n", "check '00000000' must be ")]
     [InlineData(Wire.TextOpcode, "action=9", "this link accepts only binary backup messages, not text")]
     public async Task Whatever_is_no_backup_message_ends_the_link(int opcode, string payload, string reason)

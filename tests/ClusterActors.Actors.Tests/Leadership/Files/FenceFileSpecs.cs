@@ -1,5 +1,4 @@
 using System.Text;
-using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Files;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Store.Files;
@@ -82,6 +81,6 @@ public sealed class FenceFileSpecs : IDisposable
     {
         Put(new byte[20_000]);
 
-        Assert.Equal(new Stored<Fence>.Damaged("it has 20000 bytes; allowed are 16384", false), _file.Load());
+        Assert.Equal(new Stored<Fence>.Damaged("it has 20000 bytes; the maximum is 16384", false), _file.Load());
     }
 }

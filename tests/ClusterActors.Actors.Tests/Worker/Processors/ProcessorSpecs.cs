@@ -38,6 +38,7 @@ public sealed class ProcessorSpecs : TestKit
     [Fact]
     public async Task The_system_is_asked_for_no_delay_as_long_as_there_is_much_to_do()
     {
+        Requires.Linux("/proc");
         var device = Path.Combine(_files.Root, "latency");
         await File.WriteAllBytesAsync(device, []);
         Sys.ActorOf(ProcessorActor.Props(() => Interlocked.Add(ref _rounds, Volatile.Read(ref _more)), new ProcessorLatency(device)));

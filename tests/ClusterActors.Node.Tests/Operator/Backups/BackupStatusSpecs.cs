@@ -61,7 +61,7 @@ public class BackupStatusSpecs
                 "worker-2: █░░░░░░░  1 %  120 of 9,120 entries",
                 "worker-3: ███░░░░░  40 %  41,200 of 103,000 entries",
                 "worker-4: the disk of this server is full",
-                "worker-5: worker-5 cannot be reached, and nobody else serves this data; 'backup adopt worker-5 --by NODE' has another worker take it over",
+                "worker-5: worker-5 cannot be reached, and no other worker serves this store. Run 'backup adopt worker-5 --by NODE' to make another worker its primary",
                 "worker-6: worker-1 owns it now; 'backup restore worker-6' gives it back",
                 "",
             ],
@@ -144,7 +144,7 @@ public class BackupStatusSpecs
         var adopted = FleetData.Of(DataViews.Of(worker with { State = ServerState.Gone }, DataViews.Server("worker-7", DataViews.Serving("worker-1", 5))))[0];
 
         Assert.Equal((OriginState.Unknown, "worker-1 has not reported for 4.2 s", null), (late.State, late.Why, late.Acks));
-        Assert.Equal((OriginState.Elsewhere, "worker-1 owns it, and this manager does not hear of it from there"), (unheard.State, unheard.Why));
+        Assert.Equal((OriginState.Elsewhere, "worker-1 is the primary, but does not report this store to this manager"), (unheard.State, unheard.Why));
         Assert.Equal((OriginState.Serving, "worker-7"), (adopted.State, adopted.Owner));
     }
 

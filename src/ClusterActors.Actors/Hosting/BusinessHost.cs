@@ -1,0 +1,121 @@
+using Akka.Event;
+using ClusterActors.Actors.Data;
+using ClusterActors.Actors.Exchange;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Gateway.Clients.Dispatch;
+using ClusterActors.Actors.Groups;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol.Frames;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Transport.Connections;
+
+namespace ClusterActors.Actors.Hosting;
+
+/// <summary>The worker as business code sees it.</summary>
+internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order) : IBusinessHost, ILocalGroups
+{
+    private const int MostUnderWay = 64;
+    private const string NotStarted = "This node has not started yet, or has no worker. Wait for IHostApplicationLifetime.ApplicationStarted.";
+
+    private int _underWay;
+
+    public string Node { get; init; } = "";
+
+    public int ClientCount => clients.Taken;
+
+    public ILoggingAdapter Log { get; init; } = NoLogger.Instance;
+
+    public CancellationToken Stopping { get; init; }
+
+    /// <summary>What the worker keeps; <see langword="null"/>: nothing.</summary>
+    public IDataStore? Store { get; set; }
+
+    public IDataStore Data => Store ?? throw new InvalidOperationException(
+        "This worker keeps no entries, because its handler does not say that it wants to: let its property UsesData return true.");
+
+    /// <summary>The way to other workers; set before business code starts.</summary>
+    public ExchangeDoor? Exchange { get; set; }
+
+    /// <summary>The way to the groups; set before business code starts.</summary>
+    public GroupDoor? Door { get; set; }
+
+    public IGroups Groups => Door ?? throw new InvalidOperationException(NotStarted);
+
+    public bool SendToAll(MessageKind kind, ReadOnlySpan<byte> payload)
+    {
+        var opcode = ClientHandle.ToOpcode(kind);
+        var scope = HandlerScope.OfThisThread;
+        if (scope.CollectsBroadcasts)
+        {
+            scope.CollectBroadcast(opcode, payload);
+            return true;
+        }
+
+        if (scope.Owe is { } owe)
+        {
+            Publish(opcode, payload, owe());
+            return true;
+        }
+
+        if (Interlocked.Increment(ref _underWay) > MostUnderWay)
+        {
+            Interlocked.Decrement(ref _underWay);
+            return false;
+        }
+
+        Publish(opcode, payload, () => Interlocked.Decrement(ref _underWay));
+        return true;
+    }
+
+    public bool SendToFleet(ExchangeMessage message)
+    {
+        if (Exchange is null)
+            return false;
+        var scope = HandlerScope.OfThisThread;
+        if (scope.Client is null)
+            return Exchange.Publish(message, ExchangeUse.Clients, scope.Owe, Publish);
+
+        // The other workers first: if that is refused, no client gets the message.
+        return Exchange.Publish(message, ExchangeUse.Clients, scope.Owe) && SendToAll(message.Kind, message.Payload.Span);
+    }
+
+    public ValueTask<bool> SendToFleetAsync(ExchangeMessage message, CancellationToken cancellation = default) =>
+        Exchange?.Budget.SendAsync(() => SendToFleet(message), cancellation) ?? new(false);
+
+    public bool SendToGroup(string group, MessageKind kind, ReadOnlySpan<byte> payload, string? keepAs = null) =>
+        Door is not null && Door.Send(GroupName.OfGroup(group), kind, payload, keepAs, HandlerScope.OfThisThread.Owe);
+
+    public bool SendToUser(string user, MessageKind kind, ReadOnlySpan<byte> payload) =>
+        Door is not null && Door.Send(GroupName.OfUser(user), kind, payload, null, HandlerScope.OfThisThread.Owe);
+
+    public ValueTask<bool> SendToGroupAsync(
+        string group, MessageKind kind, ReadOnlyMemory<byte> payload, string? keepAs = null, CancellationToken cancellation = default) =>
+        Door?.Budget.SendAsync(() => SendToGroup(group, kind, payload.Span, keepAs), cancellation) ?? new(false);
+
+    public ValueTask<bool> SendToUserAsync(string user, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
+        Door?.Budget.SendAsync(() => SendToUser(user, kind, payload.Span), cancellation) ?? new(false);
+
+    public void SendToGroupHere(string group, string text, string id, string from) => Door!.SendHere(GroupName.OfGroup(group), text, id, from);
+
+    public bool TellWorkers(ExchangeMessage message) =>
+        Exchange is not null && Exchange.Publish(message, ExchangeUse.Handler, HandlerScope.OfThisThread.Owe);
+
+    public ValueTask<bool> TellWorkersAsync(ExchangeMessage message, CancellationToken cancellation = default) =>
+        Exchange?.Budget.SendAsync(() => TellWorkers(message), cancellation) ?? new(false);
+
+    public Task<ExchangeReply> ExchangeAsync(string to, ExchangeMessage message, TimeSpan? timeout = null) =>
+        Exchange?.SendAsync(to, message, timeout) ?? Task.FromResult(ExchangeReply.Failed(FailureCode.Unreachable, NotStarted));
+
+    /// <summary>Sends a message to every client, however many such messages are under way.</summary>
+    /// <param name="message">It.</param>
+    /// <param name="done">Called, on any thread, once it is on its way to all.</param>
+    public void Publish(ExchangeMessage message, Action done) => Publish(ClientHandle.ToOpcode(message.Kind), message.Payload.Span, done);
+
+    private void Publish(Opcode opcode, ReadOnlySpan<byte> payload, Action done)
+    {
+        using var frames = new OutputBuffer();
+        FrameWriter.Write(frames, opcode, payload);
+        order.Broadcast(order.BeginBroadcast(), frames, done);
+    }
+}

@@ -1,0 +1,79 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Akka.Actor;
+using ClusterActors.Actors.Hosting;
+
+namespace ClusterActors.Actors.Telemetry;
+
+/// <summary>
+/// A node's .NET meter <c>ClusterActors</c>. Components keep their own counters, which <see cref="NodeInstruments"/> reads on
+/// collection. Only durations are recorded as they happen, and only while a listener is attached. Each node in a process has
+/// its own meter, with the tag <c>clusteractors.node</c> and the actor system as its scope.
+/// </summary>
+internal sealed class NodeMetrics : IExtension, IDisposable
+{
+    private sealed class Id(string? node) : ExtensionIdProvider<NodeMetrics>
+    {
+        public static Id Instance { get; } = new(null);
+
+        public override NodeMetrics CreateExtension(ExtendedActorSystem system)
+        {
+            var metrics = new NodeMetrics(node ?? system.Name, system);
+            system.RegisterOnTermination(metrics.Dispose);
+            return metrics;
+        }
+    }
+
+    public const string MeterName = "ClusterActors";
+
+    // Bucket bounds in seconds: from an echo to a noticeable delay, and from one request to a day.
+    private static readonly double[] ShortTimes = [0.00001, 0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10];
+    private static readonly double[] LongTimes = [0.1, 1, 10, 60, 300, 1800, 3600, 4 * 3600, 24 * 3600];
+
+    private NodeMetrics(string node, ActorSystem system)
+    {
+        Meter = new Meter(new MeterOptions(MeterName) { Tags = [new("clusteractors.node", node)], Scope = system });
+        ConnectionDuration = Durations("clusteractors.client.connection.duration", "Duration of client connections.", LongTimes);
+        HandlerDuration = Durations("clusteractors.handler.duration", "Time the handler took for the messages of one read from a client.", ShortTimes);
+        TimeInQueue = Durations("clusteractors.handler.time_in_queue", "Time the messages of one read from a client waited for a worker thread.", ShortTimes);
+        SyncDuration = Durations("clusteractors.data.sync.duration", "Time taken to sync a batch of writes to disk.", ShortTimes);
+        TokenKeyLoads = Meter.CreateCounter<long>("clusteractors.token_keys.loads", "{load}", "Attempts to load the keys that verify tokens, by their result.");
+    }
+
+    public Meter Meter { get; }
+
+    public Histogram<double> ConnectionDuration { get; }
+
+    public Histogram<double> HandlerDuration { get; }
+
+    public Histogram<double> TimeInQueue { get; }
+
+    public Histogram<double> SyncDuration { get; }
+
+    public Counter<long> TokenKeyLoads { get; }
+
+    public static NodeMetrics Of(ActorSystem system) => Id.Instance.Apply(system);
+
+    /// <summary>Sets the node id of an actor system's meter. Call it before the meter is first used.</summary>
+    public static NodeMetrics Install(ActorSystem system, string node) => new Id(node).Apply(system);
+
+    /// <inheritdoc/>
+    public void Dispose() => Meter.Dispose();
+
+    private Histogram<double> Durations(string name, string description, double[] bounds) =>
+        Meter.CreateHistogram(name, "s", description, tags: null, new InstrumentAdvice<double> { HistogramBucketBoundaries = bounds });
+}
+
+/// <summary>Measures durations while a listener is attached.</summary>
+internal static class Durations
+{
+    /// <summary>Returns the start timestamp for <see cref="End"/>, or 0 if there is no listener.</summary>
+    public static long Begin(this Histogram<double> durations) => durations.Enabled ? Stopwatch.GetTimestamp() : 0;
+
+    /// <summary>Records the time since <paramref name="begun"/>, unless that is 0.</summary>
+    public static void End(this Histogram<double> durations, long begun)
+    {
+        if (begun != 0)
+            durations.Record(Stopwatch.GetElapsedTime(begun).TotalSeconds);
+    }
+}
