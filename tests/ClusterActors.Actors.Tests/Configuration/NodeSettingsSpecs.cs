@@ -42,8 +42,8 @@ public class NodeSettingsSpecs
 
             Assert.Equal(
                 [
-                    "code: other: this section is unknown; allowed is clusterActors { ... }, akka { ... } and what a ${...} refers to.",
-                    "code: clusterActors.worker.threads = 9999: it is out of range; allowed is a whole number from 0 to 1024.",
+                    "code: other: this section is unknown; expected clusterActors { ... }, akka { ... } or a variable that a ${...} refers to.",
+                    "code: clusterActors.worker.threads = 9999: it is out of range; expected a whole number from 0 to 1024.",
                 ],
                 Loading.Errors(() => NodeSettings.Create(config, "code")).Select(error => error.Sentence));
         }
@@ -83,7 +83,7 @@ public class NodeSettingsSpecs
             string[] sets = [$"dataDirectory={files.Root}"];
             var fresh = ConfigurationLoader.Load(null, sets, _ => null, machine).Settings;
             Assert.NotEqual(before, fresh.Node);
-            Assert.Contains(ConfigurationSummary.Warnings(fresh), warning => warning.Contains($"called it {before}:", StringComparison.Ordinal));
+            Assert.Contains(ConfigurationSummary.Warnings(fresh), warning => warning.Contains($"would have used {before}.", StringComparison.Ordinal));
 
             Directory.CreateDirectory(Path.Combine(files.Root, before));
             var upgraded = ConfigurationLoader.Load(null, sets, _ => null, machine).Settings;

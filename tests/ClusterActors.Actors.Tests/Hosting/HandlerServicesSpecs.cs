@@ -187,8 +187,8 @@ public sealed class HandlerServicesSpecs : IDisposable
     [Theory]
     [InlineData("""{ "worker": { "threads": "many" } }""", "IConfiguration clusterActors:worker:threads: clusterActors.worker.threads = many: it is not a whole number")]
     [InlineData("""{ "worker": { "threads": 1.5 } }""", "IConfiguration clusterActors:worker:threads: clusterActors.worker.threads = 1.5: it is not a whole number")]
-    [InlineData("""{ "worker": { "keepChanges": "maybe" } }""", "IConfiguration clusterActors:worker:keepChanges: clusterActors.worker.keepChanges = maybe: it is none of the choices")]
-    [InlineData("""{ "links": { "timeout": 20 } }""", "IConfiguration clusterActors:links:timeout: clusterActors.links.timeout = 20: a time needs its unit, as in 20ms or 20s")]
+    [InlineData("""{ "worker": { "keepChanges": "maybe" } }""", "IConfiguration clusterActors:worker:keepChanges: clusterActors.worker.keepChanges = maybe: it is not a valid option")]
+    [InlineData("""{ "links": { "timeout": 20 } }""", "IConfiguration clusterActors:links:timeout: clusterActors.links.timeout = 20: a duration needs a unit, as in 20ms or 20s")]
     [InlineData("""{ "port": [9101, "http"] }""", "IConfiguration clusterActors:port: clusterActors.port = [9101, http]: http: it is not a whole number")]
     [InlineData("""{ "wroker": { "threads": 2 } }""", "IConfiguration clusterActors:wroker")]
     public void A_wrong_one_is_named_with_its_path(string section, string expected)

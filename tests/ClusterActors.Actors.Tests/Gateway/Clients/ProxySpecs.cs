@@ -209,7 +209,7 @@ public sealed class ProxySpecs : IDisposable
 
     [Theory]
     [InlineData("10.0.0.7 proxy", "the word after the address is neither proxy-protocol nor x-forwarded-for")]
-    [InlineData("proxy.example.com proxy-protocol", "it is no network and no address")]
+    [InlineData("proxy.example.com proxy-protocol", "it is not an IP address or network")]
     [InlineData("10.0.0.7 proxy-protocol, 10.0.0.7", "10.0.0.7/32 is listed with different declarations")]
     public void A_wrong_declaration_is_a_configuration_error(string entries, string error) => Assert.Contains(
         error, Assert.Single(Loading.Errors(() => Loading.Sets($"security.trustedProxies={entries}"))).Sentence, StringComparison.Ordinal);
