@@ -3,7 +3,7 @@ using ClusterActors.Testing;
 
 namespace ClusterActors.Actors.Tests.Groups;
 
-/// <summary>The example of docs/business-code.md.</summary>
+/// <summary>A handler that puts its clients into one group.</summary>
 public class LobbySpecs
 {
     private sealed class Lobby : IAsyncBusinessHandler

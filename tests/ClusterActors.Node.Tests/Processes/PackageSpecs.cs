@@ -45,7 +45,7 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
 
     public PackageSpecs(Packages packages) => _packages = packages;
 
-    // docs/packages.md has these commands, without the names of a test's own folders and ports.
+    // docs/develop/packages.md has these commands, without the names of a test's own folders and ports.
     [SkippableFact]
     public async Task Business_code_comes_from_a_template_and_a_client_and_a_browser_talk_to_it()
     {

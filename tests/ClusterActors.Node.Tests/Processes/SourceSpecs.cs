@@ -41,7 +41,7 @@ public sealed class SourceSpecs : IDisposable
             }
             """);
 
-        // These are the commands of docs/packages.md.
+        // These are the commands of docs/develop/packages.md.
         await DotnetAsync("new", "sln", "-n", "Shop");
         await DotnetAsync("add", "Shop", "reference", Path.Combine(source, "src/ClusterActors.Actors"));
         await DotnetAsync("sln", "add", "Shop", Path.Combine(source, "src/ClusterActors.Actors"));
