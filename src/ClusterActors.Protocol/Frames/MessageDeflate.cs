@@ -5,27 +5,28 @@ using System.Text;
 
 namespace ClusterActors.Protocol.Frames;
 
-/// <summary>
-/// Messages that are compressed each by itself: extension permessage-deflate without context takeover (RFC 7692), so that nothing is kept between two of them.
-/// </summary>
+/// <summary>Compresses each message independently: permessage-deflate without context takeover (RFC 7692).</summary>
 public static class MessageDeflate
 {
-    /// <summary>What a server answers to an offer that it takes.</summary>
+    /// <summary>The server's response to an accepted offer.</summary>
     public const string Accepted = "permessage-deflate; server_no_context_takeover; client_no_context_takeover";
 
-    // Shorter ones hardly get smaller, and cost as much.
+    // Shorter messages barely shrink, but cost as much to compress.
     private const int Shortest = 128;
     private const int ChunkSize = 16 * 1024;
     private const byte CompressedBit = 0x40;
     private const string Truncated = "a compressed message is truncated";
 
-    // The end of each message, which the sender leaves out (section 7.2.1).
+    // The end of each message, which the sender omits (section 7.2.1).
     private static ReadOnlySpan<byte> Flushed => [0x00, 0x00, 0xff, 0xff];
 
     // The same followed by an empty final block, which ends the stream.
     private static ReadOnlySpan<byte> End => [0x00, 0x00, 0xff, 0xff, 0x03, 0x00];
 
-    /// <summary>Whether one of the offers of a client can be taken. An offer is declined if it limits the server's window, or has an invalid or repeated parameter (section 5).</summary>
+    /// <summary>
+    /// Returns whether any of a client's offers is acceptable. An offer is declined if it limits the server's window, or has
+    /// an invalid or repeated parameter (section 5).
+    /// </summary>
     /// <param name="offers">Header <c>Sec-WebSocket-Extensions</c>.</param>
     public static bool IsOffered(ReadOnlySpan<byte> offers)
     {
@@ -42,7 +43,7 @@ public static class MessageDeflate
     }
 
     /// <summary>Writes a message in one unmasked frame, compressed if that makes it smaller.</summary>
-    /// <param name="writer">Where to.</param>
+    /// <param name="writer">The destination.</param>
     /// <param name="opcode"><see cref="Opcode.Text"/> or <see cref="Opcode.Binary"/>.</param>
     /// <param name="payload">The message.</param>
     public static void Write(IBufferWriter<byte> writer, Opcode opcode, ReadOnlySpan<byte> payload)
@@ -74,12 +75,8 @@ public static class MessageDeflate
         writer.Advance(header.Length + body.Length);
     }
 
-    /// <summary>Decompresses a message.</summary>
-    /// <param name="payload">What came in its frames.</param>
-    /// <param name="maxBytes">How many bytes it may have then.</param>
-    /// <param name="message">Takes it.</param>
-    /// <param name="code">Otherwise the close code to answer with.</param>
-    /// <returns>What is wrong with it; null: nothing.</returns>
+    /// <summary>Decompresses a message of at most <paramref name="maxBytes"/> bytes into <paramref name="message"/>.</summary>
+    /// <returns><see langword="null"/> on success, or the reason to send with the close code <paramref name="code"/>.</returns>
     [SuppressMessage("Design", "CA1045", Justification = "The buffer is a value that the caller keeps.")]
     internal static string? Inflate(ReadOnlySpan<byte> payload, int maxBytes, ref FragmentBuffer message, out int code)
     {
@@ -100,7 +97,7 @@ public static class MessageDeflate
                 if (count > maxBytes - message.Length)
                 {
                     code = CloseCode.TooBig;
-                    return $"a message may have {maxBytes} bytes, this compressed one has more";
+                    return $"a decompressed message exceeds the limit of {maxBytes} bytes";
                 }
 
                 message.Append(chunk.AsSpan(0, count));

@@ -6,17 +6,14 @@ using System.Text;
 
 namespace ClusterActors.Protocol.Handshake;
 
-/// <summary>
-/// What a load balancer sends ahead of a connection that it passes on: the header of the PROXY protocol, version 1 in text or version 2 in bytes
-/// (PROTOCOL.md section 7.2).
-/// </summary>
-/// <param name="Source">Address and port of the client; <see langword="null"/> where there is none: the balancer itself checks the port, or the client has no IP address.</param>
+/// <summary>A PROXY protocol header from a load balancer, version 1 (text) or 2 (binary) (PROTOCOL.md section 7.2).</summary>
+/// <param name="Source">The client, or <see langword="null"/> for a health check or a client without an IP address.</param>
 public sealed record ProxyHeader(IPEndPoint? Source)
 {
-    /// <summary>Longest header of version 1, with its line end.</summary>
+    /// <summary>Maximum size of a version 1 header, including its line end.</summary>
     public const int MaxTextBytes = 107;
 
-    /// <summary>Longest header of version 2 that is taken: HAProxy has a buffer of this size.</summary>
+    /// <summary>Maximum accepted size of a version 2 header. This is the size of HAProxy's buffer.</summary>
     public const int MaxBytes = 16 * 1024;
 
     private const int FixedBytes = 16;
@@ -29,15 +26,15 @@ public sealed record ProxyHeader(IPEndPoint? Source)
 
     private static ReadOnlySpan<byte> Signature => "\r\n\r\n\0\r\nQUIT\n"u8;
 
-    /// <summary>Whether a connection begins with such a header. No other opening begins with the bytes that decide.</summary>
+    /// <summary>Returns whether a connection begins with a PROXY header. No other handshake has the same prefix.</summary>
     /// <param name="input">Everything received so far.</param>
     public static bool IsBegun(ReadOnlySpan<byte> input) => input.StartsWith(Text) || input.StartsWith(Signature[..5]);
 
-    /// <summary>Reads the header from the start of a connection, where there may be one.</summary>
+    /// <summary>Reads the optional header at the start of a connection.</summary>
     /// <param name="input">Everything received so far.</param>
     /// <param name="header">The header, when done; <see langword="null"/> when the connection begins without one.</param>
-    /// <param name="consumed">Bytes it took, when done.</param>
-    /// <param name="reason">What is wrong with it on a violation, in words.</param>
+    /// <param name="consumed">The size of the header, when done.</param>
+    /// <param name="reason">The human-readable reason for a violation.</param>
     public static ReadStatus TryRead(ReadOnlySpan<byte> input, out ProxyHeader? header, out int consumed, out string? reason)
     {
         header = null;
@@ -90,19 +87,19 @@ public sealed record ProxyHeader(IPEndPoint? Source)
         var length = BinaryPrimitives.ReadUInt16BigEndian(input[14..]);
         var addresses = family switch { 0x11 => AddressesOfIPv4, 0x21 => AddressesOfIPv6, _ => 0 };
         if (version != 2 || command > 1)
-            reason = $"it is of version {version} with command {command}; known are 0 and 1 of version 2";
+            reason = $"it has version {version} with command {command}; expected version 2 with command 0 or 1";
         else if (command == 1 && (family >> 4 > 3 || (family & 0xF) > 2))
-            reason = $"it names addresses of an unknown kind, {family:X2}";
+            reason = $"it has the unknown address family {family:X2}";
         else if (FixedBytes + length > MaxBytes)
-            reason = $"it has {FixedBytes + length} bytes, and may have {MaxBytes}";
+            reason = $"it has {FixedBytes + length} bytes; the limit is {MaxBytes}";
         else if (command == 1 && length < addresses)
-            reason = $"it has {length} bytes for addresses that take {addresses}";
+            reason = $"it has {length} bytes for addresses that need {addresses}";
         if (reason is not null)
             return ReadStatus.Violation;
         if (input.Length < FixedBytes + length)
             return ReadStatus.NeedMore;
 
-        // What stands behind the addresses says more about the client, and nothing that is asked for here.
+        // The fields after the addresses are not needed and are skipped.
         var content = input.Slice(FixedBytes, length);
         header = command == 0 || addresses == 0 ? WithoutSource
             : family == 0x11 ? new ProxyHeader(FarAddressText.EndPoint(new IPAddress(content[..4]), BinaryPrimitives.ReadUInt16BigEndian(content[8..])))
@@ -112,17 +109,17 @@ public sealed record ProxyHeader(IPEndPoint? Source)
     }
 }
 
-/// <summary>Finds who sent an HTTP request that proxies have passed on: <c>X-Forwarded-For</c>, or <c>Forwarded</c> (RFC 7239).</summary>
+/// <summary>Finds the client of a proxied HTTP request from <c>X-Forwarded-For</c> or <c>Forwarded</c> (RFC 7239).</summary>
 public static class ForwardedFor
 {
     /// <summary>
-    /// Goes back from proxy to proxy, as long as each is trusted: what others write may be made up. Of the two headers <c>X-Forwarded-For</c> counts where
-    /// it is there, since a proxy that writes one may pass on the other as the client sent it.
+    /// Follows the chain of proxies backwards while each is trusted, since other entries may be forged. <c>X-Forwarded-For</c>
+    /// takes precedence, because a proxy that writes one header may forward the other as the client sent it.
     /// </summary>
-    /// <param name="opening">What a connection began with; one that is no request names nobody.</param>
-    /// <param name="from">Where the connection comes from, as far as is known.</param>
-    /// <param name="isTrusted">Whether an address is that of a proxy that is believed.</param>
-    /// <returns>The client, with port 0 where the proxy does not tell it.</returns>
+    /// <param name="opening">The first bytes of the connection. They are ignored unless they are an HTTP request.</param>
+    /// <param name="from">The peer of the connection, as far as it is known.</param>
+    /// <param name="isTrusted">Returns whether an address belongs to a trusted proxy.</param>
+    /// <returns>The client, with port 0 if the proxy does not give the port.</returns>
     public static IPEndPoint Find(ReadOnlySpan<byte> opening, IPEndPoint from, Func<IPAddress, bool> isTrusted) =>
         Find(opening, from, isTrusted, isTrusted) ?? from;
 
@@ -179,7 +176,7 @@ public static class ForwardedFor
         .FirstOrDefault("");
 }
 
-/// <summary>Addresses and ports as proxies write them. The parser of .NET takes <c>1</c> and <c>010.0.0.1</c> for addresses too.</summary>
+/// <summary>Parses addresses and ports from proxies strictly. .NET also accepts <c>1</c> and <c>010.0.0.1</c>.</summary>
 internal static class FarAddressText
 {
     public static IPAddress? ReadAddress(string text) =>
@@ -203,6 +200,6 @@ internal static class FarAddressText
         return ReadAddress(name) is { } address && port is { } number ? EndPoint(address, number) : null;
     }
 
-    /// <summary>An IPv4 address is shown as one, also where it came in the form of IPv6.</summary>
+    /// <summary>Creates an endpoint, converting an IPv4-mapped IPv6 address to IPv4.</summary>
     public static IPEndPoint EndPoint(IPAddress address, int port) => new(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, port);
 }

@@ -4,26 +4,26 @@ using System.Text;
 namespace ClusterActors.Protocol.Handshake;
 
 /// <summary>
-/// Reads an HTTP opening of a business port and checks it as RFC 6455 section 4.2.1 says (PROTOCOL.md section 7).
-/// Whatever is no good upgrade gets a short readable answer.
+/// Reads an HTTP request on a client port and validates it against RFC 6455 section 4.2.1 (PROTOCOL.md section 7).
+/// A request that is not a valid upgrade gets a short, readable response.
 /// </summary>
 public static class WebSocketUpgradeReader
 {
     private const string NoWebSocket = "This port speaks WebSocket; open it with ws://, not http://.";
 
     private const string NoUpgrade =
-        "This request for a WebSocket came without the header Upgrade: a proxy on the way must pass on the headers Upgrade and Connection.";
+        "This WebSocket request has no Upgrade header. A proxy must forward the headers Upgrade and Connection.";
 
     private const string TooOld =
-        "This request for a WebSocket came as HTTP/1.0, which knows none: a proxy on the way must speak HTTP/1.1 to this port and pass on the headers " +
+        "This WebSocket request uses HTTP/1.0, which has no upgrades. A proxy must use HTTP/1.1 for this port and forward the headers " +
         "Upgrade and Connection (nginx: proxy_http_version 1.1).";
 
     /// <summary>Reads one request head from the start of <paramref name="input"/>; frames may follow it there.</summary>
     /// <param name="input">Everything received so far.</param>
-    /// <param name="maxBytes">Most bytes a head may take (<see cref="WebSocketUpgrade.DefaultMaxBytes"/>).</param>
+    /// <param name="maxBytes">Maximum size of the head (<see cref="WebSocketUpgrade.DefaultMaxBytes"/>).</param>
     /// <param name="upgrade">The request, when done.</param>
-    /// <param name="consumed">Bytes it took, when done.</param>
-    /// <param name="refusal">On a violation the answer for <see cref="WebSocketWriter.WriteRefusal"/>.</param>
+    /// <param name="consumed">The size of the head, when done.</param>
+    /// <param name="refusal">On a violation, the response for <see cref="WebSocketWriter.WriteRefusal"/>.</param>
     public static ReadStatus TryRead(
         ReadOnlySpan<byte> input, int maxBytes, out WebSocketUpgrade? upgrade, out int consumed, out HttpRefusal? refusal)
     {
@@ -43,7 +43,7 @@ public static class WebSocketUpgradeReader
         };
         if (refusal is not null)
         {
-            // What an answer to HEAD has behind its headers would be taken for the next answer.
+            // A body in a response to HEAD would be read as the next response.
             refusal = refusal with { OmitsText = seen[start..].StartsWith("HEAD "u8) };
             return ReadStatus.Violation;
         }
@@ -76,10 +76,10 @@ public static class WebSocketUpgradeReader
             return HttpRefusal.Malformed($"The request target {Wording.Quote(target)} must be a path that starts with a slash.");
         var host = authority ?? headers.Host ?? "";
 
-        // HTTP/1.0 knows no upgrade (RFC 9110 section 7.8), whatever such a request says.
+        // HTTP/1.0 has no upgrades (RFC 9110 section 7.8), whatever the headers request.
         if (!isGet || isOld || !headers.UpgradesToWebSocket)
         {
-            // A client that wants a WebSocket is known by its key, also where a proxy has dropped the headers that are for the next hop alone.
+            // The key identifies a WebSocket client even if a proxy has dropped the hop-by-hop headers.
             if (headers.Key is not null || headers.UpgradesToWebSocket)
                 return HttpRefusal.UpgradeRequired(isOld ? TooOld : NoUpgrade);
             var page = headers.Origin is null ? null : new PageOrigin(headers.Origin, host, headers.IsForwarded);
@@ -103,7 +103,7 @@ public static class WebSocketUpgradeReader
     private static HttpRefusal? CheckUpgrade(UpgradeHeaders headers)
     {
         if (!headers.ConnectionUpgrades)
-            return HttpRefusal.Malformed("The Connection header must name Upgrade; a proxy on the way must pass it on.");
+            return HttpRefusal.Malformed("The Connection header must name Upgrade; a proxy must forward it.");
         if (headers.HasBody)
             return HttpRefusal.Malformed("An upgrade request must not have a body.");
         if (headers.Version != "13")
@@ -114,57 +114,57 @@ public static class WebSocketUpgradeReader
     private static bool IsKey(string key) => key.Length == 24 && Base64.IsValid(key, out var bytes) && bytes == 16;
 }
 
-/// <summary>A browser's request to open a WebSocket, checked as RFC 6455 section 4.2.1 says (PROTOCOL.md section 7).</summary>
+/// <summary>A WebSocket upgrade request, validated against RFC 6455 section 4.2.1 (PROTOCOL.md section 7).</summary>
 /// <param name="Path">Path of the request target as it was sent, without the query.</param>
-/// <param name="Host">The <c>Host</c> header: the address the client believes it talks to.</param>
+/// <param name="Host">The <c>Host</c> header: the address that the client connected to.</param>
 /// <param name="Key">The <c>Sec-WebSocket-Key</c>, answered by <see cref="WebSocketWriter.WriteAccept"/>.</param>
 /// <param name="Lease">Query parameter <c>lease</c>: the allocation the client claims, since a browser cannot set headers.</param>
 /// <param name="Origin">The <c>Origin</c> header, when there is one: the page that opens the connection.</param>
 public sealed record WebSocketUpgrade(string Path, string Host, string Key, string? Lease, string? Origin)
 {
-    /// <summary>Query parameter <c>heartbeat</c>: how often the client wants a <see cref="Heartbeat"/>, in seconds; <see langword="null"/>: not at all.</summary>
+    /// <summary>The requested <see cref="Heartbeat"/> interval in seconds (query parameter <c>heartbeat</c>), if any.</summary>
     public int? HeartbeatSeconds { get; init; }
 
     /// <summary>
-    /// Most bytes a request head may take unless configured otherwise. Browsers send along the cookies of every application on the same host: nginx takes 33 KiB
-    /// by default, and a proxy adds some.
+    /// Default maximum size of a request head. Browsers send the cookies of every application on the same host. nginx accepts
+    /// 33 KiB by default, and a proxy adds headers.
     /// </summary>
     public const int DefaultMaxBytes = 40 * 1024;
 
-    /// <summary>The subprotocol that is chosen of those the client offers; <see langword="null"/> when it offers none.</summary>
+    /// <summary>The selected subprotocol, or <see langword="null"/> if the client offers none.</summary>
     public string? Subprotocol { get; init; }
 
-    /// <summary>Whether messages may be compressed: as a client offers it, and as it is answered.</summary>
+    /// <summary>Whether compression is offered (in the request) or accepted (in the response).</summary>
     public bool Compresses { get; init; }
 
-    /// <summary>Whether a proxy has passed the request on (<see cref="PageOrigin.IsForwarded"/>).</summary>
+    /// <summary>Whether a proxy has forwarded the request (<see cref="PageOrigin.IsForwarded"/>).</summary>
     public bool IsForwarded { get; init; }
 
     /// <summary>The page that opens the connection; <see langword="null"/> for a program.</summary>
     public PageOrigin? Page => Origin is null ? null : new PageOrigin(Origin, Host, IsForwarded);
 }
 
-/// <summary>How a connection to a business port opens (PROTOCOL.md section 7).</summary>
+/// <summary>The kind of handshake on a client port (PROTOCOL.md section 7).</summary>
 public enum Opening
 {
-    /// <summary>The bytes so far could become either.</summary>
+    /// <summary>More bytes are needed to decide.</summary>
     NeedMore,
 
-    /// <summary>The handshake of section 1, or something unknown that its reader refuses in words.</summary>
+    /// <summary>The handshake of section 1, or unknown input that its reader refuses with a reason.</summary>
     CshBBrain,
 
-    /// <summary>An HTTP request: a WebSocket upgrade or something that gets an HTTP answer.</summary>
+    /// <summary>An HTTP request, which may be a WebSocket upgrade.</summary>
     Http,
 }
 
-/// <summary>Tells the two openings of a business port apart by their first bytes (PROTOCOL.md section 7).</summary>
+/// <summary>Detects the kind of handshake on a client port from its first bytes (PROTOCOL.md section 7).</summary>
 public static class OpeningDetector
 {
     // Registered methods have up to 17 letters.
     private const int LongestMethod = 20;
 
-    /// <summary>Looks at the first bytes of a connection and takes none of them.</summary>
-    /// <param name="input">Everything received so far; 25 bytes always decide.</param>
+    /// <summary>Inspects the first bytes of a connection without consuming them.</summary>
+    /// <param name="input">Everything received so far. 25 bytes are always enough.</param>
     public static Opening Detect(ReadOnlySpan<byte> input)
     {
         var line = input[BlankLinesOf(input)..];
@@ -180,7 +180,7 @@ public static class OpeningDetector
     /// <param name="input">Everything received so far.</param>
     public static bool IsTls(ReadOnlySpan<byte> input) => input is [22] or [22, 3, ..];
 
-    /// <summary>Length of up to two line ends ahead of a request: a server is to overlook an empty line there (RFC 9112 section 2.2).</summary>
+    /// <summary>Returns the length of up to two line ends before a request, which are ignored (RFC 9112 section 2.2).</summary>
     internal static int BlankLinesOf(ReadOnlySpan<byte> input) => input switch
     {
         [(byte)'\r', (byte)'\n', (byte)'\r', (byte)'\n', ..] => 4,

@@ -5,14 +5,14 @@ using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>Action 31: content for another worker; the answer comes back as content (PROTOCOL.md section 4.11).</summary>
-/// <param name="IsText">Whether <paramref name="Content"/> is UTF-8 that is meant as text.</param>
-/// <param name="Content">What the receiver gets. Nobody changes it any more.</param>
+/// <summary>Action 31: content for another worker, which replies with content (PROTOCOL.md section 4.11).</summary>
+/// <param name="IsText">Whether <paramref name="Content"/> is UTF-8 text.</param>
+/// <param name="Content">The content. It must not be modified afterwards.</param>
 public sealed record ExchangeRequest(bool IsText, ReadOnlyMemory<byte> Content) : Message
 {
     internal const int Action = 31;
 
-    /// <summary>Parameter <c>node</c>: who sends it; see <see cref="CommandRequest.IsName"/>. <see langword="null"/> when he does not say.</summary>
+    /// <summary>Parameter <c>node</c>: the sender, or <see langword="null"/>. See <see cref="CommandRequest.IsName"/>.</summary>
     public string? Node { get; init; }
 
     /// <summary>Parameter <c>for</c>.</summary>
@@ -37,24 +37,24 @@ public sealed record ExchangeRequest(bool IsText, ReadOnlyMemory<byte> Content) 
     public string? Address { get; init; }
 }
 
-/// <summary>The good answer to action 31: a reply of action 1000 that carries content (PROTOCOL.md section 4.11).</summary>
-/// <param name="IsText">Whether <paramref name="Content"/> is UTF-8 that is meant as text.</param>
-/// <param name="Content">What the receiver answered.</param>
+/// <summary>A successful reply to action 31: action 1000 with content (PROTOCOL.md section 4.11).</summary>
+/// <param name="IsText">Whether <paramref name="Content"/> is UTF-8 text.</param>
+/// <param name="Content">The receiver's answer.</param>
 public sealed record ExchangeAnswer(bool IsText, ReadOnlyMemory<byte> Content) : Message;
 
-/// <summary>What becomes of the content of an exchange at its receiver: parameter <c>for</c> (PROTOCOL.md section 4.11).</summary>
+/// <summary>Parameter <c>for</c>: how the receiver uses the content of an exchange (PROTOCOL.md section 4.11).</summary>
 public enum ExchangeUse
 {
-    /// <summary>The receiver's business code gets it, and its answer comes back.</summary>
+    /// <summary>The content is passed to the receiver's handler, whose answer is returned.</summary>
     Handler,
 
-    /// <summary>It is sent on, as it is, to every client that is connected to the receiver.</summary>
+    /// <summary>The content is sent unchanged to every client of the receiver.</summary>
     Clients,
 
-    /// <summary>It is a page of entries, <see cref="EntryPage"/>, which the receiver adopts into its own data.</summary>
+    /// <summary>The content is an <see cref="EntryPage"/>, which the receiver writes to its own store.</summary>
     Entries,
 
-    /// <summary>It is about groups of clients: a <see cref="GroupContent"/>.</summary>
+    /// <summary>The content is a <see cref="GroupContent"/>.</summary>
     Groups,
 
     /// <summary>
@@ -64,7 +64,7 @@ public enum ExchangeUse
     Gap,
 }
 
-/// <summary>Reads what only action 32 has (PROTOCOL.md section 4.11).</summary>
+/// <summary>Reads the parameters that are specific to action 32 (PROTOCOL.md section 4.11).</summary>
 internal ref struct ExchangeOrderReader
 {
     private string? _to;
@@ -84,10 +84,10 @@ internal ref struct ExchangeOrderReader
         name.SequenceEqual("to"u8) || name.SequenceEqual("ip"u8) || name.SequenceEqual("port"u8) || name.SequenceEqual("content"u8)
         || name.SequenceEqual("what"u8) || name.SequenceEqual("prefix"u8) || name.SequenceEqual("keys"u8) || name.SequenceEqual("position"u8);
 
-    /// <summary>Takes one of them, or says in words what is wrong with it.</summary>
+    /// <summary>Reads one parameter. Returns an error message if it is invalid.</summary>
     public string? Take(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => TakeOne(name, value) ?? Contradiction();
 
-    /// <summary>The order; <see langword="null"/> when something is missing.</summary>
+    /// <summary>Returns the command, or <see langword="null"/> if a parameter is missing.</summary>
     public readonly ServerCommand? Build() => (To, _content) switch
     {
         ({ } to, null) when _isData => new ServerCommand.SendEntries(
@@ -135,21 +135,21 @@ internal ref struct ExchangeOrderReader
 }
 
 /// <summary>
-/// Reads and writes what carries content (PROTOCOL.md section 4.11): a text message with parameter <c>content</c>, or a binary one with the other
-/// parameters, LF, and the content as it is: <c>action=31&amp;seq=5&amp;node=worker-1&lt;LF&gt;&lt;bytes&gt;</c>.
+/// Reads and writes exchange messages (PROTOCOL.md section 4.11). A text message has the parameter <c>content</c>. A binary
+/// message has the other parameters, LF and the raw content: <c>action=31&amp;seq=5&amp;node=worker-1&lt;LF&gt;&lt;bytes&gt;</c>.
 /// </summary>
 public static class ExchangeCodec
 {
-    /// <summary>Most bytes that a message of this kind has beside its content.</summary>
+    /// <summary>Maximum size of an exchange message without its content, in bytes.</summary>
     public const int MaxOverhead = 4096;
 
-    // A text whose escapes add more travels in a binary message, so that any text fits that has no more bytes than other content.
+    // Text whose escapes add more bytes is sent in a binary message, so that text has the same size limit as other content.
     private const int MostEscapes = 2048;
 
     private static ReadOnlySpan<byte> Again => "again-"u8;
 
     /// <summary>Writes a request.</summary>
-    /// <returns>Whether it is to go in a binary message; otherwise in a text one.</returns>
+    /// <returns>Whether it must be sent as a binary message rather than as text.</returns>
     public static bool Write(IBufferWriter<byte> writer, ExchangeRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -171,8 +171,8 @@ public static class ExchangeCodec
         return End(writer, parameters, request.IsText, request.Content.Span);
     }
 
-    /// <summary>Writes a good answer.</summary>
-    /// <returns>As for a request.</returns>
+    /// <summary>Writes a successful reply.</summary>
+    /// <returns>Whether it must be sent as a binary message rather than as text.</returns>
     public static bool Write(IBufferWriter<byte> writer, ExchangeAnswer answer)
     {
         ArgumentNullException.ThrowIfNull(answer);
@@ -180,16 +180,17 @@ public static class ExchangeCodec
     }
 
     /// <summary>Reads the payload of a binary message.</summary>
-    /// <param name="payload">It.</param>
-    /// <param name="message">An <see cref="ExchangeRequest"/>, an <see cref="ExchangeAnswer"/>, or a <see cref="Reply"/> that says what is not done.</param>
-    /// <param name="refusal">Otherwise the reply to send, as for <see cref="MessageReader.TryRead"/>.</param>
+    /// <param name="payload">The payload.</param>
+    /// <param name="message">An <see cref="ExchangeRequest"/>, an <see cref="ExchangeAnswer"/> or a failure
+    /// <see cref="Reply"/>.</param>
+    /// <param name="refusal">The reply to send if the payload is invalid, as for <see cref="MessageReader.TryRead"/>.</param>
     public static bool TryReadBinary(ReadOnlySpan<byte> payload, out Message? message, out Reply? refusal)
     {
         var end = payload.IndexOf((byte)'\n');
         if (end is < 0 or > MaxOverhead || !(payload.StartsWith("action=31&"u8) || payload.StartsWith("action=1000&"u8)))
         {
             message = null;
-            refusal = Reply.Failed(FailureCode.BadRequest, "requests and reports come in text messages, not binary ones; only action 31 may carry content behind a line of parameters");
+            refusal = Reply.Failed(FailureCode.BadRequest, "requests and reports must be text messages, not binary ones; only action 31 may carry content after a line of parameters");
             return false;
         }
 
@@ -199,7 +200,7 @@ public static class ExchangeCodec
         var isText = IsText(payload[..end]);
         if (isText && !Utf8.IsValid(content))
         {
-            refusal = message is Reply ? null : Reply.Failed(FailureCode.BadRequest, "the content is not UTF-8; text=1 says that it is text") with { Seq = message!.Seq };
+            refusal = message is Reply ? null : Reply.Failed(FailureCode.BadRequest, "the content is not UTF-8, but text=1 declares it as text") with { Seq = message!.Seq };
             message = null;
             return false;
         }
@@ -210,16 +211,16 @@ public static class ExchangeCodec
         return true;
     }
 
-    /// <summary>The answer that a reply in a text message carries: one without content is empty text.</summary>
+    /// <summary>Converts a text reply to an answer. Missing content becomes empty text.</summary>
     public static ExchangeAnswer ToAnswer(Reply reply)
     {
         ArgumentNullException.ThrowIfNull(reply);
         return new ExchangeAnswer(true, System.Text.Encoding.UTF8.GetBytes(reply.Find("content") ?? "")) { Seq = reply.Seq };
     }
 
-    /// <summary>Reads action 31 out of a message whose form has been checked, or says in words what is wrong with it.</summary>
-    /// <param name="payload">The message, or the line in front of the content.</param>
-    /// <param name="isHead">Whether the content stands behind it.</param>
+    /// <summary>Reads action 31 from a well-formed message, or returns the reason why it is invalid.</summary>
+    /// <param name="payload">The message, or the line before the content.</param>
+    /// <param name="isHead">Whether the content follows the payload.</param>
     internal static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload, bool isHead)
     {
         string? node = null;
@@ -257,12 +258,12 @@ public static class ExchangeCodec
             {
                 content = CommandReader.Plain(value).ToArray();
                 if (!Utf8.IsValid(content))
-                    return (null, "content is not UTF-8; what is no text comes in a binary message, behind a line with the other parameters");
+                    return (null, "content is not UTF-8; send other content in a binary message, after a line with the other parameters");
             }
         }
 
         if (isHead == content is not null)
-            return (null, isHead ? "content stands behind the line of parameters in a binary message, not in it" : "action 31 needs content");
+            return (null, isHead ? "content must follow the line of parameters in a binary message" : "action 31 needs content");
         if ((number != 0 && stream == 0) || (number == 0 && (isResent || use == ExchangeUse.Gap)))
             return (null, "for=gap and for=again-... need number, and number needs stream");
         return (new ExchangeRequest(true, content ?? [])

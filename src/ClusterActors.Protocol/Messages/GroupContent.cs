@@ -6,29 +6,29 @@ using System.Text.Unicode;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>What workers tell and ask each other about groups: the content of action 31 <c>for=groups</c> (PROTOCOL.md section 4.13).</summary>
+/// <summary>Group traffic between workers: the content of action 31 <c>for=groups</c> (PROTOCOL.md section 4.13).</summary>
 public abstract record GroupContent
 {
     private GroupContent()
     {
     }
 
-    /// <summary>Messages for the members that the receiver has.</summary>
-    /// <param name="All">They, in their order.</param>
+    /// <summary>Messages for the receiver's members.</summary>
+    /// <param name="All">The messages, in order.</param>
     public sealed record Messages(ImmutableArray<GroupMessage> All) : GroupContent;
 
-    /// <summary>The groups of which the sender wants the messages, by <see cref="GroupCodec.Hash"/>.</summary>
-    /// <param name="Number">0: forget what was told before; otherwise one more than that of the last one.</param>
-    /// <param name="IsComplete">Whether the receiver then knows them all. Until it does it sends everything.</param>
-    /// <param name="Wanted">Those that have come.</param>
-    /// <param name="Unwanted">Those that have gone.</param>
+    /// <summary>Updates the groups that the sender subscribes to, identified by <see cref="GroupCodec.Hash"/>.</summary>
+    /// <param name="Number">0 resets the subscriptions. Each later update is one higher.</param>
+    /// <param name="IsComplete">Whether the list is now complete. Until it is, the receiver sends all messages.</param>
+    /// <param name="Wanted">The added groups.</param>
+    /// <param name="Unwanted">The removed groups.</param>
     public sealed record Interest(int Number, bool IsComplete, ImmutableArray<ulong> Wanted, ImmutableArray<ulong> Unwanted) : GroupContent;
 
-    /// <summary>Who is in a group at the receiver? The answer is <see cref="GroupCodec.WriteMembers"/>.</summary>
+    /// <summary>Requests the receiver's members of a group. See <see cref="GroupCodec.WriteMembers"/> for the answer.</summary>
     /// <param name="Group">Name of the group.</param>
     public sealed record Who(string Group) : GroupContent;
 
-    /// <summary>Which messages of a group does the receiver keep? The answer is <see cref="GroupCodec.WriteKept"/>.</summary>
+    /// <summary>Requests the message history of a group. See <see cref="GroupCodec.WriteKept"/> for the answer.</summary>
     /// <param name="Group">Name of the group.</param>
     public sealed record Kept(string Group) : GroupContent;
 
@@ -55,16 +55,16 @@ public abstract record GroupContent
 /// <summary>A message for the members of a group.</summary>
 /// <param name="Group">Name of the group.</param>
 /// <param name="IsText">Whether the payload is text.</param>
-/// <param name="Payload">What members get.</param>
+/// <param name="Payload">The bytes that members receive.</param>
 public sealed record GroupMessage(string Group, bool IsText, ReadOnlyMemory<byte> Payload)
 {
-    /// <summary>By what the message is known to those who keep it; empty: nobody does.</summary>
+    /// <summary>The id of the message in the history. Empty if the message is not stored.</summary>
     public string Id { get; init; } = "";
 
-    /// <summary>Node id of the worker at which it was sent; empty: that of the link.</summary>
+    /// <summary>Node id of the worker that sent the message. Empty means the peer of the link.</summary>
     public string Origin { get; init; } = "";
 
-    /// <summary>How long ago it came, in ms.</summary>
+    /// <summary>The age of the message, in milliseconds.</summary>
     public int Age { get; init; }
 }
 
@@ -89,7 +89,7 @@ public static class GroupCodec
 
         public readonly bool IsAtEnd => _rest.IsEmpty;
 
-        /// <summary>Whether something was not there, or is not what it must be. What was read then is worth nothing.</summary>
+        /// <summary>Whether the input was truncated or invalid. All values read are then meaningless.</summary>
         public bool Failed { get; private set; }
 
         public byte Byte() => Take(1) is { IsEmpty: false } bytes ? bytes.Span[0] : (byte)0;
@@ -136,7 +136,7 @@ public static class GroupCodec
         }
     }
 
-    /// <summary>The 64 bits by which a group is known where its name is too long: FNV-1a over the UTF-8 of its name, then the finalizer of SplitMix64.</summary>
+    /// <summary>Returns the 64-bit hash of a group name: FNV-1a over its UTF-8, then the finalizer of SplitMix64.</summary>
     public static ulong Hash(string group)
     {
         ArgumentNullException.ThrowIfNull(group);
@@ -150,7 +150,7 @@ public static class GroupCodec
         return hash ^ (hash >> 31);
     }
 
-    /// <summary>Writes a content.</summary>
+    /// <summary>Serializes group content.</summary>
     public static byte[] Write(GroupContent content)
     {
         var writer = new ArrayBufferWriter<byte>();
@@ -199,8 +199,8 @@ public static class GroupCodec
         return writer.WrittenSpan.ToArray();
     }
 
-    /// <summary>Reads a content; payloads lie in it.</summary>
-    /// <returns><see langword="null"/>: it is malformed, or of a kind that a later version knows.</returns>
+    /// <summary>Parses group content. Payloads are slices of the input.</summary>
+    /// <returns><see langword="null"/> if the content is malformed or of an unknown kind.</returns>
     public static GroupContent? Read(ReadOnlyMemory<byte> content)
     {
         var reader = new Reader(content);
@@ -218,9 +218,9 @@ public static class GroupCodec
         return reader.Failed || !reader.IsAtEnd ? null : read;
     }
 
-    /// <summary>Writes who is in a group: the answer to <see cref="GroupContent.Who"/>.</summary>
-    /// <param name="count">How many clients.</param>
-    /// <param name="users">Who those of them are who are known.</param>
+    /// <summary>Writes the members of a group: the answer to <see cref="GroupContent.Who"/>.</summary>
+    /// <param name="count">The number of clients.</param>
+    /// <param name="users">The user names of the authenticated clients.</param>
     public static byte[] WriteMembers(int count, IEnumerable<string> users)
     {
         ArgumentNullException.ThrowIfNull(users);
@@ -231,7 +231,7 @@ public static class GroupCodec
         return writer.WrittenSpan.ToArray();
     }
 
-    /// <summary>Reads who is in a group; <see langword="null"/>: it is malformed.</summary>
+    /// <summary>Reads the members of a group. Returns <see langword="null"/> if the answer is malformed.</summary>
     public static (int Count, ImmutableArray<string> Users)? ReadMembers(ReadOnlyMemory<byte> answer)
     {
         var reader = new Reader(answer);
@@ -242,7 +242,7 @@ public static class GroupCodec
         return reader.Failed ? null : (count, users.DrainToImmutable());
     }
 
-    /// <summary>Writes what is kept of a group, the oldest first: the answer to <see cref="GroupContent.Kept"/>.</summary>
+    /// <summary>Writes a message history, oldest first: the answer to <see cref="GroupContent.Kept"/>.</summary>
     public static byte[] WriteKept(IEnumerable<GroupMessage> messages)
     {
         ArgumentNullException.ThrowIfNull(messages);
@@ -252,7 +252,7 @@ public static class GroupCodec
         return writer.WrittenSpan.ToArray();
     }
 
-    /// <summary>Reads what is kept of a group; <see langword="null"/>: it is malformed.</summary>
+    /// <summary>Reads a message history. Returns <see langword="null"/> if the answer is malformed.</summary>
     public static ImmutableArray<GroupMessage>? ReadKept(ReadOnlyMemory<byte> answer)
     {
         var reader = new Reader(answer);

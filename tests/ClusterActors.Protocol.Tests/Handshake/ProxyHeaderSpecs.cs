@@ -46,13 +46,13 @@ public class ProxyHeaderSpecs
         { Bytes.Of("PROXY \r\n"), "is not PROXY TCP4 or TCP6" },
         { Bytes.Of("PROXY UNKNOWN " + new string('f', 107 - 15) + "\r\n"), "does not end within 107 bytes" },
         { Bytes.Of("PROXY TCP4 " + new string('1', 5000)), "does not end within 107 bytes" },
-        { Bytes.Hex($"{Signature} 11 11 000C CB007107 0A000002 DC04 01BB"), "of version 1 with command 1" },
-        { Bytes.Hex($"{Signature} 22 11 000C CB007107 0A000002 DC04 01BB"), "of version 2 with command 2" },
-        { Bytes.Hex($"{Signature} 21 11 000B CB007107 0A000002 DC04 01"), "11 bytes for addresses that take 12" },
-        { Bytes.Hex($"{Signature} 21 21 000C CB007107 0A000002 DC04 01BB"), "12 bytes for addresses that take 36" },
-        { Bytes.Hex($"{Signature} 21 41 0000"), "addresses of an unknown kind, 41" },
-        { Bytes.Hex($"{Signature} 21 13 000C CB007107 0A000002 DC04 01BB"), "addresses of an unknown kind, 13" },
-        { Bytes.Hex($"{Signature} 21 11 FFFF"), "has 65551 bytes, and may have 16384" }, // known before any of it has come
+        { Bytes.Hex($"{Signature} 11 11 000C CB007107 0A000002 DC04 01BB"), "has version 1 with command 1" },
+        { Bytes.Hex($"{Signature} 22 11 000C CB007107 0A000002 DC04 01BB"), "has version 2 with command 2" },
+        { Bytes.Hex($"{Signature} 21 11 000B CB007107 0A000002 DC04 01"), "11 bytes for addresses that need 12" },
+        { Bytes.Hex($"{Signature} 21 21 000C CB007107 0A000002 DC04 01BB"), "12 bytes for addresses that need 36" },
+        { Bytes.Hex($"{Signature} 21 41 0000"), "unknown address family 41" },
+        { Bytes.Hex($"{Signature} 21 13 000C CB007107 0A000002 DC04 01BB"), "unknown address family 13" },
+        { Bytes.Hex($"{Signature} 21 11 FFFF"), "has 65551 bytes; the limit is 16384" }, // known before any of it has come
     };
 
     [Theory]

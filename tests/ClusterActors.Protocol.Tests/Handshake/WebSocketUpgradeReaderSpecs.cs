@@ -110,11 +110,11 @@ public class WebSocketUpgradeReaderSpecs
     {
         { "GET / HTTP/1.1\r\nHost: h\r\n\r\n", 426, "This port speaks WebSocket" },                              // a plain page
         { "GET / HTTP/1.0\r\n\r\n", 426, "This port speaks WebSocket" },                                         // an old one, without Host
-        { Change("HTTP/1.1", "HTTP/1.0"), 426, "came as HTTP/1.0" },                                             // 1.0 knows no upgrade
-        { Change("Upgrade: websocket\r\n", ""), 426, "came without the header Upgrade" },                         // a proxy that is not set up for it
-        { Change("Connection: keep-alive, Upgrade\r\nUpgrade: websocket\r\n", "").Replace("/1.1", "/1.0", StringComparison.Ordinal), 426, "came as HTTP/1.0" },
+        { Change("HTTP/1.1", "HTTP/1.0"), 426, "uses HTTP/1.0" },                                             // 1.0 knows no upgrade
+        { Change("Upgrade: websocket\r\n", ""), 426, "has no Upgrade header" },                         // a proxy that is not set up for it
+        { Change("Connection: keep-alive, Upgrade\r\nUpgrade: websocket\r\n", "").Replace("/1.1", "/1.0", StringComparison.Ordinal), 426, "uses HTTP/1.0" },
         { "GET / HTTP/1.1\r\nHost: h\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n", 426, "This port speaks WebSocket" },  // curl --http2
-        { Change("Upgrade: websocket", "Upgrade: xwebsocket"), 426, "came without the header Upgrade" },         // a part is not the token
+        { Change("Upgrade: websocket", "Upgrade: xwebsocket"), 426, "has no Upgrade header" },         // a part is not the token
         { Change("Version: 13", "Version: 8"), 426, "version 13" },
         { Change("Sec-WebSocket-Version: 13\r\n", ""), 426, "version 13" },
         { Change("Version: 13", "Version: 013"), 426, "version 13" },

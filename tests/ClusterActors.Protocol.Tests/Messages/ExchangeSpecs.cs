@@ -96,7 +96,7 @@ public class ExchangeSpecs
     [InlineData(false, "action=31&content=%ff", "content is not UTF-8")]
     [InlineData(false, "action=31&content=a&for=all", "for 'all' must be handler, clients, entries or groups")]
     [InlineData(false, "action=31&content=a&node=", "node '' must be 1-128 bytes")]
-    [InlineData(true, "action=31&content=a\nb", "content stands behind the line of parameters")]
+    [InlineData(true, "action=31&content=a\nb", "content must follow the line of parameters")]
     [InlineData(true, "action=31&text=1\n\u0080", null)] // two bytes of UTF-8
     [InlineData(true, "action=31", "only action 31 may carry content")]
     [InlineData(true, "action=9&a=b\n", "only action 31 may carry content")]
