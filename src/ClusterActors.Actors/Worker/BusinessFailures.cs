@@ -6,12 +6,10 @@ using ClusterActors.Actors.Data;
 
 namespace ClusterActors.Actors.Worker;
 
-/// <summary>Logs what business code throws, and counts it. Safe to share.</summary>
-/// <param name="log">Takes it.</param>
-/// <param name="handler">Name of the handler's type.</param>
+/// <summary>Logs and counts the exceptions of a handler. Thread-safe.</summary>
 internal sealed class BusinessFailures(ILoggingAdapter log, string handler)
 {
-    // Types of exceptions that are told apart; all others are counted together, by the word that OpenTelemetry has for them.
+    // Further exception types are counted together, under OpenTelemetry's name for them.
     private const int MostTypes = 20;
     private const string Others = "_OTHER";
 
@@ -22,20 +20,20 @@ internal sealed class BusinessFailures(ILoggingAdapter log, string handler)
     /// <summary>Name of the handler's type.</summary>
     public string Handler => handler;
 
-    /// <summary>How often business code has failed since the start, by the type of the exception.</summary>
+    /// <summary>Handler failures since the start, by exception type.</summary>
     public ImmutableDictionary<string, long> ByType => Volatile.Read(ref _byType);
 
-    /// <summary>How often business code has failed since the start.</summary>
+    /// <summary>Handler failures since the start.</summary>
     public long Count => Interlocked.Read(ref _count);
 
-    /// <summary>It failed for a client, who is closed for it.</summary>
+    /// <summary>Records a failed call for a client, which is then disconnected.</summary>
     public void Client(Exception failure, long client, IPEndPoint remote) => log.Error(
-        failure, "Business code failed for client {Client} from {Remote}: the client is closed ({Handler}, failure {Count} since the start)",
+        failure, "The handler failed for client {Client} from {Remote}: the client is closed ({Handler}, failure {Count} since the start)",
         client, remote, handler, CountOne(failure));
 
-    /// <summary>It failed when a client had gone.</summary>
+    /// <summary>Records a failure after the client has disconnected.</summary>
     public void GoneClient(Exception failure, long client) => log.Error(
-        failure, "Business code failed when client {Client} had gone ({Handler}, failure {Count} since the start)",
+        failure, "The handler failed after client {Client} disconnected ({Handler}, failure {Count} since the start)",
         client, handler, CountOne(failure));
 
     /// <summary>A scoped service failed when it was disposed after a call.</summary>
@@ -43,22 +41,22 @@ internal sealed class BusinessFailures(ILoggingAdapter log, string handler)
         failure, "A scoped service failed when it was disposed after a call for client {Client} ({Handler}, failure {Count} since the start)",
         client, handler, CountOne(failure));
 
-    /// <summary>It failed at the end of a round of a reader-writer loop.</summary>
+    /// <summary>Records a failure at the end of an event loop round.</summary>
     public void Round(Exception failure) => log.Error(
-        failure, "Business code failed at the end of a round; clients may wait for what it had gathered ({Handler}, failure {Count} since the start)",
+        failure, "The handler failed at the end of an event loop round; its batched replies may be missing ({Handler}, failure {Count} since the start)",
         handler, CountOne(failure));
 
-    /// <summary>It failed for content of another server.</summary>
+    /// <summary>Records a failure for a message from another server.</summary>
     public void Exchange(Exception failure, string from) => log.Error(
-        failure, "Business code failed for an exchange with {From} ({Handler}, failure {Count} since the start)",
+        failure, "The handler failed for an exchange with {From} ({Handler}, failure {Count} since the start)",
         from, handler, CountOne(failure));
 
-    /// <summary>It runs on a reader-writer and has held it for long. Said once: it will happen again.</summary>
+    /// <summary>Warns that the handler has blocked an event loop. Logged only once, because it will recur.</summary>
     public void HeldLoop(TimeSpan time)
     {
         if (Interlocked.Exchange(ref _hasHeldLoop, 1) == 0)
             log.Warning(
-                "Business code held a reader-writer for {Milliseconds} ms, while the other clients there waited: have it await what takes long, or run on worker threads with worker.execution = threads ({Handler}; this is said once)",
+                "The handler blocked an event loop and its other clients for {Milliseconds} ms. Await slow operations, or set worker.execution = threads ({Handler}; logged only once)",
                 (long)time.TotalMilliseconds, handler);
     }
 

@@ -10,12 +10,12 @@ namespace ClusterActors.Actors.Worker;
 /// <summary>Finds the handler that <c>worker.handler</c> names.</summary>
 public static class BusinessHandlers
 {
-    /// <summary>Creates a built-in handler, or one of the user's by the name of its type.</summary>
+    /// <summary>Creates a built-in handler, or a custom one from its type name.</summary>
     /// <param name="name">
     /// <c>data</c>, <c>chat</c>, <c>echo</c>, <c>broadcast</c>; <c>Namespace.Type, Assembly</c> for an assembly beside the program; or <c>Namespace.Type, path/to/Assembly.dll</c>.
     /// </param>
-    /// <param name="origins">What handler <c>data</c> serves.</param>
-    /// <exception cref="ArgumentException">There is no such handler, or it cannot be created; the message says what was looked for, and what would be right.</exception>
+    /// <param name="origins">The stores that the <c>data</c> handler serves.</param>
+    /// <exception cref="ArgumentException">The handler was not found or cannot be created.</exception>
     public static IBusinessHandler Create(string name, IDataOrigins origins) => name switch
     {
         "data" => new DataHandler(origins),
@@ -28,7 +28,7 @@ public static class BusinessHandlers
     /// <summary>Whether a name is that of a built-in handler.</summary>
     internal static bool IsBuiltIn(string name) => name is "data" or "chat" or "echo" or "broadcast";
 
-    /// <summary>The type of a handler that can be created only with services, because each of its constructors asks for some; null for all others.</summary>
+    /// <summary>Returns the handler's type if all its constructors need services; otherwise null.</summary>
     /// <param name="name">As for <see cref="Create"/>.</param>
     /// <exception cref="ArgumentException">There is no such handler.</exception>
     internal static Type? FindWithServices(string name) =>
@@ -78,7 +78,7 @@ public static class BusinessHandlers
         }
         catch (Exception failure) when (failure is ArgumentException or TypeLoadException or IOException or BadImageFormatException or UnauthorizedAccessException)
         {
-            // What cannot even be read as the name of a type, or leads to a broken assembly, is thrown all the same.
+            // A malformed type name or a broken assembly throws despite throwOnError: false.
             var isMissing = failure is FileNotFoundException or DirectoryNotFoundException || (failure as TypeLoadException)?.TypeName == type;
             why = isMissing ? null : $" ({failure.Message})";
             return null;
@@ -90,15 +90,15 @@ public static class BusinessHandlers
     private static string LookedFor(string type, string assembly)
     {
         if (assembly.Length == 0)
-            return $"looked for {type} in this program alone, since no assembly is named behind a comma";
+            return $"looked for {type} only in this program, because no assembly follows the type name";
         var file = IsPath(assembly)
             ? Path.GetFullPath(assembly)
             : Path.Combine(AppContext.BaseDirectory, $"{assembly.Split(',')[0]}.dll");
-        return $"looked for {type} in {file}, {(File.Exists(file) ? "which has none" : "which is not there")}";
+        return $"looked for {type} in {file}, {(File.Exists(file) ? "which has no such type" : "which does not exist")}";
     }
 
     private static ArgumentException Wrong(string name, string why) =>
-        new($"worker.handler = \"{name}\": {why}; allowed are data, chat, echo, broadcast, and the name of a class that implements IAsyncBusinessHandler or IBusinessHandler, as \"Shop.Orders, Shop\" or \"Shop.Orders, path/to/Shop.dll\"");
+        new($"worker.handler = \"{name}\": {why}; use data, chat, echo, broadcast, or the name of a class that implements IAsyncBusinessHandler or IBusinessHandler, such as \"Shop.Orders, Shop\" or \"Shop.Orders, path/to/Shop.dll\"");
 }
 
 /// <summary>Sends every message to all clients of the worker, the sender included (PROTOCOL.md section 8): handler <c>broadcast</c>.</summary>
@@ -116,7 +116,7 @@ public sealed class BroadcastHandler : IBusinessHandler
     public void OnMessage(IClient client, in ClientMessage message) => _host!.SendToAll(message.Kind, message.Payload);
 }
 
-/// <summary>Returns every message as it came (PROTOCOL.md section 8): handler <c>echo</c>.</summary>
+/// <summary>Returns every message unchanged (PROTOCOL.md section 8): handler <c>echo</c>.</summary>
 public sealed class EchoHandler : IBusinessHandler
 {
     /// <inheritdoc/>

@@ -4,11 +4,11 @@ using System.Text.Json.Serialization.Metadata;
 namespace ClusterActors.Actors.Worker;
 
 /// <summary>
-/// Business code that awaits what takes long: a database, the entries of this worker, another worker. One handler serves all clients of a worker. Calls
-/// for one client never overlap and keep the order of its messages; calls for different clients do overlap.
+/// Handles the clients of a worker asynchronously. One instance serves all clients. Calls for one client run one at a
+/// time, in message order. Calls for different clients run concurrently.
 /// </summary>
 /// <remarks>
-/// Only <see cref="OnMessageAsync"/> must be written:
+/// You only need to implement <see cref="OnMessageAsync"/>:
 /// <code>
 /// public sealed class Greeter : IAsyncBusinessHandler
 /// {
@@ -29,16 +29,16 @@ public interface IAsyncBusinessHandler : IBusinessHandler
     /// <summary>Called when a client has connected. Its messages wait until this call has completed.</summary>
     /// <remarks>The default implementation calls <see cref="IBusinessHandler.OnConnected"/>.</remarks>
     /// <param name="client">The client.</param>
-    /// <param name="cancellation">As for a message.</param>
+    /// <param name="cancellation">Cancelled when the connection closes.</param>
     ValueTask OnConnectedAsync(IClient client, CancellationToken cancellation)
     {
         OnConnected(client);
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>A client sent a message.</summary>
+    /// <summary>Called for each message from a client.</summary>
     /// <param name="client">The client.</param>
-    /// <param name="message">What it sent; to be read until the call is done.</param>
+    /// <param name="message">The message. It is valid until the call completes.</param>
     /// <param name="cancellation">Cancelled when the connection ends, whichever side closes it.</param>
     ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation);
 
@@ -52,14 +52,15 @@ public interface IAsyncBusinessHandler : IBusinessHandler
     }
 
     /// <summary>
-    /// Another server hands over content: <see cref="IBusinessHost.ExchangeAsync"/>, <see cref="IBusinessHost.TellWorkers"/>, or an operator. A call begins on a thread
-    /// for exchanges, which it may block, and holds no thread while it awaits. Calls for one sender never overlap and keep the order of what was sent.
+    /// Handles a message from <see cref="IBusinessHost.ExchangeAsync"/> or <see cref="IBusinessHost.TellWorkers"/> on another
+    /// worker, or from an operator. The call starts on an exchange thread, which it may block, and holds no thread while it
+    /// awaits. Calls for one sender run one at a time, in send order.
     /// </summary>
-    /// <param name="from">Node id of the sender, as it says itself; or its address, when it says nothing.</param>
-    /// <param name="message">The content.</param>
-    /// <returns>
-    /// The answer, or <see cref="ExchangeReply.Refuse"/>; by default that of <see cref="IBusinessHandler.OnExchange"/>. An exception is logged, and answered with <c>internal</c>.
-    /// </returns>
+    /// <remarks>The default implementation calls <see cref="IBusinessHandler.OnExchange"/>.</remarks>
+    /// <param name="from">The node id that the sender states, or its address if it states none.</param>
+    /// <param name="message">The message.</param>
+    /// <returns>The reply, or <see cref="ExchangeReply.Refuse"/>. An exception is logged, and the sender gets
+    /// <c>internal</c>.</returns>
     ValueTask<ExchangeReply> OnExchangeAsync(string from, ExchangeMessage message) => ValueTask.FromResult(OnExchange(from, message));
 
     /// <summary>The asynchronous form of <see cref="IBusinessHandler.OnMessageGap"/>, which it calls by default.</summary>
@@ -75,25 +76,25 @@ public interface IAsyncBusinessHandler : IBusinessHandler
         throw new NotSupportedException("The messages of an asynchronous handler go to OnMessageAsync.");
 }
 
-/// <summary>What asynchronous business code sends beside texts.</summary>
+/// <summary>Extension methods that send JSON to a client.</summary>
 public static class ClientJson
 {
-    /// <summary>Sends the client a value as JSON.</summary>
+    /// <summary>Sends a value to the client as JSON text.</summary>
     /// <param name="client">The client.</param>
     /// <param name="value">The value.</param>
-    /// <param name="type">How to write it, from a source-generated <c>JsonSerializerContext</c>.</param>
-    /// <returns>As for <see cref="IClient.Send(string)"/>.</returns>
+    /// <param name="type">The type metadata from a source-generated <c>JsonSerializerContext</c>.</param>
+    /// <returns>The result of <see cref="IClient.Send(string)"/>.</returns>
     public static bool SendJson<T>(this IClient client, T value, JsonTypeInfo<T> type)
     {
         ArgumentNullException.ThrowIfNull(client);
         return client.Send(MessageKind.Text, JsonSerializer.SerializeToUtf8Bytes(value, type));
     }
 
-    /// <summary>Sends the client a value as JSON.</summary>
+    /// <summary>Sends a value to the client as JSON text.</summary>
     /// <param name="client">The client.</param>
     /// <param name="value">The value.</param>
-    /// <param name="options">How to write it; by default as the web does: <c>camelCase</c>.</param>
-    /// <returns>As for <see cref="IClient.Send(string)"/>.</returns>
+    /// <param name="options">The serializer options. The default is <see cref="JsonSerializerOptions.Web"/> (camelCase).</param>
+    /// <returns>The result of <see cref="IClient.Send(string)"/>.</returns>
     public static bool SendJson<T>(this IClient client, T value, JsonSerializerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(client);

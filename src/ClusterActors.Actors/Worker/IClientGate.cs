@@ -7,14 +7,16 @@ using System.Text.Json.Serialization;
 namespace ClusterActors.Actors.Worker;
 
 /// <summary>
-/// Decides who may connect to the business ports, before the connection is answered. A class that implements <see cref="IBusinessHandler"/> and this as well is asked
-/// about every client.
+/// Accepts or rejects clients before the handshake is answered. Implement it on your <see cref="IBusinessHandler"/> class
+/// to have it called for every client.
 /// </summary>
 public interface IClientGate
 {
-    /// <summary>Lets a client in, or turns it away. Called on the thread pool, for many clients at once; it may wait, and no other client waits with it.</summary>
-    /// <param name="request">Who wants to connect, and how.</param>
-    /// <param name="cancellation">The client has waited for too long (<c>connection.handshakeTimeout</c>), and is gone.</param>
+    /// <summary>
+    /// Accepts or rejects a client. Calls run concurrently on the thread pool, so a slow one delays no other client.
+    /// </summary>
+    /// <param name="request">The connection request.</param>
+    /// <param name="cancellation">Cancelled when the handshake times out (<c>connection.handshakeTimeout</c>).</param>
     /// <remarks>
     /// If the call throws, the client is refused and the exception is logged. Each call starts with an empty execution
     /// context. An <see cref="AsyncLocal{T}"/> or culture that it sets reaches no other call.
@@ -22,60 +24,65 @@ public interface IClientGate
     ValueTask<ClientAdmission> AdmitAsync(ClientRequest request, CancellationToken cancellation);
 }
 
-/// <summary>A client that wants to connect to a business port.</summary>
+/// <summary>A request to connect to a client port.</summary>
 public sealed record ClientRequest
 {
-    /// <summary>Where its connection comes from.</summary>
+    /// <summary>The client's address and port.</summary>
     public required IPEndPoint Remote { get; init; }
 
-    /// <summary>The business port.</summary>
+    /// <summary>The local port that the client connected to.</summary>
     public required int Port { get; init; }
 
-    /// <summary>Whether it speaks WebSocket; raw clients have no path, headers and cookies.</summary>
+    /// <summary>Whether the client uses WebSocket. Raw TCP clients have no path, headers or cookies.</summary>
     public bool IsWebSocket { get; init; }
 
-    /// <summary>Path of its URL, as <c>/rooms/7</c>.</summary>
+    /// <summary>The URL path, such as <c>/rooms/7</c>.</summary>
     public string Path { get; init; } = "/";
 
-    /// <summary>The query of its URL, decoded; of a name that comes twice the first value.</summary>
+    /// <summary>The decoded query parameters. If a name is repeated, the first value is used.</summary>
     public IReadOnlyDictionary<string, string> Query { get; init; } = ImmutableDictionary<string, string>.Empty;
 
-    /// <summary>HTTP headers, their names in any case; those that came several times are joined with commas.</summary>
+    /// <summary>The HTTP headers. Names are case-insensitive. Repeated headers are joined with commas.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = ImmutableDictionary<string, string>.Empty;
 
-    /// <summary>Cookies.</summary>
+    /// <summary>The request's cookies.</summary>
     public IReadOnlyDictionary<string, string> Cookies { get; init; } = ImmutableDictionary<string, string>.Empty;
 
-    /// <summary>Origin of the web page that connects, as <c>https://chat.example.com</c>; <see langword="null"/> for a program.</summary>
+    /// <summary>
+    /// The origin of the web page, such as <c>https://chat.example.com</c>; <see langword="null"/> for other clients.
+    /// </summary>
     public string? Origin { get; init; }
 
-    /// <summary>Subprotocols that it offers, in its order.</summary>
+    /// <summary>The subprotocols that the client offers, in its order.</summary>
     public IReadOnlyList<string> Subprotocols { get; init; } = [];
 
     /// <summary>
-    /// The token by which it proves who it is: of header <c>Authorization</c>, query parameter <c>access_token</c>, the cookie <c>tokens.cookie</c>, or line <c>Token</c> of
-    /// a raw handshake. <see langword="null"/>: none.
+    /// The client's token, or <see langword="null"/>. It comes from the <c>Authorization</c> header, the <c>access_token</c>
+    /// query parameter, the cookie named by <c>tokens.cookie</c>, or the <c>Token</c> line of a raw handshake.
     /// </summary>
     public string? Token { get; init; }
 
-    /// <summary>The client's certificate, which was checked already; <see langword="null"/>: it has shown none.</summary>
+    /// <summary>The validated client certificate, or <see langword="null"/> if the client presented none.</summary>
     public X509Certificate2? Certificate { get; init; }
 
-    /// <summary>What its token says, where <c>tokens.keys</c> is set; otherwise <see cref="ClientAdmission.Anonymous"/>.</summary>
+    /// <summary>
+    /// The identity from the validated token if <c>tokens.keys</c> is set; otherwise
+    /// <see cref="ClientAdmission.Anonymous"/>.
+    /// </summary>
     public ClientAdmission Proven { get; init; } = ClientAdmission.Anonymous;
 }
 
-/// <summary>What has been decided about a client that wants to connect.</summary>
+/// <summary>The decision to accept or reject a client, with the client's identity.</summary>
 public sealed record ClientAdmission
 {
     private ClientAdmission()
     {
     }
 
-    /// <summary>It may connect, and nothing is known of it.</summary>
+    /// <summary>Accepts a client without an identity.</summary>
     public static ClientAdmission Anonymous { get; } = new();
 
-    /// <summary>Who it is; <see langword="null"/>: not known.</summary>
+    /// <summary>The user name, or <see langword="null"/> for an anonymous client.</summary>
     public string? User { get; init; }
 
     /// <summary>Further facts about the client. For a token these are its claims, with arrays and objects as JSON.</summary>
@@ -95,28 +102,28 @@ public sealed record ClientAdmission
         init => LazyPrincipal = new Lazy<ClaimsPrincipal>(value ?? throw new ArgumentNullException(nameof(value)));
     }
 
-    /// <summary>The subprotocol that is spoken, one of those it offers; <see langword="null"/>: the first of them.</summary>
+    /// <summary>The subprotocol to use, from those the client offers. <see langword="null"/> selects the first.</summary>
     public string? Subprotocol { get; init; }
 
-    /// <summary>When its connection ends at the latest; <see langword="null"/>: it may stay.</summary>
+    /// <summary>The time at which the connection is closed, or <see langword="null"/> for no limit.</summary>
     public DateTimeOffset? Until { get; init; }
 
-    /// <summary>The HTTP status with which it is turned away; <see langword="null"/>: it may connect.</summary>
+    /// <summary>The HTTP status of the rejection, or <see langword="null"/> if the client is accepted.</summary>
     public int? RefusedWith { get; private init; }
 
-    /// <summary>Why it is turned away, in a sentence for the client.</summary>
+    /// <summary>The human-readable reason that a rejected client receives.</summary>
     public string Reason { get; private init; } = "";
 
     /// <summary>Builds the principal on first use, because it takes more memory than an idle connection.</summary>
     internal Lazy<ClaimsPrincipal>? LazyPrincipal { get; init; }
 
-    /// <summary>Lets a client in.</summary>
-    /// <param name="user">Who it is.</param>
+    /// <summary>Accepts a client.</summary>
+    /// <param name="user">The user name, or <see langword="null"/> for an anonymous client.</param>
     public static ClientAdmission Accept(string? user = null) => new() { User = user };
 
-    /// <summary>Turns a client away.</summary>
-    /// <param name="reason">Why, in a sentence for the client.</param>
-    /// <param name="status">HTTP status, 400-599: 401 when it should say who it is, 403 when it may not.</param>
+    /// <summary>Rejects a client.</summary>
+    /// <param name="reason">A human-readable reason for the client.</param>
+    /// <param name="status">The HTTP status, 400 to 599. Use 401 if credentials are needed and 403 if access is denied.</param>
     public static ClientAdmission Refuse(string reason, int status = 403)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);

@@ -5,74 +5,77 @@ using System.Text.Json.Serialization.Metadata;
 namespace ClusterActors.Actors.Worker;
 
 /// <summary>
-/// Who gets what is sent to a group (<see cref="IBusinessHost.SendToGroup(string, MessageKind, ReadOnlySpan{byte}, string)"/>). A group is whatever has members: nobody makes or
-/// ends one, and its members may be clients of any worker. Every member of this interface may be used on any thread, within a handler's call and outside.
+/// Manages the recipients of <see cref="IBusinessHost.SendToGroup(string, MessageKind, ReadOnlySpan{byte}, string)"/>.
+/// A group exists while it has members, and can span workers. You can call these methods on any thread, inside or
+/// outside a handler call.
 /// </summary>
 /// <remarks>
-/// What one thread does takes effect in its order: a client that is added gets all that the same thread sends afterwards. A name has 1 to 128 bytes of UTF-8 without
-/// control characters.
+/// Calls from one thread take effect in order, so an added client gets everything that the thread sends afterwards.
+/// A group name has 1 to 128 bytes of UTF-8 without control characters.
 /// </remarks>
 public interface IGroups
 {
-    /// <summary>Adds a client to a group, until it is removed or its connection ends. To add it twice does nothing more.</summary>
+    /// <summary>Adds a client to a group until it is removed or disconnects. Adding it again has no effect.</summary>
     /// <param name="client">A client of this worker.</param>
     /// <param name="group">Name of the group.</param>
-    /// <returns>False when the client is gone.</returns>
-    /// <exception cref="ArgumentException">The name is none.</exception>
+    /// <returns>False if the client has disconnected.</returns>
+    /// <exception cref="ArgumentException">The group name is invalid.</exception>
     /// <exception cref="InvalidOperationException">
-    /// The client is in <c>worker.groups.perClient</c> groups, or this worker has <c>worker.groups.memberships</c>.
+    /// The limit <c>worker.groups.perClient</c> or <c>worker.groups.memberships</c> is reached.
     /// </exception>
     bool Add(IClient client, string group);
 
     /// <summary>
-    /// Adds a client to a group, and sends it in front of everything else what is kept of it (<c>keepAs</c> of <see cref="IBusinessHost.SendToGroup(string, MessageKind, ReadOnlySpan{byte}, string)"/>): the
-    /// newest messages, or those that it has missed. When the task is done it is a member, and all workers that answer know of it.
+    /// Adds a client to a group and first sends it the group's history: the latest messages, or those it has missed. The
+    /// history holds the messages sent with <c>keepAs</c>. When the task completes, all responding workers know of the member.
     /// </summary>
     /// <remarks>
-    /// At whatever worker it comes back, it gets every message that is behind the one it names there. What was sent at other workers at most 2 s before that one may come twice,
-    /// since workers may have got it in another order. After a delay between workers, that applies to the whole delay.
+    /// The client can resume on any worker. Workers may order messages differently, so it may get duplicates of messages sent
+    /// on other workers up to 2 seconds before <paramref name="after"/>. After a delay between workers, this covers the
+    /// whole delay.
     /// </remarks>
     /// <param name="client">A client of this worker.</param>
     /// <param name="group">Name of the group.</param>
-    /// <param name="after">Id of the last message that the client has seen; <see langword="null"/>: it has seen none.</param>
-    /// <param name="most">How many messages it gets at most: the newest.</param>
+    /// <param name="after">The id of the last message that the client has seen, or <see langword="null"/> if it has seen
+    /// none.</param>
+    /// <param name="most">The maximum number of messages to replay. The latest are chosen.</param>
     /// <returns>
-    /// True if the client has got everything after <paramref name="after"/>. False if it has disconnected, if some of that is no longer kept or was lost between
-    /// workers, or if a worker that may have some did not answer. The client has then got what there is; have it reload its state.
+    /// True if the client got every message after <paramref name="after"/>. False if it has disconnected, if messages were
+    /// evicted or lost between workers, or if a worker that may have some did not reply. The client then gets the available
+    /// messages and should reload its state.
     /// </returns>
-    /// <exception cref="ArgumentException">The name is none.</exception>
-    /// <exception cref="InvalidOperationException">As for <see cref="Add"/>.</exception>
+    /// <exception cref="ArgumentException">The group name is invalid.</exception>
+    /// <exception cref="InvalidOperationException">A membership limit is reached. See <see cref="Add"/>.</exception>
     Task<bool> AddAsync(IClient client, string group, string? after = null, int most = int.MaxValue);
 
-    /// <summary>Removes a client from a group. If it is not in it, nothing happens.</summary>
+    /// <summary>Removes a client from a group. Has no effect if the client is not a member.</summary>
     /// <param name="client">A client of this worker.</param>
     /// <param name="group">Name of the group.</param>
-    /// <exception cref="ArgumentException">The name is none.</exception>
+    /// <exception cref="ArgumentException">The group name is invalid.</exception>
     void Remove(IClient client, string group);
 
-    /// <summary>Asks all workers of the fleet who is in a group.</summary>
+    /// <summary>Queries all workers for the members of a group.</summary>
     /// <param name="group">Name of the group.</param>
-    /// <param name="timeout">How long to wait for other workers at most; 5 s by default. Those that have not answered then are named.</param>
-    /// <returns>The members at about that moment; the task never fails.</returns>
-    /// <exception cref="ArgumentException">The name is none.</exception>
+    /// <param name="timeout">How long to wait, 5 seconds by default. Late workers appear in
+    /// <see cref="GroupMembers.Unanswered"/>.</param>
+    /// <returns>An approximate snapshot of the members. The task never faults.</returns>
+    /// <exception cref="ArgumentException">The group name is invalid.</exception>
     Task<GroupMembers> WhoIsInAsync(string group, TimeSpan? timeout = null);
 }
 
-/// <summary>Who is in a group: <see cref="IGroups.WhoIsInAsync"/>.</summary>
+/// <summary>The members of a group, as returned by <see cref="IGroups.WhoIsInAsync"/>.</summary>
 public sealed record GroupMembers
 {
-    /// <summary>Nobody.</summary>
+    /// <summary>An empty group.</summary>
     public static GroupMembers None { get; } = new();
 
-    /// <summary>How many clients are in it. A person may be there with several.</summary>
+    /// <summary>The number of connections in the group. One user can have several.</summary>
     public int Count => Workers.Values.Sum();
 
-    /// <summary>
-    /// Those of whom it is known who they are (<see cref="ClientAdmission.User"/>), each once, in ordinal order; of each worker 1,000 at most.
-    /// </summary>
+    /// <summary>The distinct <see cref="ClientAdmission.User"/> names in ordinal order, at most 1,000 per worker.</summary>
     public IReadOnlyList<string> Users { get; init; } = [];
 
-    /// <summary>How many clients are in it at each worker, by node id. Workers without any are left out.</summary>
+    /// <summary>The number of members on each worker, by node id. Workers without members are omitted.</summary>
     public IReadOnlyDictionary<string, int> Workers { get; init; } = ImmutableDictionary<string, int>.Empty;
 
     /// <summary>
@@ -82,15 +85,15 @@ public sealed record GroupMembers
     public IReadOnlyList<string> Unanswered { get; init; } = [];
 }
 
-/// <summary>Sends values as JSON to groups and people.</summary>
+/// <summary>Extension methods that send JSON to groups and users.</summary>
 public static class GroupJson
 {
-    /// <summary>Sends every member of a group a value as JSON.</summary>
+    /// <summary>Sends a value as JSON to every member of a group.</summary>
     /// <param name="host">The worker.</param>
     /// <param name="group">Name of the group.</param>
     /// <param name="value">The value.</param>
-    /// <param name="type">How to write it, from a source-generated <c>JsonSerializerContext</c>.</param>
-    /// <param name="keepAs">Its id, if it is to be kept.</param>
+    /// <param name="type">The type metadata from a source-generated <c>JsonSerializerContext</c>.</param>
+    /// <param name="keepAs">The id for the group's history, or <see langword="null"/> not to store the message.</param>
     /// <returns>As for <see cref="IBusinessHost.SendToGroup(string, MessageKind, ReadOnlySpan{byte}, string)"/>.</returns>
     public static bool SendJsonToGroup<T>(this IBusinessHost host, string group, T value, JsonTypeInfo<T> type, string? keepAs = null)
     {
@@ -98,12 +101,12 @@ public static class GroupJson
         return host.SendToGroup(group, MessageKind.Text, JsonSerializer.SerializeToUtf8Bytes(value, type), keepAs);
     }
 
-    /// <summary>Sends every member of a group a value as JSON.</summary>
+    /// <summary>Sends a value as JSON to every member of a group.</summary>
     /// <param name="host">The worker.</param>
     /// <param name="group">Name of the group.</param>
     /// <param name="value">The value.</param>
-    /// <param name="options">How to write it; by default as the web does: <c>camelCase</c>.</param>
-    /// <param name="keepAs">Its id, if it is to be kept.</param>
+    /// <param name="options">The serializer options. The default is <see cref="JsonSerializerOptions.Web"/> (camelCase).</param>
+    /// <param name="keepAs">The id for the group's history, or <see langword="null"/> not to store the message.</param>
     /// <returns>As for <see cref="IBusinessHost.SendToGroup(string, MessageKind, ReadOnlySpan{byte}, string)"/>.</returns>
     public static bool SendJsonToGroup<T>(this IBusinessHost host, string group, T value, JsonSerializerOptions? options = null, string? keepAs = null)
     {
@@ -111,11 +114,11 @@ public static class GroupJson
         return host.SendToGroup(group, MessageKind.Text, JsonSerializer.SerializeToUtf8Bytes(value, options ?? JsonSerializerOptions.Web), keepAs);
     }
 
-    /// <summary>Sends a person a value as JSON.</summary>
+    /// <summary>Sends a value as JSON to every connection of a user.</summary>
     /// <param name="host">The worker.</param>
-    /// <param name="user">Who: <see cref="ClientAdmission.User"/>.</param>
+    /// <param name="user">The <see cref="ClientAdmission.User"/>.</param>
     /// <param name="value">The value.</param>
-    /// <param name="type">How to write it, from a source-generated <c>JsonSerializerContext</c>.</param>
+    /// <param name="type">The type metadata from a source-generated <c>JsonSerializerContext</c>.</param>
     /// <returns>As for <see cref="IBusinessHost.SendToUser(string, MessageKind, ReadOnlySpan{byte})"/>.</returns>
     public static bool SendJsonToUser<T>(this IBusinessHost host, string user, T value, JsonTypeInfo<T> type)
     {
@@ -123,11 +126,11 @@ public static class GroupJson
         return host.SendToUser(user, MessageKind.Text, JsonSerializer.SerializeToUtf8Bytes(value, type));
     }
 
-    /// <summary>Sends a person a value as JSON.</summary>
+    /// <summary>Sends a value as JSON to every connection of a user.</summary>
     /// <param name="host">The worker.</param>
-    /// <param name="user">Who: <see cref="ClientAdmission.User"/>.</param>
+    /// <param name="user">The <see cref="ClientAdmission.User"/>.</param>
     /// <param name="value">The value.</param>
-    /// <param name="options">How to write it; by default as the web does: <c>camelCase</c>.</param>
+    /// <param name="options">The serializer options. The default is <see cref="JsonSerializerOptions.Web"/> (camelCase).</param>
     /// <returns>As for <see cref="IBusinessHost.SendToUser(string, MessageKind, ReadOnlySpan{byte})"/>.</returns>
     public static bool SendJsonToUser<T>(this IBusinessHost host, string user, T value, JsonSerializerOptions? options = null)
     {

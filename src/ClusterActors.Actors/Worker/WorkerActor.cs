@@ -13,10 +13,7 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Worker;
 
-/// <summary>
-/// Serves clients: owns the business ports and the worker threads, opens and closes, adds and removes them while it serves, and
-/// says how they are.
-/// </summary>
+/// <summary>Owns a worker's client ports and worker threads, changes them at run time, and reports their status.</summary>
 internal sealed class WorkerActor : UntypedActor, IWithTimers
 {
     private sealed record PortGone(IActorRef Acceptor) : INoSerializationVerificationNeeded;
@@ -25,12 +22,12 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
 
     private sealed record FinishedLongEnough(long Run) : INoSerializationVerificationNeeded;
 
-    /// <summary>A command about a port whose actor has not answered yet.</summary>
+    /// <summary>A port command that waits for the port actor's reply.</summary>
     private sealed record PortOrder(WorkerCommands.Execute Execute, IActorRef Asker, string Before);
 
     private const int MostLeases = 10_000;
 
-    // How long the answer to a removal waits for the end of the threads; new work goes elsewhere long before.
+    // How long the reply to a removal waits for the threads to exit. They get no new work in the meantime.
     private static readonly TimeSpan FinishPatience = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
@@ -91,8 +88,9 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
                 SayReadiness();
                 break;
             case WorkerQueries.Describe when (_waitsForStore && _waitForStart.Add(Sender)) || _starting.Count > 0:
-                // Whoever heard of a worker without its ports would take it for one that serves nobody. One whose data takes long to come is heard of all the
-                // same: who asks again is told, and once more when it is there.
+                // A status without ports would look like a worker that serves no clients, so the reply waits. If the store
+                // is slow
+                // to open, a repeated query gets a reply immediately, and another one when the ports are open.
                 _waitForStart.Add(Sender);
                 break;
             case WorkerQueries.Describe:
@@ -160,7 +158,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private void Execute(WorkerCommands.Execute execute)
     {
         var outcome = _leaving
-            ? new CommandOutcome.Refused(FailureCode.Internal, "this server is leaving and changes no more")
+            ? new CommandOutcome.Refused(FailureCode.Internal, "this server is leaving and accepts no more changes")
             : execute.Command switch
             {
                 ServerCommand.AddThreads(var count) => AddThreads(count),
@@ -169,7 +167,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
                 ServerCommand.ClosePort(var port, var drain) => ClosePort(execute, port, drain),
                 ServerCommand.Drain(var on) => Drain(on),
                 ServerCommand.SetLogLevel(var part, var level) => SetLogLevel(part, level),
-                _ => new CommandOutcome.Refused(FailureCode.UnknownAction, $"the worker knows no {execute.Command.GetType().Name}"),
+                _ => new CommandOutcome.Refused(FailureCode.UnknownAction, $"the worker does not support {execute.Command.GetType().Name}"),
             };
         if (outcome is not null)
             Sender.Tell(new WorkerEvents.Executed(execute.Run, outcome));
@@ -185,7 +183,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         return DoneThreads(before);
     }
 
-    /// <returns><see langword="null"/>: answered once the threads have ended, or when that takes long.</returns>
+    /// <returns><see langword="null"/> if the reply follows when the threads have exited or the wait times out.</returns>
     private CommandOutcome.Refused? RemoveThreads(WorkerCommands.Execute execute, int count)
     {
         var before = _threads.Count;
@@ -200,7 +198,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private CommandOutcome.Done DoneThreads(int before) =>
         new(Words(before), Words(_threads.Count)) { Change = new WorkerChanges(Threads: _threads.Count) };
 
-    /// <returns><see langword="null"/>: answered once the port is open or cannot be.</returns>
+    /// <returns><see langword="null"/> if the reply follows when the port has opened or failed.</returns>
     private CommandOutcome.Refused? OpenPort(WorkerCommands.Execute execute, int port)
     {
         if (_ports.WhyNotOpen(port, _startup.ClusterPort, _plan.Limits.MaxPorts) is { } refused)
@@ -210,7 +208,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         return null;
     }
 
-    /// <returns><see langword="null"/>: answered once the port is closed.</returns>
+    /// <returns><see langword="null"/> if the reply follows when the port has closed.</returns>
     private CommandOutcome.Refused? ClosePort(WorkerCommands.Execute execute, int port, int? drainSeconds)
     {
         if (_ports.WhyNotClose(port, drainSeconds, _draining) is { } refused)
@@ -238,11 +236,11 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         var levels = LogLevels.Of(Context.System);
         return levels.TrySet(part, level, out var before)
             ? new CommandOutcome.Done(before.ToWord(), levels.All[part].ToWord())
-            : new CommandOutcome.Refused(FailureCode.OutOfRange, $"this server has no part {Wording.Name(part)} that logs; there are {string.Join(", ", levels.All.Keys)}");
+            : new CommandOutcome.Refused(FailureCode.OutOfRange, $"this server has no log part {Wording.Name(part)}; use one of {string.Join(", ", levels.All.Keys)}");
     }
 
     private void SayReadiness() => _readiness.WhyNot =
-        _diskStall ?? (_draining ? "this server is draining" : _takesNoWrites ? "this server takes no writes at this time" : null);
+        _diskStall ?? (_draining ? "this server is draining" : _takesNoWrites ? "this server is not accepting writes" : null);
 
     private void StartThread()
     {
@@ -259,9 +257,9 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         if (!_waitsForStore)
             return;
 
-        // Clients find data here that this worker has adopted, and of its own they are told where it is.
+        // Also open the ports if the local store has moved: clients can reach stores taken over in a failover, or get redirected.
         _waitsForStore = !standing.Serves && !standing.IsSettled;
-        _startup.WaitsFor = _waitsForStore ? standing.Refusal ?? "the copies of the data do not answer yet" : null;
+        _startup.WaitsFor = _waitsForStore ? standing.Refusal ?? "the replicas have not replied yet" : null;
         if (_waitsForStore)
             return;
         if (!_leaving)
@@ -320,7 +318,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
             return;
         }
 
-        _log.Error("A business port could not be opened: {Reason}", failed.Reason);
+        _log.Error("A client port could not be opened: {Reason}", failed.Reason);
         _startup.Failed(failed.Reason);
         Started(acceptor);
     }
@@ -365,24 +363,24 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
 
     private void Remember(string lease)
     {
-        // One that is forgotten here expires at the manager by itself.
+        // A lease dropped here expires at the manager.
         if (_leases.Count == MostLeases)
             _leases.Dequeue();
         _leases.Enqueue(lease);
     }
 }
 
-/// <summary>What a worker is made of.</summary>
-/// <param name="Threads">Worker threads to start with.</param>
-/// <param name="Ports">Business ports to start with; 0 is any free one.</param>
-/// <param name="PortProps">
-/// Props of the actor of a business port, for the worker that is to own it; it tells <see cref="PortEvents"/> and takes <see cref="PortCommands"/>.
-/// </param>
-/// <param name="Limits">How far commands may go.</param>
-/// <param name="MaxClientCount">Clients it takes at most.</param>
-/// <param name="ClientCount">Tells how many are connected.</param>
-/// <param name="ThreadsWithdrawn">Tells every client that worker threads retire.</param>
-/// <param name="Backup">Keeps the business data: no port opens before its store is open, and while it takes no writes nobody new is to come here. Null where nothing is kept.</param>
+/// <summary>The options and dependencies of a worker.</summary>
+/// <param name="Threads">The initial number of worker threads.</param>
+/// <param name="Ports">The initial client ports; 0 is any free port.</param>
+/// <param name="PortProps">Creates a port actor, which sends <see cref="PortEvents"/> and receives
+/// <see cref="PortCommands"/>.</param>
+/// <param name="Limits">The upper limits for commands.</param>
+/// <param name="MaxClientCount">The maximum number of clients.</param>
+/// <param name="ClientCount">Returns the number of connected clients.</param>
+/// <param name="ThreadsWithdrawn">Notifies all clients that worker threads are retiring.</param>
+/// <param name="Backup">The store's actor, if any. Ports open after the store, and allocation stops while it rejects
+/// writes.</param>
 internal sealed record WorkerPlan(
     int Threads,
     ImmutableArray<int> Ports,
@@ -393,12 +391,15 @@ internal sealed record WorkerPlan(
     Action ThreadsWithdrawn,
     IActorRef? Backup = null)
 {
-    /// <summary>Tells how many clients have ever connected.</summary>
+    /// <summary>Returns the number of connections since the start.</summary>
     public Func<long> ClientTotal { get; init; } = () => 0;
 
-    /// <summary>Tells how many messages clients have sent.</summary>
+    /// <summary>Returns the number of messages received from clients.</summary>
     public Func<long> MessageTotal { get; init; } = () => 0;
 
-    /// <summary>Hears, whenever the worker says how it is, that as many clients are connected as it takes: no manager sends it one that could find out.</summary>
+    /// <summary>
+    /// Called on each status report while the worker is full, because no new client then arrives to trigger a check for dead
+    /// ones.
+    /// </summary>
     public Action IsFull { get; init; } = () => { };
 }

@@ -6,92 +6,89 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Worker;
 
-/// <summary>What the worker can be told to do.</summary>
+/// <summary>Commands for the worker actor.</summary>
 public static class WorkerCommands
 {
-    /// <summary>Close every business port; the connections go on. Answered with <see cref="WorkerEvents.PortsClosed"/>.</summary>
+    /// <summary>Closes all client ports but not their connections. The reply is <see cref="WorkerEvents.PortsClosed"/>.</summary>
     public sealed record ClosePorts : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The shared instance.</summary>
         public static ClosePorts Instance { get; } = new();
     }
 
     /// <summary>
-    /// End the worker threads once they have done what they have. Answered with <see cref="WorkerEvents.ThreadsEnded"/>, also
-    /// when a handler does not return in time: its thread is left behind.
+    /// Stops the worker threads after their queued work. The reply is <see cref="WorkerEvents.ThreadsEnded"/>. A thread whose
+    /// handler does not return in time is abandoned.
     /// </summary>
     /// <param name="Patience">How long to wait.</param>
     public sealed record EndThreads(TimeSpan Patience) : INoSerializationVerificationNeeded;
 
-    /// <summary>Execute a command of a manager. Answered with <see cref="WorkerEvents.Executed"/>.</summary>
-    /// <param name="Run">Number of this execution; the answer carries it.</param>
-    /// <param name="Command">What to do.</param>
+    /// <summary>
+    /// Executes a manager's command. The reply is <see cref="WorkerEvents.Executed"/> with the same run number.
+    /// </summary>
     internal sealed record Execute(long Run, ServerCommand Command) : INoSerializationVerificationNeeded;
 
-    /// <summary>Tell the sender what becomes of commands: <see cref="WorkerEvents.Happened"/>, and <see cref="WorkerEvents.Changed"/> when one has changed the worker.</summary>
+    /// <summary>Subscribes the sender to <see cref="WorkerEvents.Happened"/> and <see cref="WorkerEvents.Changed"/>.</summary>
     public sealed record Subscribe : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The shared instance.</summary>
         public static Subscribe Instance { get; } = new();
     }
 }
 
-/// <summary>What the worker hears of, and what it tells.</summary>
+/// <summary>Events that the worker actor receives and sends.</summary>
 public static class WorkerEvents
 {
     /// <summary>A client presented the lease of its allocation when it connected.</summary>
     /// <param name="Lease">The token.</param>
     public sealed record LeaseClaimed(string Lease) : INoSerializationVerificationNeeded;
 
-    /// <summary>No business port is open any more.</summary>
+    /// <summary>All client ports are closed.</summary>
     public sealed record PortsClosed : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The shared instance.</summary>
         public static PortsClosed Instance { get; } = new();
     }
 
-    /// <summary>No worker thread takes messages any more.</summary>
+    /// <summary>All worker threads have stopped or been abandoned.</summary>
     public sealed record ThreadsEnded : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The shared instance.</summary>
         public static ThreadsEnded Instance { get; } = new();
     }
 
     /// <summary>A command has been executed or refused.</summary>
-    /// <param name="Run">Number of the execution.</param>
-    /// <param name="Outcome">What became of it.</param>
     internal sealed record Executed(long Run, CommandOutcome Outcome) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>Something happened that every manager is to hear of with the next report.</summary>
-    /// <param name="Event">What, without its time.</param>
+    /// <summary>An event, without its time, for the next report to the managers.</summary>
     internal sealed record Happened(FleetEvent Event) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>The worker is another one than before: more or fewer threads, reader-writers or ports, or draining.</summary>
+    /// <summary>The worker's threads, event loops, ports or drain state have changed.</summary>
     public sealed record Changed : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The shared instance.</summary>
         public static Changed Instance { get; } = new();
     }
 }
 
-/// <summary>What can be asked of the worker.</summary>
+/// <summary>Queries for the worker actor.</summary>
 public static class WorkerQueries
 {
-    /// <summary>How the worker is; answered with <see cref="Status"/>. The leases in the answer are told once only. At the start the answer waits for the ports.</summary>
+    /// <summary>Requests a <see cref="Status"/>. Each lease is reported once. At startup the reply waits for the ports.</summary>
     public sealed record Describe : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The shared instance.</summary>
         public static Describe Instance { get; } = new();
     }
 
-    /// <summary>How the worker is.</summary>
+    /// <summary>The worker's status.</summary>
     /// <param name="ClientCount">Clients connected.</param>
-    /// <param name="MaxClientCount">Clients it takes at most.</param>
-    /// <param name="WorkerCount">Worker threads that take clients.</param>
+    /// <param name="MaxClientCount">The maximum number of clients.</param>
+    /// <param name="WorkerCount">Worker threads that accept clients.</param>
     /// <param name="QueueLength">Batches of messages that wait for a worker thread or are being handled.</param>
-    /// <param name="Ports">Open business ports, in the order they were opened.</param>
-    /// <param name="Leases">Leases that clients presented since the last answer.</param>
-    /// <param name="Draining">Whether it is being drained, or takes no writes.</param>
+    /// <param name="Ports">Open client ports, in the order they were opened.</param>
+    /// <param name="Leases">Leases that clients presented since the last status.</param>
+    /// <param name="Draining">Whether the worker is draining or rejects writes.</param>
     public sealed record Status(
         int ClientCount,
         int MaxClientCount,
@@ -109,8 +106,5 @@ public static class WorkerQueries
     }
 }
 
-/// <summary>How far commands may go.</summary>
-/// <param name="MaxThreads">Worker threads at most: <c>worker.maxThreads</c>.</param>
-/// <param name="MaxReaderWriters">Reader-writers at most: <c>worker.maxReaderWriters</c>.</param>
-/// <param name="MaxPorts">Business ports at most: <c>worker.maxPorts</c>.</param>
+/// <summary>The limits <c>worker.maxThreads</c>, <c>worker.maxReaderWriters</c> and <c>worker.maxPorts</c>.</summary>
 internal sealed record WorkerLimits(int MaxThreads, int MaxReaderWriters, int MaxPorts);

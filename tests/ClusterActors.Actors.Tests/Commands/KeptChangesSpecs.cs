@@ -88,9 +88,9 @@ public sealed class KeptChangesSpecs : IDisposable
     }
 
     [Theory]
-    [InlineData("", "it is no JSON")]
-    [InlineData("{ \"threads\": 4,", "it is no JSON")]
-    [InlineData("{ \"threads\": 1000 }", "allowed is a whole number from 1 to 256 (worker.maxThreads)")]
+    [InlineData("", "it is not valid JSON")]
+    [InlineData("{ \"threads\": 4,", "it is not valid JSON")]
+    [InlineData("{ \"threads\": 1000 }", "expected a whole number from 1 to 256 (worker.maxThreads)")]
     [InlineData("{ \"ports\": [70000] }", "ports has 70000")]
     [InlineData("{ \"shoes\": 2 }", "shoes is unknown")]
     public async Task A_file_that_is_broken_stops_the_start_with_what_to_do(string json, string problem)
@@ -111,6 +111,6 @@ public sealed class KeptChangesSpecs : IDisposable
 
         var failure = await Assert.ThrowsAsync<StartupException>(() => TestNode.StartAsync(Keeping("clustersSwitch = 0")));
 
-        Assert.Contains("a lone server (clustersSwitch 0) without a port can never be reached", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("a standalone server (clustersSwitch 0) without a port can never be reached", failure.Message, StringComparison.Ordinal);
     }
 }

@@ -223,7 +223,7 @@ public sealed class PortCommandSpecs
         var port = worker.Node.BusinessPort;
         using var client = await FramePeer.OpenAsync(port);
         Assert.Equal(
-            ("out-of-range", $"port {port} is the last business port; drain the server (action 10), then it can be closed"),
+            ("out-of-range", $"port {port} is the last client port; drain the server (action 10), then it can be closed"),
             await worker.RefusedAsync($"action=8&port={port}"));
 
         await worker.DoAsync("action=10&on=1");
@@ -241,7 +241,7 @@ public sealed class PortCommandSpecs
         await using var worker = await CommandedWorker.StartAsync("worker.handler = echo");
 
         Assert.Equal(
-            ("out-of-range", $"port 1 is no open business port of this server; open: {worker.Node.BusinessPort.ToString(CultureInfo.InvariantCulture)}"),
+            ("out-of-range", $"port 1 is not an open client port of this server; open: {worker.Node.BusinessPort.ToString(CultureInfo.InvariantCulture)}"),
             await worker.RefusedAsync("action=8&port=1"));
         Assert.Equal("out-of-range", (await worker.RefusedAsync($"action=8&port={worker.Node.ClusterPort}")).Code);
     }

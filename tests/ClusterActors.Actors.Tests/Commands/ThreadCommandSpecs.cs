@@ -29,7 +29,7 @@ public sealed class ThreadCommandSpecs
         await using var worker = await CommandedWorker.StartAsync("worker { threads = 2, maxThreads = 4 }");
 
         Assert.Equal(
-            ("out-of-range", "this server has 2 worker threads; the last one cannot be removed: up to 1 can go, not 2"),
+            ("out-of-range", "this server has 2 worker threads; the last one cannot be removed: up to 1 can be removed, not 2"),
             await worker.RefusedAsync("action=3&count=2"));
         Assert.Equal(
             ("out-of-range", "this server has 2 worker threads; 3 more are too many, worker.maxThreads allows 4 in all: up to 2 can be added"),

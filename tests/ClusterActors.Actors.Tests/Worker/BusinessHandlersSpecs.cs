@@ -47,10 +47,10 @@ public class BusinessHandlersSpecs
         Assert.IsType<Mine>(Create($"{typeof(Mine).FullName}, {typeof(Mine).Assembly.Location}"));
 
     [Theory]
-    [InlineData("Shop.Orders, Shop", "looked for Shop.Orders in ", "Shop.dll, which is not there")]
-    [InlineData("Shop.Orders, lib/Shop.dll", "looked for Shop.Orders in /", "lib/Shop.dll, which is not there")]
-    [InlineData("Shop.Orders, ClusterActors.Actors", "looked for Shop.Orders in ", "ClusterActors.Actors.dll, which has none")]
-    [InlineData("Shop.Orders", "looked for Shop.Orders in this program alone", "since no assembly is named")]
+    [InlineData("Shop.Orders, Shop", "looked for Shop.Orders in ", "Shop.dll, which does not exist")]
+    [InlineData("Shop.Orders, lib/Shop.dll", "looked for Shop.Orders in /", "lib/Shop.dll, which does not exist")]
+    [InlineData("Shop.Orders, ClusterActors.Actors", "looked for Shop.Orders in ", "ClusterActors.Actors.dll, which has no such type")]
+    [InlineData("Shop.Orders", "looked for Shop.Orders only in this program", "because no assembly follows")]
     public void What_was_looked_for_and_where_is_told(string name, string what, string where)
     {
         var failure = Assert.Throws<ArgumentException>(() => Create(name));
@@ -77,7 +77,7 @@ public class BusinessHandlersSpecs
 
         Assert.Contains($"worker.handler = \"{name}\": ", failure.Message, StringComparison.Ordinal);
         Assert.Contains(why, failure.Message, StringComparison.Ordinal);
-        Assert.Contains("allowed are data, chat, echo, broadcast, and ", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("use data, chat, echo, broadcast, or ", failure.Message, StringComparison.Ordinal);
     }
 
     [Theory]

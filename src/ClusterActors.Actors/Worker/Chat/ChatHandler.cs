@@ -6,11 +6,10 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Worker.Chat;
 
-/// <summary>Rooms in which clients of all workers talk (PROTOCOL.md section 8.5): handler <c>chat</c>. A room is a group, whose newest messages are kept.</summary>
-/// <param name="time">Says when something was said.</param>
+/// <summary>The <c>chat</c> handler (PROTOCOL.md section 8.5). Each room is a group with message history.</summary>
 internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
 {
-    /// <summary>Where a client is, and what it is called there.</summary>
+    /// <summary>A client's room and display name.</summary>
     private sealed record Seat(string Room, string Name);
 
     private const int MaxNameLength = 40;
@@ -45,13 +44,13 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
                 break;
             case "say" when said.TryGetValue("text", out var text):
                 var (id, line) = Said(seat!.Room, seat.Name, said, text);
-                wrong = _host.SendToGroup(seat.Room, line, keepAs: id) ? null : "too much is being said at this moment; try again";
+                wrong = _host.SendToGroup(seat.Room, line, keepAs: id) ? null : "too many messages are in flight; try again";
                 break;
             case "leave":
                 Leave(client, seat);
                 break;
             default:
-                wrong = "that is none of op=enter&room=R&name=N, op=say&text=T, op=leave";
+                wrong = "unknown request; expected op=enter&room=R&name=N, op=say&text=T or op=leave";
                 break;
         }
 
@@ -59,7 +58,7 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
             client.Send(Event(("event", "refused"), ("id", said.GetValueOrDefault("id")), ("msg", Wording.WithoutControls(wrong))));
     }
 
-    /// <summary>An operator speaks to the people here, and so do workers of version 0.5, each to all others.</summary>
+    /// <summary>Delivers a message from an operator or a worker of version 0.5 to the local members.</summary>
     public ExchangeReply OnExchange(string from, ExchangeMessage message)
     {
         ArgumentNullException.ThrowIfNull(message);
@@ -68,7 +67,7 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
             return ExchangeReply.Refuse(wrong);
         var (what, text) = (said.GetValueOrDefault("event"), said.GetValueOrDefault("text"));
         if (!said.TryGetValue("room", out var room) || !said.TryGetValue("name", out var name) || !(what is "came" or "left" || (what is "said" && text is not null)))
-            return ExchangeReply.Refuse("a worker that chats takes event=said&room=R&name=N&text=T");
+            return ExchangeReply.Refuse("the chat handler expects event=said&room=R&name=N&text=T");
         var (id, line) = what == "said" ? Said(room, name, said, text!, said.GetValueOrDefault("at")) : ("", message.Text);
         ((ILocalGroups)_host).SendToGroupHere(room, line, id, from);
         return "";

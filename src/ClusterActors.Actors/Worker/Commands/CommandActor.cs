@@ -10,14 +10,14 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Worker.Commands;
 
 /// <summary>
-/// Executes the commands of managers, one at a time: has the worker, the reader-writers and the keeper of business data do each, keeps what is to be
-/// kept over a restart, answers, and tells the reporter. What becomes of a command is decided by the <see cref="WorkerCommandQueue"/>.
+/// Executes managers' commands one at a time, as the <see cref="WorkerCommandQueue"/> decides. It forwards each to the
+/// responsible actor, persists the change, replies, and notifies the reporter.
 /// </summary>
 internal sealed class CommandActor : UntypedActor, IWithTimers
 {
     private sealed record LimitOver(long Run) : INoSerializationVerificationNeeded;
 
-    private const string NoData = "this server keeps no data of clients, which a worker with handler data does (worker.handler)";
+    private const string NoData = "this server has no store; set worker.handler to data or to a handler that uses data";
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
@@ -63,16 +63,16 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
 
     private TimeSpan Now => _time.GetElapsedTime(_start);
 
-    /// <param name="settings">Bounds.</param>
-    /// <param name="worker">Takes <see cref="WorkerCommands.Execute"/> for threads, ports and draining.</param>
-    /// <param name="readerWriters">Takes it for reader-writers.</param>
-    /// <param name="backup">Takes it for business data and its copies; <see langword="null"/>: this server keeps none.</param>
-    /// <param name="exchange">Takes it for what is to go to another worker.</param>
-    /// <param name="clients">Takes it for single clients.</param>
-    /// <param name="file">Where changes are kept; <see langword="null"/>: they are not.</param>
-    /// <param name="changes">What the file held at the start.</param>
-    /// <param name="time">Clock.</param>
-    /// <param name="gate">Says whether a command that waited may still be executed.</param>
+    /// <param name="settings">The queue's limits.</param>
+    /// <param name="worker">Executes thread, port and drain commands.</param>
+    /// <param name="readerWriters">Executes event loop commands.</param>
+    /// <param name="backup">Executes store and replication commands; <see langword="null"/> without a store.</param>
+    /// <param name="exchange">Executes commands that send to another worker.</param>
+    /// <param name="clients">Executes commands for individual clients.</param>
+    /// <param name="file">Persists changes; <see langword="null"/> if they are not persisted.</param>
+    /// <param name="changes">The file's content at startup.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="gate">Decides whether a queued command may still run.</param>
     public static Props Props(
         CommandSettings settings,
         IActorRef worker,
@@ -144,7 +144,7 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
 
     private void Start(CommandEffect.Begin begin)
     {
-        // A newer holder of authority may have taken this worker while the command waited for its turn.
+        // A newer leader may have fenced this worker while the command was queued.
         if (!_gate.MayRun(begin.Request))
         {
             var stale = LeadershipReplies.Stale(_gate.Newest!.State, FenceVerdict.Stale, begin.Request.Epoch ?? 0);
@@ -170,7 +170,7 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
         Timers.StartSingleTimer(begin.Run, new LimitOver(begin.Run), _queue.Settings.Limit);
     }
 
-    /// <summary>Writes what is to be kept. A change that cannot be written is made all the same, and the reply says that it will not last.</summary>
+    /// <summary>Persists a change. If that fails, the change still applies and the reply has <c>kept=0</c>.</summary>
     private CommandOutcome Keep(CommandOutcome outcome)
     {
         if (_file is null || outcome is not CommandOutcome.Done { Change: { } change } done)
@@ -183,56 +183,48 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _log.Warning("A change is made but not kept: {File} cannot be written: {Reason}", _file.FilePath, failure.Message);
+            _log.Warning("A change was applied but not saved: {File} cannot be written: {Reason}", _file.FilePath, failure.Message);
             return done with { Values = [.. done.Values, new Parameter("kept", "0")] };
         }
     }
 }
 
-/// <summary>A request for a command, by one link.</summary>
-/// <param name="Link">Who is to be answered.</param>
-/// <param name="Request">The command.</param>
-/// <param name="Manager">Address of the manager it came from.</param>
+/// <summary>A command request, with the link that gets the reply and the address of the sending manager.</summary>
 internal sealed record CommandCall(IActorRef Link, CommandRequest Request, string Manager);
 
-/// <summary>Bounds of the executor of commands.</summary>
+/// <summary>The limits of the command queue.</summary>
 /// <param name="Node">Node id of this server.</param>
 internal sealed record CommandSettings(string Node)
 {
-    /// <summary>Time after which a command is answered, done or not; also the longest it waits for those before it.</summary>
+    /// <summary>The execution timeout, and also the maximum wait in the queue.</summary>
     public TimeSpan Limit { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Requests that may wait at once.</summary>
+    /// <summary>The maximum number of queued requests.</summary>
     public int MaxWaiting { get; init; } = 64;
 
-    /// <summary>Commands that are remembered at most, so that the same one is not executed twice.</summary>
+    /// <summary>The maximum number of commands that are remembered to detect duplicates.</summary>
     public int MaxRemembered { get; init; } = 1000;
 
     /// <summary>How long a command is remembered.</summary>
     public TimeSpan RememberFor { get; init; } = TimeSpan.FromMinutes(10);
 }
 
-/// <summary>How many of something a worker may have: at least one, at most what a setting says.</summary>
-/// <param name="Word">What one of them is called.</param>
-/// <param name="Setting">The setting with the upper bound.</param>
-/// <param name="Max">The upper bound.</param>
+/// <summary>Keeps the number of threads or event loops between 1 and the value of a setting.</summary>
 internal sealed record ResizeRule(string Word, string Setting, int Max)
 {
-    /// <summary>The rule for worker threads.</summary>
     public static ResizeRule Threads(WorkerLimits limits) => new("worker thread", "worker.maxThreads", limits.MaxThreads);
 
-    /// <summary>The rule for reader-writers.</summary>
     public static ResizeRule ReaderWriters(WorkerLimits limits) => new("reader-writer", "worker.maxReaderWriters", limits.MaxReaderWriters);
 
     /// <summary>Why the change cannot be made; <see langword="null"/> when it can.</summary>
-    /// <param name="present">How many there are.</param>
-    /// <param name="change">How many more, below 0 how many fewer.</param>
+    /// <param name="present">The current number.</param>
+    /// <param name="change">The number to add; negative to remove.</param>
     public CommandOutcome.Refused? WhyNot(int present, long change)
     {
         if (present + change > Max)
             return Refuse($"{change} more are too many, {Setting} allows {Max} in all: up to {Math.Max(0, Max - present)} can be added");
         return present + change < 1
-            ? Refuse($"the last one cannot be removed: {(present > 1 ? $"up to {present - 1} can go, not {-change}" : "none can go")}")
+            ? Refuse($"the last one cannot be removed: {(present > 1 ? $"up to {present - 1} can be removed, not {-change}" : "at least one is required")}")
             : null;
 
         CommandOutcome.Refused Refuse(string why) => new(FailureCode.OutOfRange, $"this server has {present} {Word}{(present == 1 ? "" : "s")}; {why}");

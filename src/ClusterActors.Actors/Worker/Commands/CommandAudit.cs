@@ -7,16 +7,16 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Worker.Commands;
 
 /// <summary>
-/// One line in the log for every command that is done: who sent it through which manager, the old and the new value. Refused ones have one too, and are
-/// counted where they repeat.
+/// Logs an audit line for each command, with its sender, the manager, and the old and new value. Lines for refused
+/// commands are throttled.
 /// </summary>
 internal static class CommandAudit
 {
-    /// <summary>A command is answered.</summary>
+    /// <summary>Logs the reply to a command.</summary>
     public static void Answered(ILoggingAdapter log, LogThrottle throttle, string node, CommandEffect.Answer answer) =>
         Write(log, throttle, node, answer.Call, answer.Reply, answer.Repeated ? ", repeated: executed once, answered again" : "");
 
-    /// <summary>A command that was answered <c>timeout</c> has come to its end.</summary>
+    /// <summary>Logs the real result of a command that got the reply <c>timeout</c>.</summary>
     public static void EndedLate(ILoggingAdapter log, LogThrottle throttle, string node, CommandEffect.Late late) =>
         Write(log, throttle, node, late.Call, late.Reply, ", late: it had been answered timeout");
 
@@ -45,16 +45,13 @@ internal static class CommandAudit
     private static string Value(Reply reply, string name) => reply.Find(name) is { Length: > 0 } value ? value : "none";
 }
 
-/// <summary>What became of a command, for every manager to remember (PROTOCOL.md section 4.1, <c>events</c>).</summary>
+/// <summary>Describes a command's result as a fleet event (PROTOCOL.md section 4.1, <c>events</c>).</summary>
 internal static class CommandEventText
 {
-    /// <summary>The event; <see langword="null"/> for what changes nothing, or goes on with an order that was told before.</summary>
-    /// <param name="node">Node id of this server.</param>
-    /// <param name="request">The command.</param>
-    /// <param name="reply">How it was answered.</param>
+    /// <summary>Returns the event; <see langword="null"/> for a read-only command or the continuation of a transfer.</summary>
     public static FleetEvent? Of(string node, CommandRequest request, Reply reply)
     {
-        // Handing over much data takes an order each second, and who looks changes nothing.
+        // A large transfer takes one command per second, and listing clients changes nothing.
         if (request.Command is ServerCommand.SendEntries { Position.Length: > 0 } or ServerCommand.ListClients)
             return null;
         var (kind, text) = reply.IsDone
@@ -63,7 +60,7 @@ internal static class CommandEventText
         return new FleetEvent(0, kind, node, Wording.WithoutControls(text)) { By = request.By };
     }
 
-    // Who may see the fleet need not see what is sent to business code, nor who its clients are.
+    // Events omit payloads and client identities, because everyone who can view the fleet can read them.
     private static string Words(ServerCommand command) => command switch
     {
         ServerCommand.Exchange(var to, _) => $"exchange {Wording.Name(to)}",
@@ -83,9 +80,9 @@ internal static class CommandEventText
 /// <summary>The reply to a command (PROTOCOL.md section 4.4).</summary>
 internal static class CommandReplies
 {
-    /// <summary>Done: <c>before</c>, <c>after</c>, what the command adds, and <c>took</c> in milliseconds; or refused.</summary>
-    /// <param name="outcome">What became of the command.</param>
-    /// <param name="took">How long it took.</param>
+    /// <summary>
+    /// Builds a refusal, or a reply with <c>before</c>, <c>after</c>, further values and <c>took</c> in milliseconds.
+    /// </summary>
     public static Reply Of(CommandOutcome outcome, TimeSpan took) => outcome switch
     {
         CommandOutcome.Done done => Reply.Done(

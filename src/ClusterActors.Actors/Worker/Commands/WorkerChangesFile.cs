@@ -8,25 +8,24 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Actors.Worker.Commands;
 
 /// <summary>
-/// Where what commands changed is kept over a restart: <c>&lt;dataDirectory&gt;/&lt;node&gt;/worker-changes.json</c>. A crash at any moment
-/// leaves the old file or the new one, never a part.
+/// Persists the changes made by commands in <c>&lt;dataDirectory&gt;/&lt;node&gt;/worker-changes.json</c>. Writes are
+/// atomic, so a crash leaves the old file or the new one.
 /// </summary>
 internal sealed class WorkerChangesFile(string dataDirectory, string node)
 {
     private const string Name = "worker-changes.json";
 
-    // Far more than every port there can be takes.
+    // Far more than the longest port list needs.
     private const int MaxBytes = 64 * 1024;
 
     private readonly DurableFile _file = new(NodeFolder.PathOf(dataDirectory, node, Name), MaxBytes);
 
-    /// <summary>The file.</summary>
     public string FilePath => _file.FilePath;
 
     /// <summary>Reads the changes; none when there is no file.</summary>
-    /// <param name="limits">How far changes may go.</param>
+    /// <param name="limits">The upper limits for the values.</param>
     /// <param name="clusterPort">The node's cluster port; 0 when it is any free one.</param>
-    /// <exception cref="StartupException">They cannot be read or are not valid; the message says what would be right.</exception>
+    /// <exception cref="StartupException">The file is unreadable or invalid.</exception>
     public WorkerChanges Load(WorkerLimits limits, int clusterPort)
     {
         try
@@ -48,7 +47,7 @@ internal sealed class WorkerChangesFile(string dataDirectory, string node)
 
     /// <summary>Writes the changes, and returns when they are on the disk.</summary>
     /// <exception cref="IOException">They could not be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">They may not be written there.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access was denied.</exception>
     public void Save(WorkerChanges changes) => _file.Write(WorkerChangesJson.Write(changes));
 
     private StartupException Unusable(string problem) => new(
@@ -56,22 +55,18 @@ internal sealed class WorkerChangesFile(string dataDirectory, string node)
         + "Correct the file, or delete it to go back to the configuration.");
 }
 
-/// <summary>What commands have changed against the configuration; <see langword="null"/> is as configured.</summary>
-/// <param name="Threads">Worker threads.</param>
-/// <param name="ReaderWriters">Reader-writers.</param>
-/// <param name="Ports">Business ports in their order; 0 stays any free port.</param>
+/// <summary>The settings that commands have overridden. Null means as configured. Port 0 stays any free port.</summary>
 internal sealed record WorkerChanges(int? Threads = null, int? ReaderWriters = null, ImmutableArray<int>? Ports = null)
 {
-    /// <summary>Nothing is changed.</summary>
     public static WorkerChanges None { get; } = new();
 
-    /// <summary>These changes and newer ones over them.</summary>
+    /// <summary>Applies newer changes on top of these.</summary>
     public WorkerChanges With(WorkerChanges newer) => new(
         newer.Threads ?? Threads, newer.ReaderWriters ?? ReaderWriters, newer.Ports ?? Ports);
 }
 
 /// <summary>
-/// The form of <c>worker-changes.json</c>: one object with what commands changed, each member only when it was:
+/// The format of <c>worker-changes.json</c>, an object with only the changed values:
 /// <c>{ "threads": 8, "readerWriters": 2, "ports": [9090, 9091] }</c>.
 /// </summary>
 internal static class WorkerChangesJson
@@ -80,7 +75,6 @@ internal static class WorkerChangesJson
     private const string ReaderWriters = "readerWriters";
     private const string Ports = "ports";
 
-    /// <summary>Writes changes.</summary>
     public static byte[] Write(WorkerChanges changes)
     {
         using var bytes = new MemoryStream();
@@ -106,10 +100,7 @@ internal static class WorkerChangesJson
         return bytes.ToArray();
     }
 
-    /// <summary>Reads changes, or says what is wrong with them and what would be right.</summary>
-    /// <param name="json">What the file holds.</param>
-    /// <param name="limits">How far changes may go.</param>
-    /// <param name="clusterPort">The node's cluster port, which is no business port; 0 when it is any free one.</param>
+    /// <summary>Parses changes, or describes the error. <paramref name="clusterPort"/> is 0 if it is any free port.</summary>
     public static (WorkerChanges? Changes, string? Problem) Read(ReadOnlyMemory<byte> json, WorkerLimits limits, int clusterPort)
     {
         try
@@ -120,26 +111,26 @@ internal static class WorkerChangesJson
         }
         catch (JsonException mistake)
         {
-            return (null, $"it is no JSON: line {mistake.LineNumber + 1}, byte {mistake.BytePositionInLine + 1}");
+            return (null, $"it is not valid JSON: line {mistake.LineNumber + 1}, byte {mistake.BytePositionInLine + 1}");
         }
     }
 
     private static (WorkerChanges? Changes, string? Problem) Read(JsonElement root, WorkerLimits limits, int clusterPort)
     {
         if (root.ValueKind != JsonValueKind.Object)
-            return (null, "it is no JSON object");
+            return (null, "it is not a JSON object");
         var changes = WorkerChanges.None;
         var seen = new HashSet<string>(StringComparer.Ordinal);
         foreach (var member in root.EnumerateObject())
         {
             if (!seen.Add(member.Name))
-                return (null, $"{member.Name} comes twice");
+                return (null, $"{member.Name} appears twice");
             var (read, problem) = member.Name switch
             {
                 Threads => ReadCount(member, limits.MaxThreads, "worker.maxThreads", count => new WorkerChanges(Threads: count)),
                 ReaderWriters => ReadCount(member, limits.MaxReaderWriters, "worker.maxReaderWriters", count => new WorkerChanges(ReaderWriters: count)),
                 Ports => ReadPorts(member.Value, limits, clusterPort),
-                _ => (null, $"{member.Name} is unknown; known are {Threads}, {ReaderWriters} and {Ports}"),
+                _ => (null, $"{member.Name} is unknown; expected {Threads}, {ReaderWriters} and {Ports}"),
             };
             if (read is null)
                 return (null, problem);
@@ -153,7 +144,7 @@ internal static class WorkerChangesJson
         JsonProperty member, int max, string setting, Func<int, WorkerChanges> change) =>
         member.Value.ValueKind == JsonValueKind.Number && member.Value.TryGetInt32(out var count) && count >= 1 && count <= max
             ? (change(count), null)
-            : (null, $"{member.Name} = {member.Value.GetRawText()}; allowed is a whole number from 1 to {max} ({setting})");
+            : (null, $"{member.Name} = {member.Value.GetRawText()}; expected a whole number from 1 to {max} ({setting})");
 
     private static (WorkerChanges? Changes, string? Problem) ReadPorts(JsonElement value, WorkerLimits limits, int clusterPort)
     {
@@ -163,7 +154,7 @@ internal static class WorkerChangesJson
         foreach (var item in value.EnumerateArray())
         {
             if (item.ValueKind != JsonValueKind.Number || !item.TryGetInt32(out var port) || port is < 0 or > IPEndPoint.MaxPort)
-                return (null, $"{Ports} has {item.GetRawText()}; allowed are whole numbers from 0 to {IPEndPoint.MaxPort}");
+                return (null, $"{Ports} has {item.GetRawText()}; expected whole numbers from 0 to {IPEndPoint.MaxPort}");
             if (port > 0 && ports.Contains(port))
                 return (null, $"{Ports} has {port} twice");
             if (port > 0 && port == clusterPort)

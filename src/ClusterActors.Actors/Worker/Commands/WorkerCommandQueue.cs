@@ -5,8 +5,8 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Worker.Commands;
 
 /// <summary>
-/// Decides what becomes of each command: executed one at a time in the order they came, answered again when it came before,
-/// refused when it is for another node or too many wait. Times are counted from the start of the executor.
+/// Orders a worker's commands. They run one at a time in arrival order. A duplicate gets the earlier reply. A command is
+/// refused if it is for another node or the queue is full. Times are relative to the executor's start.
 /// </summary>
 internal sealed record WorkerCommandQueue(CommandSettings Settings)
 {
@@ -20,12 +20,12 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
 
     private CommandMemory Memory { get; init; } = CommandMemory.Empty;
 
-    /// <summary>Number of the execution under way, or of the last one.</summary>
+    /// <summary>The number of the current or last execution.</summary>
     public long Run { get; private init; }
 
     private int WaitingCalls => Waiting.Sum(order => order.Calls.Count) + (Running is null ? 0 : Running.Calls.Count - 1);
 
-    /// <summary>A command comes.</summary>
+    /// <summary>Handles a new request.</summary>
     public (WorkerCommandQueue Desk, ImmutableList<CommandEffect> Effects) Take(CommandCall call, TimeSpan now)
     {
         var request = call.Request;
@@ -43,7 +43,7 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
         return (queue with { Waiting = queue.Waiting.Add(new CommandOrder([call], now)) }).Next([], now);
     }
 
-    /// <summary>An execution has come to its end.</summary>
+    /// <summary>Handles the end of an execution.</summary>
     public (WorkerCommandQueue Desk, ImmutableList<CommandEffect> Effects) Executed(long run, CommandOutcome outcome, TimeSpan now)
     {
         if (run == Run && Running is { } order)
@@ -51,13 +51,13 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
         if (!Late.TryGetValue(run, out var late))
             return (this, []);
 
-        // Whoever asks again from now on learns what has really become of it.
+        // From now on, a retry gets the real outcome.
         var reply = CommandReplies.Of(outcome, now - late.Since);
         var queue = this with { Late = Late.Remove(run) };
         return (queue.Remember(late, reply), [new CommandEffect.Late(late.Calls[0], reply with { Seq = late.Calls[0].Request.Seq })]);
     }
 
-    /// <summary>The limit of an execution is over.</summary>
+    /// <summary>Handles the timeout of an execution.</summary>
     public (WorkerCommandQueue Desk, ImmutableList<CommandEffect> Effects) TimedOut(long run, TimeSpan now)
     {
         if (run != Run || Running is not { } order)
@@ -66,7 +66,7 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
         if (late.Count > MostLate)
             late = late.Remove(late.Keys.First());
         var reply = Reply.Failed(
-            FailureCode.Timeout, $"{order.Command.ToWords()} is not done after {Seconds(Settings.Limit)} s; it goes on, and the next report tells what became of it");
+            FailureCode.Timeout, $"{order.Command.ToWords()} is not done after {Seconds(Settings.Limit)} s; it continues, and the next report will have its result");
         return (this with { Running = null, Late = late }).Finish(order, reply, [], now);
     }
 
@@ -76,7 +76,7 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
     private static string Seconds(TimeSpan time) => time.TotalSeconds.ToString("0.#", CultureInfo.InvariantCulture);
 
     private CommandEffect.Answer TooMany(CommandCall call) =>
-        Refuse(call, FailureCode.NoCapacity, $"{Settings.MaxWaiting} commands wait at this server already; send it again later");
+        Refuse(call, FailureCode.NoCapacity, $"{Settings.MaxWaiting} commands are already queued on this server; try again later");
 
     private (WorkerCommandQueue Desk, ImmutableList<CommandEffect> Effects) TakeAgain(CommandCall call, CommandKey key, CommandMemory.Entry known)
     {
@@ -91,7 +91,7 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
         if (WaitingCalls >= Settings.MaxWaiting)
             return (this, [TooMany(call)]);
 
-        // Under way: answered together with the first.
+        // The original is still pending, so both calls get the same reply.
         if (Running is { } running && running.Key == key)
             return (this with { Running = running with { Calls = running.Calls.Add(call) } }, []);
         var index = Waiting.FindIndex(order => order.Key == key);
@@ -126,36 +126,27 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
     }
 }
 
-/// <summary>What is to be done after a decision of the <see cref="WorkerCommandQueue"/>.</summary>
+/// <summary>An action that the <see cref="WorkerCommandQueue"/> has decided on.</summary>
 internal abstract record CommandEffect
 {
     private CommandEffect()
     {
     }
 
-    /// <summary>Begin a command.</summary>
-    /// <param name="Run">Number of the execution.</param>
-    /// <param name="Request">What to do, and by whose order.</param>
+    /// <summary>Start a command as execution number <paramref name="Run"/>.</summary>
     internal sealed record Begin(long Run, CommandRequest Request) : CommandEffect;
 
-    /// <summary>Answer a call.</summary>
-    /// <param name="Call">Which.</param>
-    /// <param name="Reply">The answer, with the <c>seq</c> of the call.</param>
-    /// <param name="Repeated">Whether the command was not executed for this call, but for an earlier one.</param>
+    /// <summary>Reply to a call. <paramref name="Repeated"/> means that the command ran for an earlier call.</summary>
     internal sealed record Answer(CommandCall Call, Reply Reply, bool Repeated = false) : CommandEffect;
 
-    /// <summary>A command that was answered <c>timeout</c> has come to its end after all.</summary>
-    /// <param name="Call">Who had sent it.</param>
-    /// <param name="Reply">What the answer would have been.</param>
+    /// <summary>Report the real result of a command that got the reply <c>timeout</c>.</summary>
     internal sealed record Late(CommandCall Call, Reply Reply) : CommandEffect;
 }
 
-/// <summary>What a command is known by when it comes again.</summary>
-/// <param name="Seq">Its <c>seq</c>.</param>
-/// <param name="By">Who ordered it; managers may use the same numbers.</param>
+/// <summary>Identifies duplicates of a command. It includes the sender, because managers may use the same numbers.</summary>
 internal sealed record CommandKey(string Seq, string? By)
 {
-    /// <summary>The key of a request; one without <c>seq</c>, or that changes nothing, has none and is executed every time.</summary>
+    /// <summary>Returns null for a request that is read-only or has no <c>seq</c>. Such a request runs every time.</summary>
     public static CommandKey? Of(CommandRequest request) =>
         request.Seq is { } seq && request.Command is not ServerCommand.ListClients ? new CommandKey(seq, request.By) : null;
 }
@@ -163,34 +154,30 @@ internal sealed record CommandKey(string Seq, string? By)
 /// <summary>The newest commands and their replies.</summary>
 internal sealed record CommandMemory
 {
-    /// <summary>A command that came.</summary>
-    /// <param name="Command">What it was.</param>
-    /// <param name="Reply">Its reply, without <c>seq</c>; <see langword="null"/> until there is one.</param>
-    /// <param name="At">When it came.</param>
+    /// <summary>A command, its reply without <c>seq</c> (null while pending), and its arrival time.</summary>
     internal sealed record Entry(ServerCommand Command, Reply? Reply, TimeSpan At);
 
     private ImmutableDictionary<CommandKey, Entry> Entries { get; init; } = ImmutableDictionary<CommandKey, Entry>.Empty;
 
     private ImmutableQueue<CommandKey> Order { get; init; } = [];
 
-    /// <summary>Nothing came yet.</summary>
     public static CommandMemory Empty { get; } = new();
 
-    /// <summary>Commands that are remembered.</summary>
     public int Count => Entries.Count;
 
-    /// <summary>The command of that key, if it is remembered.</summary>
     public Entry? Find(CommandKey key) => Entries.GetValueOrDefault(key);
 
-    /// <summary>With a command that came now. Its key must not be in use.</summary>
+    /// <summary>Adds a command. Its key must be unused.</summary>
     public CommandMemory Add(CommandKey key, ServerCommand command, TimeSpan now) =>
         this with { Entries = Entries.Add(key, new Entry(command, null, now)), Order = Order.Enqueue(key) };
 
-    /// <summary>With the reply to a command, which replaces an earlier one; the command may be forgotten already.</summary>
+    /// <summary>Sets or replaces a command's reply. Does nothing if the command has been evicted.</summary>
     public CommandMemory Answered(CommandKey key, Reply reply) =>
         Entries.TryGetValue(key, out var entry) ? this with { Entries = Entries.SetItem(key, entry with { Reply = reply }) } : this;
 
-    /// <summary>Without those that came before a moment, and with no more than <paramref name="max"/>, the newest.</summary>
+    /// <summary>
+    /// Evicts commands older than <paramref name="before"/>, and keeps at most the newest <paramref name="max"/>.
+    /// </summary>
     public CommandMemory Forget(TimeSpan before, int max)
     {
         var left = this;
@@ -201,38 +188,36 @@ internal sealed record CommandMemory
 }
 
 /// <summary>A command that waits or is being executed.</summary>
-/// <param name="Calls">Who is to be answered: whoever sent it first, and those that sent the same again.</param>
-/// <param name="Since">When it came; from the start of its execution on, when that was.</param>
+/// <param name="Calls">The original call and its duplicates.</param>
+/// <param name="Since">The arrival time, or the start time once it runs.</param>
 internal sealed record CommandOrder(ImmutableList<CommandCall> Calls, TimeSpan Since)
 {
-    /// <summary>What is to be done.</summary>
     public ServerCommand Command => Calls[0].Request.Command;
 
-    /// <summary>What it is known by.</summary>
     public CommandKey? Key => CommandKey.Of(Calls[0].Request);
 }
 
-/// <summary>What became of a command at the part of the node that executed it.</summary>
+/// <summary>The result of executing a command.</summary>
 internal abstract record CommandOutcome
 {
     private CommandOutcome()
     {
     }
 
-    /// <summary>It is done.</summary>
-    /// <param name="Before">The old value, as the reply tells it.</param>
-    /// <param name="After">The new one.</param>
+    /// <summary>The command succeeded. The reply contains the old and the new value.</summary>
     internal sealed record Done(string Before, string After) : CommandOutcome
     {
-        /// <summary>What else the reply tells.</summary>
+        /// <summary>Additional values for the reply.</summary>
         public IReadOnlyList<Parameter> Values { get; init; } = [];
 
-        /// <summary>What is to be kept over a restart, where that is configured; <see langword="null"/> for what is never kept.</summary>
+        /// <summary>
+        /// The change to persist if <c>worker.keepChanges</c> is on; <see langword="null"/> if it is never persisted.
+        /// </summary>
         public WorkerChanges? Change { get; init; }
     }
 
-    /// <summary>It is not done, and nothing has changed.</summary>
-    /// <param name="Code">One of <see cref="FailureCode"/>.</param>
-    /// <param name="Reason">Why, and what would be right, in words.</param>
+    /// <summary>
+    /// The command was refused with a <see cref="FailureCode"/> and a human-readable reason. Nothing has changed.
+    /// </summary>
     internal sealed record Refused(string Code, string Reason) : CommandOutcome;
 }

@@ -6,7 +6,7 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Worker.Ports;
 
-/// <summary>The business ports of a worker, in the order they were asked for, and the rules of opening and closing them.</summary>
+/// <summary>A worker's client ports in request order, and the rules for opening and closing them.</summary>
 internal sealed record PortBook
 {
     /// <summary>Longest drain of a port in seconds: a day.</summary>
@@ -14,54 +14,46 @@ internal sealed record PortBook
 
     private ImmutableList<BusinessPort> Entries { get; init; } = [];
 
-    /// <summary>No port.</summary>
     public static PortBook Empty { get; } = new();
 
-    /// <summary>Whether there is none, not even one that is being opened or emptied.</summary>
+    /// <summary>Whether there is no port in any stage.</summary>
     public bool IsEmpty => Entries.IsEmpty;
 
-    /// <summary>Every acceptor.</summary>
     public IEnumerable<IActorRef> Acceptors => Entries.Select(entry => entry.Acceptor);
 
     /// <summary>The open ports.</summary>
     public ImmutableArray<int> Open => [.. At(PortStage.Open).Select(entry => entry.Number)];
 
-    /// <summary>The open ports as they were asked for: 0 where any was.</summary>
+    /// <summary>The open ports as requested, with 0 for any free port.</summary>
     public ImmutableArray<int> Asked => [.. At(PortStage.Open).Select(entry => entry.Asked)];
 
-    /// <summary>The open ports in words, as replies tell them.</summary>
+    /// <summary>The open ports as a comma-separated list for replies.</summary>
     public string Words => string.Join(',', Open);
 
     /// <summary>The acceptor of an open port.</summary>
     public IActorRef? AcceptorOf(int port) => At(PortStage.Open).FirstOrDefault(entry => entry.Number == port)?.Acceptor;
 
-    /// <summary>With a port that is being opened.</summary>
+    /// <summary>Adds a port that is being opened.</summary>
     public PortBook Opening(IActorRef acceptor, int port) =>
         this with { Entries = Entries.Add(new BusinessPort(acceptor, port, port, PortStage.Opening)) };
 
-    /// <summary>With a port that is open now.</summary>
     public PortBook Opened(IActorRef acceptor, int port) => Change(acceptor, entry => entry with { Number = port, Stage = PortStage.Open });
 
-    /// <summary>Place of a port among all of them, from 0.</summary>
+    /// <summary>The zero-based index of a port.</summary>
     public int PlaceOf(IActorRef acceptor) => Entries.FindIndex(entry => entry.Acceptor.Equals(acceptor));
 
-    /// <summary>With a port that is being closed.</summary>
     public PortBook Closing(IActorRef acceptor) => Change(acceptor, entry => entry with { Stage = PortStage.Closing });
 
-    /// <summary>With a port that is closed, although clients that came through it may still be there.</summary>
+    /// <summary>Marks a port as closed. Its clients may still be connected.</summary>
     public PortBook Closed(IActorRef acceptor) => Change(acceptor, entry => entry with { Stage = PortStage.Emptying });
 
-    /// <summary>Without a port.</summary>
     public PortBook Without(IActorRef acceptor) => this with { Entries = Entries.RemoveAll(entry => entry.Acceptor.Equals(acceptor)) };
 
     /// <summary>Why a port cannot be opened; <see langword="null"/> when it can be tried.</summary>
-    /// <param name="port">The port.</param>
-    /// <param name="clusterPort">The node's own cluster port.</param>
-    /// <param name="max">Ports that may be open at once.</param>
     public CommandOutcome.Refused? WhyNotOpen(int port, int? clusterPort, int max)
     {
         if (port is < 1 or > IPEndPoint.MaxPort)
-            return new(FailureCode.OutOfRange, $"port {port} cannot be opened; allowed is 1 to {IPEndPoint.MaxPort}");
+            return new(FailureCode.OutOfRange, $"port {port} cannot be opened; use 1 to {IPEndPoint.MaxPort}");
         if (port == clusterPort)
             return new(FailureCode.PortInUse, $"port {port} is the cluster port of this server; choose another one");
         var taken = Entries.Find(entry => entry.Number == port && entry.Stage != PortStage.Emptying);
@@ -69,7 +61,7 @@ internal sealed record PortBook
             return new(FailureCode.PortInUse, $"port {port} of this server is {Of(taken.Stage)}");
         return Count < max
             ? null
-            : new(FailureCode.OutOfRange, $"this server has {Count} business ports, and worker.maxPorts allows {max}; close one first");
+            : new(FailureCode.OutOfRange, $"this server has {Count} client ports, and worker.maxPorts allows {max}; close one first");
     }
 
     /// <summary>Why a port cannot be closed; <see langword="null"/> when it can.</summary>
@@ -79,13 +71,13 @@ internal sealed record PortBook
     public CommandOutcome.Refused? WhyNotClose(int port, int? drainSeconds, bool serverDrains)
     {
         if (drainSeconds is < 0 or > MaxDrainSeconds)
-            return new(FailureCode.OutOfRange, $"a drain of {drainSeconds} s is not possible; allowed is 0 to {MaxDrainSeconds} s");
+            return new(FailureCode.OutOfRange, $"a drain of {drainSeconds} s is not possible; use 0 to {MaxDrainSeconds} s");
         var open = Open;
         if (!open.Contains(port))
-            return new(FailureCode.OutOfRange, $"port {port} is no open business port of this server; {(open.IsEmpty ? "none is open" : $"open: {Words}")}");
+            return new(FailureCode.OutOfRange, $"port {port} is not an open client port of this server; {(open.IsEmpty ? "none is open" : $"open: {Words}")}");
         return open.Length > 1 || serverDrains
             ? null
-            : new(FailureCode.OutOfRange, $"port {port} is the last business port; drain the server (action 10), then it can be closed");
+            : new(FailureCode.OutOfRange, $"port {port} is the last client port; drain the server (action 10), then it can be closed");
     }
 
     private int Count => Entries.Count(entry => entry.Stage is PortStage.Opening or PortStage.Open);
@@ -103,14 +95,14 @@ internal sealed record PortBook
         this with { Entries = [.. Entries.Select(entry => entry.Acceptor.Equals(acceptor) ? change(entry) : entry)] };
 }
 
-/// <summary>A business port of a worker.</summary>
+/// <summary>A client port of a worker.</summary>
 /// <param name="Acceptor">The actor that owns its accept loop.</param>
 /// <param name="Asked">The port that was asked for, 0 for any.</param>
 /// <param name="Number">The port; until it is open the one that was asked for.</param>
-/// <param name="Stage">How far it is.</param>
+/// <param name="Stage">Its lifecycle stage.</param>
 internal sealed record BusinessPort(IActorRef Acceptor, int Asked, int Number, PortStage Stage);
 
-/// <summary>How far a business port is.</summary>
+/// <summary>The lifecycle of a client port.</summary>
 internal enum PortStage
 {
     /// <summary>Its accept loop is being opened.</summary>
@@ -122,6 +114,6 @@ internal enum PortStage
     /// <summary>Its accept loop is being closed.</summary>
     Closing,
 
-    /// <summary>It is closed, and the clients that came through it are leaving.</summary>
+    /// <summary>The port is closed, and its clients are disconnecting.</summary>
     Emptying,
 }

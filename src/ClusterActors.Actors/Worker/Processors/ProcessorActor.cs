@@ -5,8 +5,8 @@ using ClusterActors.Actors.Logs;
 namespace ClusterActors.Actors.Worker.Processors;
 
 /// <summary>
-/// Keeps the processors of the machine awake while messages come often (<c>worker.processors = awake</c>). On a virtual machine one that sleeps may take longer to
-/// wake than a message to be answered, and with few clients every message finds one asleep, several times.
+/// Keeps the CPUs out of idle states while messages are frequent (<c>worker.processors = awake</c>). On a virtual machine,
+/// waking a CPU can take longer than handling a message, and with few clients each message causes several wake-ups.
 /// </summary>
 internal sealed class ProcessorActor : UntypedActor, IWithTimers
 {
@@ -25,8 +25,8 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <param name="rounds">Rounds of the reader-writer loops so far.</param>
-    /// <param name="latency">What is demanded of the processors.</param>
+    /// <param name="rounds">Returns the total number of event loop rounds.</param>
+    /// <param name="latency">Sets the CPU latency requirement.</param>
     public static Props Props(Func<long> rounds, ProcessorLatency latency) => Akka.Actor.Props.Create(() => new ProcessorActor(rounds, latency));
 
     protected override void PreStart()
@@ -64,7 +64,7 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _log.Warning("The processors cannot be kept awake (worker.processors), and sleep as ever: {Reason} It takes Linux, and root or whom he lets write there", failure.Message);
+            _log.Warning("The processors cannot be kept awake (worker.processors): {Reason} This needs Linux and write access to that device", failure.Message);
             return false;
         }
     }
@@ -76,20 +76,19 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
     }
 }
 
-/// <summary>Decides whether messages come so often that a processor should not sleep between them.</summary>
-/// <param name="Rounds">Rounds of the reader-writer loops when they were looked at last: each is at least one message that came or was answered.</param>
-/// <param name="QuietLooks">How often in succession there were few since.</param>
-/// <param name="IsBusy">Whether they come so often.</param>
+/// <summary>Decides whether messages are frequent enough to keep the CPUs awake.</summary>
+/// <param name="Rounds">Event loop rounds at the last sample. Each round receives or answers at least one message.</param>
+/// <param name="QuietLooks">The number of consecutive samples with few rounds.</param>
+/// <param name="IsBusy">Whether messages are frequent.</param>
 internal readonly record struct Busyness(long Rounds, int QuietLooks, bool IsBusy)
 {
     private const int Many = 50;
     private const int QuietLooksToRest = 10;
 
-    /// <summary>Time between two looks.</summary>
     public static TimeSpan LookEvery { get; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Looks again.</summary>
-    /// <param name="rounds">Rounds so far; fewer than before when a loop has ended.</param>
+    /// <summary>Takes a sample.</summary>
+    /// <param name="rounds">The total number of rounds. It decreases when a loop has stopped.</param>
     public Busyness At(long rounds)
     {
         if (rounds - Rounds >= Many)
@@ -98,22 +97,22 @@ internal readonly record struct Busyness(long Rounds, int QuietLooks, bool IsBus
     }
 }
 
-/// <summary>How soon the processors of the machine must be at work again: as long as somebody demands that they are at once, Linux lets none of them sleep.</summary>
+/// <summary>Requests zero CPU wake-up latency. While a request is open, Linux lets no CPU sleep.</summary>
 /// <remarks>Source: Documentation/power/pm_qos_interface.rst of the Linux kernel.</remarks>
 /// <param name="path">The device.</param>
 internal sealed class ProcessorLatency(string path = ProcessorLatency.Device)
 {
     private const string Device = "/dev/cpu_dma_latency";
 
-    /// <summary>Demands it, until the result is disposed of; also the end of the process ends it.</summary>
+    /// <summary>Opens the request. It lasts until the result is disposed or the process exits.</summary>
     /// <exception cref="IOException">There is no such device: this is not Linux, or a container without it.</exception>
-    /// <exception cref="UnauthorizedAccessException">Only root may, or whom he lets.</exception>
+    /// <exception cref="UnauthorizedAccessException">The user has no write access. By default only root has.</exception>
     public IDisposable Demand()
     {
         var device = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
         try
         {
-            // Microseconds, a number of 32 bits.
+            // The latency in microseconds, as a 32-bit integer.
             device.Write(stackalloc byte[sizeof(int)]);
             return device;
         }

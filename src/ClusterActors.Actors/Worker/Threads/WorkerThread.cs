@@ -11,16 +11,16 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Worker.Threads;
 
 /// <summary>
-/// A business worker: a thread of its own that runs handlers, which may block. Not a dispatcher of its actor, since an actor
-/// whose handler never returns could never be stopped, nor could the actor system.
+/// A dedicated thread for handlers that may block. It is not its actor's dispatcher, because a handler that never returns
+/// would then prevent the actor and the actor system from stopping.
 /// </summary>
 internal sealed class WorkerThread(int number, string name = "worker-thread")
 {
     private readonly ConcurrentQueue<BusinessWork> _queue = new();
     private readonly WakeUpEvent _bell = new();
 
-    // A bit above the number of clients: one word says who is here and whether anyone may still come, so that a client
-    // cannot join between the look at the number and the end of the thread.
+    // A flag above the client count. Both share one word, so that no client can join between the check of the count and
+    // the thread's exit.
     private const int Retiring = 1 << 30;
 
     private volatile bool _abandoned;
@@ -30,18 +30,18 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
     /// <summary>Number of the thread, from 0; never used again.</summary>
     public int Number { get; } = number;
 
-    /// <summary>Pieces of work that are waiting or being done; at most one per client.</summary>
+    /// <summary>Work items that are queued or running; at most one per client.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
 
     /// <summary>Clients that send their messages here.</summary>
     public int Clients => Volatile.Read(ref _joined) & ~Retiring;
 
-    /// <summary>Whether the thread takes no further client and ends once the last has left.</summary>
+    /// <summary>Whether the thread accepts no new clients and exits when the last has left.</summary>
     public bool IsRetiring => (Volatile.Read(ref _joined) & Retiring) != 0;
 
     private bool IsOver => _abandoned || Volatile.Read(ref _joined) == Retiring;
 
-    /// <summary>Hands over work; a client has at most one under way, so its messages keep their order.</summary>
+    /// <summary>Queues work. Each client has at most one item in flight, which preserves its message order.</summary>
     public void Post(BusinessWork work)
     {
         Interlocked.Add(ref _waiting, work.Pieces);
@@ -49,10 +49,10 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
         _bell.Ring();
     }
 
-    /// <summary>A piece of work is done.</summary>
+    /// <summary>Records that a work item has completed.</summary>
     public void Done() => Interlocked.Decrement(ref _waiting);
 
-    /// <summary>A client's messages come here from now on, unless the thread retires. Until it has left, the thread does not end.</summary>
+    /// <summary>Adds a client unless the thread is retiring. The thread then runs until the client has left.</summary>
     public bool TryJoin()
     {
         for (var seen = Volatile.Read(ref _joined); (seen & Retiring) == 0;)
@@ -66,7 +66,7 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
         return false;
     }
 
-    /// <summary>A client's messages come here no more; called when no piece of that client's work is under way, or on the thread with the last one.</summary>
+    /// <summary>Removes a client. Call it when the client has no work in flight, or from its last item on this thread.</summary>
     public void Leave()
     {
         if (Interlocked.Decrement(ref _joined) == Retiring)
@@ -74,18 +74,18 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
     }
 
     /// <summary>Starts the thread.</summary>
-    /// <param name="ended">Called on it at its end.</param>
+    /// <param name="ended">Called on the thread just before it exits.</param>
     public void Start(Action ended) =>
         new Thread(() => Run(ended)) { Name = $"{name}-{Number}", IsBackground = true }.Start();
 
-    /// <summary>Takes no further client, and ends the thread when all that was posted is done and every client has left it. Does not wait for that.</summary>
+    /// <summary>Refuses new clients. The thread exits when its queue is empty and all clients have left. Does not wait.</summary>
     public void Retire()
     {
         Interlocked.Or(ref _joined, Retiring);
         _bell.Ring();
     }
 
-    /// <summary>Ends the thread when all that was posted is done, and no matter who would still come. Does not wait for that.</summary>
+    /// <summary>Makes the thread exit when its queue is empty, even if clients remain. Does not wait.</summary>
     public void Abandon()
     {
         _abandoned = true;
@@ -100,7 +100,7 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
             while (_queue.TryDequeue(out var work))
                 work.Run();
 
-            // In this order: what was posted before the end was ordered is in the queue by now.
+            // Check IsOver first: work posted before the stop request is in the queue by then.
             if (IsOver && _queue.IsEmpty)
                 break;
 
@@ -111,10 +111,10 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
     }
 }
 
-/// <summary>Messages of clients that wait for a worker thread. Whoever made it hears from it when it is done.</summary>
+/// <summary>Client messages that wait for a worker thread. The work notifies its creator when it is done.</summary>
 internal abstract class BusinessWork : INoSerializationVerificationNeeded, IDeadLetterSuppression
 {
-    /// <summary>How many pieces of work this is: one for each client.</summary>
+    /// <summary>The number of work items, one for each client.</summary>
     public abstract int Pieces { get; }
 
     /// <summary>Runs the handler for each message; never throws.</summary>
@@ -122,14 +122,12 @@ internal abstract class BusinessWork : INoSerializationVerificationNeeded, IDead
 }
 
 /// <summary>
-/// Owns a worker thread. States: Running (left by <see cref="Finish"/>, or when the thread, having been retired, has done what it
-/// has) and Finishing (left when the thread has done what it has, or by the end of the patience). A thread that does not come back
-/// from its handler is left behind then.
+/// Owns a worker thread, and stops when the thread exits. After <see cref="Finish"/> it waits for a limited time, and then
+/// abandons a thread whose handler does not return.
 /// </summary>
 internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
 {
-    /// <summary>Let the thread do what it has, and stop.</summary>
-    /// <param name="Patience">How long to wait for that.</param>
+    /// <summary>Lets the thread finish its queue within a timeout, then stops.</summary>
     public sealed record Finish(TimeSpan Patience) : INoSerializationVerificationNeeded;
 
     private sealed record Ended : INoSerializationVerificationNeeded, IDeadLetterSuppression
@@ -171,7 +169,7 @@ internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
                 Context.Stop(Self);
                 break;
             case PatienceOver:
-                _log.Warning("Worker thread {Thread} is left behind: its handler does not return", _thread.Number);
+                _log.Warning("Worker thread {Thread} is abandoned: its handler does not return", _thread.Number);
                 Context.Stop(Self);
                 break;
             default:
@@ -181,14 +179,14 @@ internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
     }
 }
 
-/// <summary>Worker threads that were withdrawn by a command, whose sender waits for their end.</summary>
-/// <param name="Run">Number of the execution.</param>
-/// <param name="Asker">Who waits.</param>
-/// <param name="Done">What it is told.</param>
-/// <param name="Left">Actors of the threads that still finish what they have.</param>
+/// <summary>A command that has withdrawn worker threads and waits for them to exit.</summary>
+/// <param name="Run">The execution number.</param>
+/// <param name="Asker">The recipient of the reply.</param>
+/// <param name="Done">The reply.</param>
+/// <param name="Left">The actors of the threads that are still running.</param>
 internal sealed record Removal(long Run, IActorRef Asker, CommandOutcome.Done Done, ImmutableHashSet<IActorRef> Left)
 {
-    /// <summary>Answers; threads that are not done are told as <c>finishing</c>.</summary>
+    /// <summary>Sends the reply. Threads that still run are counted in <c>finishing</c>.</summary>
     public void Answer()
     {
         var done = Left.IsEmpty

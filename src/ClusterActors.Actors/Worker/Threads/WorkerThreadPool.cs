@@ -3,9 +3,9 @@ using Akka.Actor;
 
 namespace ClusterActors.Actors.Worker.Threads;
 
-/// <summary>The worker threads that a worker has started: those that take clients, and those that retire.</summary>
-/// <param name="published">Where the clients find those that take them.</param>
-/// <param name="withdrawn">Tells every client that threads were withdrawn, so that those of them move on.</param>
+/// <summary>A worker's active and retiring threads.</summary>
+/// <param name="published">Where clients find the active threads.</param>
+/// <param name="withdrawn">Notifies all clients that threads were withdrawn, so that the affected ones move.</param>
 internal sealed class WorkerThreadPool(WorkerThreads published, Action withdrawn)
 {
     private sealed record Member(WorkerThread Thread, IActorRef Actor);
@@ -13,24 +13,24 @@ internal sealed class WorkerThreadPool(WorkerThreads published, Action withdrawn
     private ImmutableList<Member> _serving = [];
     private ImmutableList<Member> _retiring = [];
 
-    /// <summary>Threads that take clients.</summary>
+    /// <summary>The number of active threads.</summary>
     public int Count => _serving.Count;
 
-    /// <summary>Whether no thread is left, not even one that retires.</summary>
+    /// <summary>Whether no active or retiring thread is left.</summary>
     public bool IsEmpty => _serving.IsEmpty && _retiring.IsEmpty;
 
-    /// <summary>Pieces of work that are waiting or being done.</summary>
+    /// <summary>Work items that are queued or running.</summary>
     public int Waiting => _serving.Concat(_retiring).Sum(member => member.Thread.Waiting);
 
-    /// <summary>A thread has been started: clients may come.</summary>
+    /// <summary>Makes a started thread available to clients.</summary>
     public void Add(WorkerThread thread, IActorRef actor)
     {
         _serving = _serving.Add(new Member(thread, actor));
         published.Publish(thread);
     }
 
-    /// <summary>Retires the newest threads: no new work comes to them from now on.</summary>
-    /// <returns>Their actors; each stops once its thread has finished what it has.</returns>
+    /// <summary>Retires the newest threads, which get no further work.</summary>
+    /// <returns>Their actors. Each stops when its thread has finished its queue.</returns>
     public ImmutableHashSet<IActorRef> Retire(int count)
     {
         var gone = Withdraw(count);
@@ -38,8 +38,7 @@ internal sealed class WorkerThreadPool(WorkerThreads published, Action withdrawn
         return [.. gone.Select(member => member.Actor)];
     }
 
-    /// <summary>Ends every thread.</summary>
-    /// <param name="patience">How long each may take for what it has.</param>
+    /// <summary>Stops all threads, and gives each the specified time to finish its queue.</summary>
     public void End(TimeSpan patience)
     {
         Withdraw(_serving.Count);
@@ -47,7 +46,7 @@ internal sealed class WorkerThreadPool(WorkerThreads published, Action withdrawn
             member.Actor.Tell(new WorkerThreadActor.Finish(patience));
     }
 
-    /// <summary>The actor of a thread has stopped.</summary>
+    /// <summary>Removes a thread whose actor has stopped.</summary>
     public void Remove(IActorRef actor)
     {
         foreach (var member in _serving.Where(member => member.Actor.Equals(actor)))
@@ -68,8 +67,8 @@ internal sealed class WorkerThreadPool(WorkerThreads published, Action withdrawn
 }
 
 /// <summary>
-/// The place of one client on a worker thread. The client keeps its thread, so that its messages keep their order, until the
-/// set of threads changes. Used on one thread only, the one of the client's connection.
+/// Assigns a client to a worker thread. To preserve message order, the assignment changes only when the set of threads
+/// changes. Used only on the connection's thread.
 /// </summary>
 internal struct ThreadAffinity(WorkerThreads threads)
 {
@@ -81,46 +80,42 @@ internal struct ThreadAffinity(WorkerThreads threads)
     /// <summary>Whether the threads have changed since the client was given one.</summary>
     public readonly bool IsStale => Thread is null || _version != threads.Version;
 
-    /// <summary>Gives the client the thread that is best now. To be called only while no piece of the client's work is under way.</summary>
-    /// <returns>The thread; <see langword="null"/> when none takes clients any more.</returns>
+    /// <summary>Assigns the best thread. Call it only while the client has no work in flight.</summary>
+    /// <returns>The thread; <see langword="null"/> if no thread accepts clients.</returns>
     public WorkerThread? Join()
     {
         if (!IsStale)
             return Thread;
 
-        // Read first: a change that comes in between is looked at the next time.
+        // Read the version first, so that the next call notices a concurrent change.
         _version = threads.Version;
         return Thread = threads.Join(Thread);
     }
 }
 
-/// <summary>
-/// The worker threads of a node that take clients: the worker publishes and withdraws them here, each client's connection
-/// settles on one.
-/// </summary>
+/// <summary>The active worker threads. The worker publishes and withdraws them, and each connection joins one.</summary>
 internal sealed class WorkerThreads
 {
-    // What a client gains by a move; one less and a crowd would move to and fro.
+    // The minimum difference in clients that justifies a move. With less, clients would move back and forth.
     private const int WorthMoving = 2;
 
     private ImmutableArray<WorkerThread> _threads = [];
     private int _version;
 
-    /// <summary>Threads that take clients now.</summary>
     public int Count => _threads.Length;
 
-    /// <summary>Another number whenever the threads have changed. Cheap enough to be read for every batch.</summary>
+    /// <summary>Changes whenever the set of threads changes. Cheap enough to read for every batch.</summary>
     public int Version => Volatile.Read(ref _version);
 
-    /// <summary>Pieces of work that are waiting or being done.</summary>
+    /// <summary>Work items that are queued or running.</summary>
     public int Waiting => _threads.Sum(thread => thread.Waiting);
 
     /// <summary>
-    /// Finds the thread a client belongs on: the one it has, unless that retires or another has clearly fewer clients. To be
-    /// called only while no piece of the client's work is under way.
+    /// Chooses a client's thread. It keeps its current one, unless that is retiring or another has clearly fewer clients.
+    /// Call it only while the client has no work in flight.
     /// </summary>
     /// <param name="present">The thread it has joined, if any.</param>
-    /// <returns>The thread it has joined now; <see langword="null"/> when there is none that takes it: the node is leaving.</returns>
+    /// <returns>The joined thread; <see langword="null"/> if there is none because the node is leaving.</returns>
     public WorkerThread? Join(WorkerThread? present)
     {
         while (Fewest() is { } best)
@@ -143,10 +138,11 @@ internal sealed class WorkerThreads
         Interlocked.Increment(ref _version);
     }
 
-    /// <summary>Takes a thread away from those that take clients, and retires it.</summary>
+    /// <summary>Removes a thread from the active set and retires it.</summary>
     public void Withdraw(WorkerThread thread)
     {
-        // In this order: a client that cannot join finds the thread no more, and one that sees the new version sees that it retires.
+        // The order matters: a client whose join fails no longer finds the thread, and one that sees the new version sees it
+        // retiring.
         ImmutableInterlocked.Update(ref _threads, threads => threads.Remove(thread));
         thread.Retire();
         Interlocked.Increment(ref _version);

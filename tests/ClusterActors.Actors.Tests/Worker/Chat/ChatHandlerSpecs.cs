@@ -64,7 +64,7 @@ public class ChatHandlerSpecs
     [Theory]
     [InlineData("op=say&id=x&text=hi", "event=refused&id=x&msg=you are in no room: enter one first")]
     [InlineData("hello", "event=refused&msg='hello' is not name%3Dvalue")]
-    [InlineData("op=enter&name=Ann", "event=refused&msg=that is none of op%3Denter%26room%3DR%26name%3DN, op%3Dsay%26text%3DT, op%3Dleave")]
+    [InlineData("op=enter&name=Ann", "event=refused&msg=unknown request; expected op%3Denter%26room%3DR%26name%3DN, op%3Dsay%26text%3DT or op%3Dleave")]
     [InlineData("op=enter&room= &name=Ann", "event=refused&msg=room ' ' must have 1-40 characters, and no control characters")]
     [InlineData("op=say&id=a b&text=hi", "event=refused&id=a b&msg=id 'a b' must be 1-64 characters of A-Z a-z 0-9 _ -")]
     [InlineData("op=say&text=", "event=refused&msg=text has 0 characters; it must have 1-2000")]
@@ -87,7 +87,7 @@ public class ChatHandlerSpecs
 
         _here.Take(ann, "op=say&id=1&text=hi");
 
-        Assert.Equal(["event=refused&id=1&msg=too much is being said at this moment; try again"], ann.Heard());
+        Assert.Equal(["event=refused&id=1&msg=too many messages are in flight; try again"], ann.Heard());
         Assert.Empty(bo.Heard());
     }
 

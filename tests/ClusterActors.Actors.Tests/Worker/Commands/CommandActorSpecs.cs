@@ -96,7 +96,7 @@ public sealed class CommandActorSpecs : IAsyncLifetime, IDisposable
 
         var reply = await ReplyAsync();
         Assert.Equal(("unknown-action", "s"), (reply.Code, reply.Seq));
-        Assert.Equal("this server keeps no data of clients, which a worker with handler data does (worker.handler)", reply.Msg);
+        Assert.Equal("this server has no store; set worker.handler to data or to a handler that uses data", reply.Msg);
         await HasLoggedAsync("audit: backup scrub at worker-1 by ann through 10.0.0.1:9292, seq s: refused, unknown-action");
     }
 
@@ -199,6 +199,6 @@ public sealed class CommandActorSpecs : IAsyncLifetime, IDisposable
         var reply = await ReplyAsync();
 
         Assert.Equal((true, "4", "0"), (reply.IsDone, reply.Find("after"), reply.Find("kept")));
-        await HasLoggedAsync("A change is made but not kept");
+        await HasLoggedAsync("A change was applied but not saved");
     }
 }

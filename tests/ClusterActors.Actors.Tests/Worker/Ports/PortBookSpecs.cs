@@ -56,11 +56,11 @@ public sealed class PortBookSpecs : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(0, "out-of-range: port 0 cannot be opened; allowed is 1 to 65535")]
-    [InlineData(65536, "out-of-range: port 65536 cannot be opened; allowed is 1 to 65535")]
+    [InlineData(0, "out-of-range: port 0 cannot be opened; use 1 to 65535")]
+    [InlineData(65536, "out-of-range: port 65536 cannot be opened; use 1 to 65535")]
     [InlineData(9292, "port-in-use: port 9292 is the cluster port of this server; choose another one")]
     [InlineData(7001, "port-in-use: port 7001 of this server is open already")]
-    [InlineData(7003, "out-of-range: this server has 2 business ports, and worker.maxPorts allows 2; close one first")]
+    [InlineData(7003, "out-of-range: this server has 2 client ports, and worker.maxPorts allows 2; close one first")]
     public void A_port_that_cannot_be_opened_is_refused_in_words(int port, string why) =>
         Assert.Equal(why, Why(Open(7001, 7002).WhyNotOpen(port, 9292, 2)));
 
@@ -80,8 +80,8 @@ public sealed class PortBookSpecs : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(7003, null, "out-of-range: port 7003 is no open business port of this server; open: 7001,7002")]
-    [InlineData(7001, 86_401, "out-of-range: a drain of 86401 s is not possible; allowed is 0 to 86400 s")]
+    [InlineData(7003, null, "out-of-range: port 7003 is not an open client port of this server; open: 7001,7002")]
+    [InlineData(7001, 86_401, "out-of-range: a drain of 86401 s is not possible; use 0 to 86400 s")]
     public void A_port_that_cannot_be_closed_is_refused_in_words(int port, int? drain, string why) =>
         Assert.Equal(why, Why(Open(7001, 7002).WhyNotClose(port, drain, false)));
 
@@ -90,9 +90,9 @@ public sealed class PortBookSpecs : IAsyncLifetime
     {
         Assert.Null(Open(7001, 7002).WhyNotClose(7001, 86_400, false));
         Assert.Equal(
-            "out-of-range: port 7001 is the last business port; drain the server (action 10), then it can be closed",
+            "out-of-range: port 7001 is the last client port; drain the server (action 10), then it can be closed",
             Why(Open(7001).WhyNotClose(7001, null, false)));
         Assert.Null(Open(7001).WhyNotClose(7001, 0, true));
-        Assert.Equal("out-of-range: port 7001 is no open business port of this server; none is open", Why(PortBook.Empty.WhyNotClose(7001, null, true)));
+        Assert.Equal("out-of-range: port 7001 is not an open client port of this server; none is open", Why(PortBook.Empty.WhyNotClose(7001, null, true)));
     }
 }
