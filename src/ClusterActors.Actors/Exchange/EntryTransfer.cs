@@ -10,12 +10,9 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Exchange;
 
 /// <summary>
-/// Hands entries to another worker, a page at a time, and compares what that has then with what was sent. Keeps nothing between two orders: whoever orders
-/// says from where to go on, so an order can be repeated after any failure. Runs on a thread of its own, which waits.
+/// Copies entries to another worker page by page, and verifies each page. It has no state between commands: the caller
+/// passes the position, so a command can be retried after any failure. Runs on a dedicated thread, which it blocks.
 /// </summary>
-/// <param name="store">Where the entries are.</param>
-/// <param name="time">Clock.</param>
-/// <param name="exchange">Takes the pages.</param>
 internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorRef exchange)
 {
     private sealed class PageWaiter : IExchangeWaiter, IDisposable
@@ -42,13 +39,13 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
 
     private const int PageBytes = 256 * 1024;
 
-    // An order is answered in time, and the one who gave it sees how it goes on.
+    // Each command is short, so that its reply is on time and the caller sees progress.
     private static readonly TimeSpan OrderTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>Hands over entries for about a second.</summary>
+    /// <summary>Transfers entries for about a second.</summary>
     /// <returns>
-    /// Done: the position before and after, <c>entries</c> (how many were handed over and found to be there), <c>more</c> (0 or 1),
-    /// at the beginning <c>all</c>, and <c>missing</c> when there are no entries for some of the keys that were named.
+    /// On success: the position before and after, <c>entries</c> (the number transferred and verified), <c>more</c> (0 or 1),
+    /// <c>all</c> in the first reply, and <c>missing</c> if some of the named keys do not exist.
     /// </returns>
     public CommandOutcome Send(ServerCommand.SendEntries order)
     {
@@ -74,7 +71,7 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
             var page = Read(order.Which, position);
             if (page.Entries.Count > 0 && Hand(order.To, page.Entries) is { } failed)
             {
-                // What is there is there: the next order begins behind it, and hears of the failure.
+                // Report the progress so far. The next command resumes after it and reports the failure.
                 if (sent == 0)
                     return failed;
                 break;
@@ -105,7 +102,7 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
         _ => throw new ArgumentException($"{which.GetType().Name} selects nothing.", nameof(which)),
     };
 
-    /// <summary>How many there are, or were named; <see langword="null"/> when that takes too long to find out.</summary>
+    /// <summary>Counts the selected entries; <see langword="null"/> if counting takes too long.</summary>
     private int? Count(EntrySelection which, long began)
     {
         var (count, position) = (0, "");
@@ -165,15 +162,14 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
         var expected = $"{Words(entries.Count)} {EntryPage.Checksum(entries)}";
         return reply.Text == expected
             ? null
-            : new CommandOutcome.Refused(FailureCode.Conflict, $"{to} has other entries than were sent: somebody changes them there; the same again goes on from here");
+            : new CommandOutcome.Refused(FailureCode.Conflict, $"{to} has other entries than were sent: they are being modified there; repeat the command to resume");
     }
 }
 
 /// <summary>
-/// Adopts pages of entries of another worker (PROTOCOL.md section 4.11). Waits for the store, and then reads what is there, so that the answer tells what has
-/// really arrived. The same page twice does no harm.
+/// Imports pages of entries from another worker (PROTOCOL.md section 4.11). It waits for the writes and reads the entries
+/// back, so that the reply reflects what is stored. Importing a page is idempotent.
 /// </summary>
-/// <param name="store">Where the entries go.</param>
 internal sealed class EntryAdoption(IDataStore store)
 {
     private sealed class Writes(int count) : IDataWaiter, IDisposable
@@ -197,8 +193,8 @@ internal sealed class EntryAdoption(IDataStore store)
         public void Dispose() => _left.Dispose();
     }
 
-    /// <summary>Adopts a page.</summary>
-    /// <returns>How many of its entries are there, and their checksum (<see cref="EntryPage.Checksum"/>), with a space between them; or why not.</returns>
+    /// <summary>Imports a page.</summary>
+    /// <returns>The number of stored entries, a space and their <see cref="EntryPage.Checksum"/>; or an error.</returns>
     public ExchangeReply Adopt(ReadOnlyMemory<byte> page)
     {
         var entries = EntryPage.Read(page, out var reason);

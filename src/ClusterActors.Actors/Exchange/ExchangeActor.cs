@@ -64,7 +64,6 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
 
     private TimeSpan Now => _plan.Time.GetElapsedTime(_start);
 
-    /// <param name="plan">What it is made of.</param>
     public static Props Props(ExchangePlan plan) => Akka.Actor.Props.Create(() => new ExchangeActor(plan));
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
@@ -209,26 +208,26 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
     }
 }
 
-/// <summary>What the exchange of business data can be told to do.</summary>
+/// <summary>Commands for the <see cref="ExchangeActor"/>.</summary>
 internal static class ExchangeCommands
 {
-    /// <summary>The gateway is there.</summary>
-    /// <param name="Gateway">Opens links and asks the holder of management authority.</param>
+    /// <summary>The gateway has started.</summary>
+    /// <param name="Gateway">Opens links and queries the leader.</param>
     public sealed record Begin(IActorRef Gateway) : INoSerializationVerificationNeeded;
 
     /// <summary>Pass on <see cref="Begin"/> and everything that other workers send about groups.</summary>
-    /// <param name="Groups">Who; answers what is said.</param>
+    /// <param name="Groups">The actor that replies to those requests.</param>
     public sealed record ServeGroups(IActorRef Groups) : INoSerializationVerificationNeeded;
 
-    /// <summary>Hand content to one worker.</summary>
+    /// <summary>Send a request to one worker.</summary>
     /// <param name="To">Its node id, or the address of its cluster port.</param>
     /// <param name="Message">The content.</param>
     /// <param name="Use">What it is for.</param>
     /// <param name="Timeout">How long to wait for the answer.</param>
-    /// <param name="Waiter">Is told the answer.</param>
+    /// <param name="Waiter">Receives the reply.</param>
     public sealed record Send(string To, ExchangeMessage Message, ExchangeUse Use, TimeSpan Timeout, IExchangeWaiter Waiter) : INoSerializationVerificationNeeded;
 
-    /// <summary>Hand content to every other worker of the fleet.</summary>
+    /// <summary>Send a message to every other worker.</summary>
     /// <param name="Message">The content.</param>
     /// <param name="Use">What it is for.</param>
     /// <param name="Delivery">Its share of the budget. The actor releases one hold.</param>
@@ -247,7 +246,7 @@ internal static class ExchangeCommands
     public sealed record NotifyHandler(MessageGap Gap) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }
 
-/// <summary>What the exchange of business data is made of.</summary>
+/// <summary>The options and dependencies of the <see cref="ExchangeActor"/>.</summary>
 internal sealed record ExchangePlan
 {
     /// <summary>Node id of this worker.</summary>
@@ -268,27 +267,25 @@ internal sealed record ExchangePlan
     /// <summary><c>worker.groups.resendMemory</c>.</summary>
     public required long ResendMemory { get; init; }
 
-    /// <summary>Business code.</summary>
     public required IBusinessHandler Handler { get; init; }
 
-    /// <summary>Logs what business code throws, and counts it.</summary>
+    /// <summary>Logs and counts the handler's exceptions.</summary>
     public required BusinessFailures Failures { get; init; }
 
     /// <summary>Sends a message to every client of this worker; calls back, on any thread, once it is on its way.</summary>
     public required Action<ExchangeMessage, Action> ToClients { get; init; }
 
-    /// <summary>Where entries of other workers are adopted; <see langword="null"/>: this worker keeps none.</summary>
+    /// <summary>The store that imports other workers' entries, if there is one.</summary>
     public IDataStore? Data { get; init; }
 
     /// <summary>Props of the actor that runs a thread.</summary>
     public required Func<WorkerThread, Props> ThreadProps { get; init; }
 
-    /// <summary>Threads on which business code takes content, at most. They start as they are needed.</summary>
+    /// <summary>The maximum number of exchange threads. They start on demand.</summary>
     public int MostThreads { get; init; } = 16;
 
     /// <summary>How long a link that is not used stays open.</summary>
     public TimeSpan KeepsLink { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Clock.</summary>
     public required TimeProvider Time { get; init; }
 }

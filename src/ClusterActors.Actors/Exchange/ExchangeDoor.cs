@@ -13,7 +13,7 @@ internal sealed class ExchangeDoor(IActorRef exchange, SendBudget budget, Delive
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly ExchangeReply TooMuch = ExchangeReply.Failed(
-        FailureCode.NoCapacity, $"{SendBudget.MaxBytes / 1024 / 1024} MiB are on their way to other workers already; wait for answers first");
+        FailureCode.NoCapacity, $"{SendBudget.MaxBytes / 1024 / 1024} MiB are already in flight to other workers; wait for replies first");
 
     private static readonly ExchangeReply Stopped = ExchangeReply.Failed(FailureCode.Unreachable, "this server has ended the exchange; it was not sent");
 

@@ -149,12 +149,12 @@ internal sealed class ExchangeTaker(ExchangePlan plan)
             if (came.Request.Use != ExchangeUse.Entries)
                 return await AskAsync(came.From, ToMessage(came.Request)).ConfigureAwait(false) ?? throw new InvalidOperationException("OnExchange has returned null.");
             return _adoption?.Adopt(came.Request.Content)
-                ?? ExchangeReply.Failed(FailureCode.UnknownAction, "this worker keeps no entries, which one with handler data does (worker.handler)");
+                ?? ExchangeReply.Failed(FailureCode.UnknownAction, "this worker has no store; set worker.handler to data or to a handler that uses data");
         }
         catch (Exception failure)
         {
             plan.Failures.Exchange(failure, came.From);
-            return ExchangeReply.Failed(FailureCode.Internal, "the business code of the other worker failed; its log says why");
+            return ExchangeReply.Failed(FailureCode.Internal, "the other worker's handler failed; see its log");
         }
     }
 

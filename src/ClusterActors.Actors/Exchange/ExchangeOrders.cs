@@ -6,10 +6,12 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Exchange;
 
-/// <summary>Does what managers order a worker to hand to another one: action 32 (PROTOCOL.md section 4.11). Used by one actor alone.</summary>
-/// <param name="plan">What the exchange is made of.</param>
+/// <summary>
+/// Executes managers' commands to send to another worker: action 32 (PROTOCOL.md section 4.11). Used by one actor.
+/// </summary>
+/// <param name="plan">The exchange options.</param>
 /// <param name="exchange">The actor.</param>
-/// <param name="start">Starts the thread that reads entries, when the first are ordered.</param>
+/// <param name="start">Starts the thread that reads entries, on first use.</param>
 internal sealed class ExchangeOrders(ExchangePlan plan, IActorRef exchange, Func<WorkerThread> start)
 {
     private sealed class Answer(IActorRef asker, long run) : IExchangeWaiter
@@ -20,7 +22,7 @@ internal sealed class ExchangeOrders(ExchangePlan plan, IActorRef exchange, Func
         {
             { Answer: null } => new CommandOutcome.Refused(reply.Code!, reply.Reason!),
             { Answer.Kind: MessageKind.Text } => new CommandOutcome.Done("", "") { Values = [new Parameter("content", reply.Text)] },
-            _ => new CommandOutcome.Refused(FailureCode.Internal, $"the answer is {reply.Answer.Payload.Length} bytes that are no text, which an order cannot bring back"),
+            _ => new CommandOutcome.Refused(FailureCode.Internal, $"the reply is binary ({reply.Answer.Payload.Length} bytes), but a command can return only text"),
         };
     }
 
@@ -40,9 +42,7 @@ internal sealed class ExchangeOrders(ExchangePlan plan, IActorRef exchange, Func
 
     private WorkerThread? _thread;
 
-    /// <summary>Does it.</summary>
-    /// <param name="execute">The order.</param>
-    /// <param name="asker">Hears <see cref="WorkerEvents.Executed"/>.</param>
+    /// <summary>Executes a command, and replies with <see cref="WorkerEvents.Executed"/>.</summary>
     public void Execute(WorkerCommands.Execute execute, IActorRef asker)
     {
         if (execute.Command is ServerCommand.Exchange(var to, var content))
@@ -56,7 +56,7 @@ internal sealed class ExchangeOrders(ExchangePlan plan, IActorRef exchange, Func
         }
         else
         {
-            var reason = "this worker keeps no entries, which one with handler data does (worker.handler)";
+            var reason = "this worker has no store; set worker.handler to data or to a handler that uses data";
             asker.Tell(new WorkerEvents.Executed(execute.Run, new CommandOutcome.Refused(FailureCode.UnknownAction, reason)));
         }
     }

@@ -4,32 +4,31 @@ using ClusterActors.Actors.Gateway;
 
 namespace ClusterActors.Actors.Exchange;
 
-/// <summary>The workers of the fleet and where they are, as the holder of management authority last said.</summary>
+/// <summary>The workers and their addresses, as the leader last listed them.</summary>
 internal sealed record WorkerDirectory
 {
-    /// <summary>Before anybody was asked.</summary>
     public static WorkerDirectory Empty { get; } = new();
 
     /// <summary>Cluster ports by node id.</summary>
     public ImmutableSortedDictionary<string, HostAndPort> Workers { get; private init; } =
         ImmutableSortedDictionary.Create<string, HostAndPort>(StringComparer.Ordinal);
 
-    /// <summary>When that was said; <see langword="null"/>: never.</summary>
+    /// <summary>When the list arrived; <see langword="null"/> before the first one.</summary>
     public TimeSpan? ToldAt { get; private init; }
 
-    // Those that could not be reached where they were said to be: to be asked for again.
+    // Workers that were unreachable at their listed address and must be looked up again.
     private ImmutableHashSet<string> Doubtful { get; init; } = [];
 
-    // Those of them that the holder does not see either: they are lost, and no names that nobody has.
+    // Unreachable workers that the leader no longer lists. They are reported as lost, not as unknown.
     private ImmutableHashSet<string> Lost { get; init; } = [];
 
-    /// <summary>Where a worker is, as far as there is no reason to ask again.</summary>
+    /// <summary>Returns a worker's address, unless it must be looked up again.</summary>
     public HostAndPort? Find(string node) => !Doubtful.Contains(node) ? FindAny(node) : null;
 
-    /// <summary>Where a worker was when it was last heard of.</summary>
+    /// <summary>Returns a worker's last known address.</summary>
     public HostAndPort? FindAny(string node) => Workers.TryGetValue(node, out var address) ? address : null;
 
-    /// <summary>Takes an answer of the holder. A new one may not know all workers yet: then the others stay.</summary>
+    /// <summary>Applies the leader's list. A new leader's list may be incomplete, in which case the other workers stay.</summary>
     public WorkerDirectory With(GatewayEvents.WorkersAnswered answer, TimeSpan now)
     {
         var workers = answer.Settled ? Empty.Workers : Workers;
@@ -45,6 +44,6 @@ internal sealed record WorkerDirectory
     /// <summary>Whether a worker was reached before, and is not in the fleet now.</summary>
     public bool IsLost(string node) => Lost.Contains(node);
 
-    /// <summary>A worker is not where it was said to be.</summary>
+    /// <summary>Records that a worker is unreachable at its listed address.</summary>
     public WorkerDirectory Doubt(string node) => Workers.ContainsKey(node) ? this with { Doubtful = Doubtful.Add(node) } : this;
 }

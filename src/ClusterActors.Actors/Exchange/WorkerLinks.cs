@@ -84,7 +84,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
     {
         if (roster.FindOrCreate(to) is not { Queue.IsFull: false } link)
         {
-            waiter.Told(ExchangeReply.Failed(FailureCode.NoCapacity, $"too much waits for {to} already, or for too many others; it was not sent"));
+            waiter.Told(ExchangeReply.Failed(FailureCode.NoCapacity, $"the queue for {to} is full, or there are too many links; it was not sent"));
             return;
         }
 
@@ -131,7 +131,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
         roster.Tick(now);
         foreach (var link in roster.All.Where(link => !link.Queue.IsEmpty || link.Connection is not null).ToList())
         {
-            Reply(link.Queue.AbandonLate(now), FailureCode.Timeout, $"{link.To} has not answered in time; it may have got the content");
+            Reply(link.Queue.AbandonLate(now), FailureCode.Timeout, $"{link.To} has not answered in time; it may have received the message");
             Reply(link.Queue.RemoveUnsent(now), FailureCode.Unreachable, $"{link.To} could not be reached in time; it was not sent");
             Trim(link, now);
             link.CheckBarriers(now);
@@ -206,9 +206,9 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
 
         var (code, reason) = failure switch
         {
-            not null => (FailureCode.Unreachable, $"nobody says where {link.To} is: {failure}"),
+            not null => (FailureCode.Unreachable, $"the address of {link.To} cannot be looked up: {failure}"),
             null when Discovery.Directory.IsLost(link.To) => (FailureCode.Unreachable, $"{link.To} was lost, and the managers do not see it either"),
-            null => (FailureCode.UnknownNode, $"no worker '{link.To}' is in the fleet now, existing CshBBrain (Java) servers left out; a worker is named by its node id or by the host:port of its cluster port"),
+            null => (FailureCode.UnknownNode, $"no worker '{link.To}' is in the fleet now, not counting CshBBrain (Java) servers; a worker is named by its node id or by the host:port of its cluster port"),
         };
 
         // A worker that the leader has lost may still be running. Questions fail early unless it has been in contact since.
@@ -263,7 +263,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
         (link.Connection, link.RetryAt) = (null, Now + TickInterval);
         var unanswered = link.Queue.Disconnected();
         Disconnected?.Invoke(link);
-        Reply(unanswered, FailureCode.Timeout, $"the link to {link.To} was lost before it answered ({ended.Reason}); it may have got the content");
+        Reply(unanswered, FailureCode.Timeout, $"the link to {link.To} was lost before it answered ({ended.Reason}); it may have received the message");
         Advance(link, Now);
     }
 
@@ -291,7 +291,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
 
     private void CloseIdle(WorkerLink link)
     {
-        options.Log.Debug("Nothing was exchanged with {Node} for {Seconds} s: its link is closed", link.To, options.IdleTimeout.TotalSeconds);
+        options.Log.Debug("Closing the link to {Node}, which was idle for {Seconds} s", link.To, options.IdleTimeout.TotalSeconds);
         link.Connection!.Tell(ExchangeLinkCommands.Close.Instance, self);
         link.Connection = null;
         link.Queue.Disconnected();

@@ -3,24 +3,24 @@ using ClusterActors.Actors.Worker;
 
 namespace ClusterActors.Actors.Groups;
 
-/// <summary>Adds up who is in a group at several workers. Safe to share.</summary>
-/// <param name="workers">How many there are.</param>
-/// <param name="told">Gets the sum when the last has answered.</param>
+/// <summary>Aggregates a group's members from several workers. Thread-safe.</summary>
+/// <param name="workers">The number of workers.</param>
+/// <param name="told">Receives the result after the last reply.</param>
 internal sealed class Census(int workers, Action<GroupMembers> told)
 {
     private readonly record struct Answer(string Node, int Count, ImmutableArray<string> Users, bool IsMissing);
 
     private ImmutableList<Answer> _answers = [];
 
-    /// <summary>A worker has answered.</summary>
+    /// <summary>Records a worker's reply.</summary>
     public void Add(string node, int count, IEnumerable<string> users) => Add(new Answer(node, count, [.. users], false));
 
-    /// <summary>A worker does not answer.</summary>
+    /// <summary>Records that a worker did not reply.</summary>
     public void Miss(string node) => Add(new Answer(node, 0, [], true));
 
     private void Add(Answer answer)
     {
-        // Whoever adds the last one tells.
+        // The caller that adds the last reply reports the result.
         var all = _answers;
         ImmutableInterlocked.Update(ref _answers, answers => all = answers.Add(answer));
         if (all.Count < workers)

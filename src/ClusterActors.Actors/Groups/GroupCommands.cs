@@ -6,7 +6,7 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Groups;
 
-/// <summary>What the groups can be told to do.</summary>
+/// <summary>Commands for the <see cref="GroupsActor"/>.</summary>
 internal static class GroupCommands
 {
     /// <summary>Add a client.</summary>
@@ -16,13 +16,13 @@ internal static class GroupCommands
     /// <param name="Published">Called when the other workers know of the member, or have not answered in time.</param>
     public sealed record Add(string Group, ClientHandle Client, MembershipLimit? Places, Action? Published = null) : INoSerializationVerificationNeeded;
 
-    /// <summary>Add a client, and send it what is kept of the group.</summary>
+    /// <summary>Add a client, and replay the group's history to it.</summary>
     /// <param name="Group">The <see cref="GroupName"/>.</param>
     /// <param name="Client">The client.</param>
-    /// <param name="Places">Where its place was taken.</param>
+    /// <param name="Places">Where its membership is counted.</param>
     /// <param name="After">Id of the last message that it has seen; <see langword="null"/>: none.</param>
     /// <param name="Most">How many messages it gets at most.</param>
-    /// <param name="Told">Gets, on any thread, whether the client has got all that it missed.</param>
+    /// <param name="Told">Called on any thread with whether the client got everything that it missed.</param>
     public sealed record Join(string Group, ClientHandle Client, MembershipLimit Places, string? After, int Most, Action<bool> Told) : INoSerializationVerificationNeeded;
 
     /// <summary>Remove a client.</summary>
@@ -36,10 +36,10 @@ internal static class GroupCommands
 
     /// <summary>Send a message to the members.</summary>
     /// <param name="Message">The message; its group is a <see cref="GroupName"/>.</param>
-    /// <param name="Done">Called, on any thread, once it is on its way to those of this worker.</param>
+    /// <param name="Done">Called on any thread when the message is queued for the local members.</param>
     public sealed record Send(GroupMessage Message, Action Done) : INoSerializationVerificationNeeded
     {
-        /// <summary>The worker at which it was sent, which has told all others; <see langword="null"/>: this one.</summary>
+        /// <summary>The worker that sent it to all others; <see langword="null"/> for this worker.</summary>
         public string? Origin { get; init; }
 
         /// <summary>Its share of the budget, which the queues to other workers hold.</summary>
@@ -49,11 +49,11 @@ internal static class GroupCommands
     /// <summary>Find out who the members are.</summary>
     /// <param name="Group">The <see cref="GroupName"/>.</param>
     /// <param name="Timeout">How long to wait for other workers.</param>
-    /// <param name="Told">Gets the answer, on any thread.</param>
+    /// <param name="Told">Receives the result on any thread.</param>
     public sealed record Count(string Group, TimeSpan Timeout, Action<GroupMembers> Told) : INoSerializationVerificationNeeded;
 }
 
-/// <summary>What groups are made of.</summary>
+/// <summary>The options and dependencies of the <see cref="GroupsActor"/>.</summary>
 internal sealed record GroupsPlan
 {
     /// <summary>Node id of this worker.</summary>
@@ -68,16 +68,16 @@ internal sealed record GroupsPlan
     /// <summary>The exchange actor, which receives what other workers send and calls the handler.</summary>
     public required IActorRef Exchange { get; init; }
 
-    /// <summary>Whether business code of workers of version 0.5, which know no groups, is handed what is sent to groups.</summary>
+    /// <summary>Whether group messages also go to the handlers of 0.5 workers, which have no groups.</summary>
     public bool TellsOldHandlers { get; init; }
 
     /// <summary>Bytes that fit into one message between workers.</summary>
     public required int MostBytes { get; init; }
 
-    /// <summary>Messages that are kept of each group: <c>worker.groups.keepMessages</c>.</summary>
+    /// <summary>The history length of each group: <c>worker.groups.keepMessages</c>.</summary>
     public required int KeptPerGroup { get; init; }
 
-    /// <summary>Memory for all that is kept: <c>worker.groups.keepMemory</c>.</summary>
+    /// <summary>The memory for all histories: <c>worker.groups.keepMemory</c>.</summary>
     public required long KeptBytes { get; init; }
 
     /// <summary><c>worker.groups.resendTimeout</c>.</summary>
@@ -95,6 +95,5 @@ internal sealed record GroupsPlan
     /// <summary>Counts refused, resent and dropped messages, and gaps.</summary>
     public required DeliveryCounters Counters { get; init; }
 
-    /// <summary>Clock.</summary>
     public required TimeProvider Time { get; init; }
 }

@@ -8,11 +8,13 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Groups;
 
-/// <summary>Business code's way to the <see cref="GroupsActor"/>. Bounds what is under way, so that nobody fills the memory. Safe to share.</summary>
+/// <summary>
+/// The handler's access to the <see cref="GroupsActor"/>. Limits the memory of messages in flight. Thread-safe.
+/// </summary>
 /// <param name="groups">The actor.</param>
 /// <param name="places">Counts memberships.</param>
-/// <param name="plan">What the actor was made of.</param>
-/// <param name="order">Keeps direct sends behind group messages.</param>
+/// <param name="plan">The actor's options.</param>
+/// <param name="order">Keeps direct sends in order with group messages.</param>
 internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, GroupsPlan plan, DeliveryOrder order) : IGroups
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -98,7 +100,7 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, Groups
     public bool Send(string name, MessageKind kind, ReadOnlySpan<byte> payload, string? keepAs, Func<Action>? owe)
     {
         if (payload.Length > plan.MostBytes)
-            throw new ArgumentException($"The message has {payload.Length} bytes; one for a group or a person has at most {plan.MostBytes} (connection.maxMessageBytes less what stands in front of it).", nameof(payload));
+            throw new ArgumentException($"The message has {payload.Length} bytes; the limit for a group or a user is {plan.MostBytes} (connection.maxMessageBytes less the header).", nameof(payload));
         if (keepAs is not null && !CommandRequest.IsName(keepAs))
             throw new ArgumentException($"The id {Wording.Quote(keepAs)} must have 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters.", nameof(keepAs));
         var weight = SendBudget.WeightOf(payload.Length);
@@ -124,7 +126,7 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, Groups
         }
     }
 
-    /// <summary>Sends a text that came from elsewhere to the members at this worker alone.</summary>
+    /// <summary>Sends another server's text to the local members only.</summary>
     public void SendHere(string name, string text, string id, string from) => groups.Tell(
         new GroupCommands.Send(new GroupMessage(name, true, Encoding.UTF8.GetBytes(text)) { Id = id }, static () => { }) { Origin = from }, ActorRefs.NoSender);
 
@@ -143,29 +145,28 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, Groups
     private static ClientHandle OwnClient(IClient client)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client as ClientHandle ?? throw new ArgumentException($"A {client.GetType().Name} is no client of this worker, and in no group.", nameof(client));
+        return client as ClientHandle ?? throw new ArgumentException($"A {client.GetType().Name} is not a client of this worker and cannot be in a group.", nameof(client));
     }
 }
 
 /// <summary>
-/// Names of groups as workers know them. That of a person begins with a control character, which no other has: so nobody gets what is for a person by being put into
-/// a group that is called alike.
+/// Internal group names. A user's group starts with a control character, which ordinary names cannot contain. A client
+/// therefore cannot get a user's messages by joining a group of the same name.
 /// </summary>
 internal static class GroupName
 {
-    /// <summary>Most bytes that the name of a person has.</summary>
     public const int MaxUserBytes = 1024;
 
     private const char UserMark = '\u0001';
 
-    /// <summary>The name of a group that business code has named.</summary>
-    /// <exception cref="ArgumentException">It is no name.</exception>
+    /// <summary>Returns the internal name of an ordinary group.</summary>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
     public static string OfGroup(string group) => CommandRequest.IsName(group)
         ? group
         : throw new ArgumentException($"The group {Wording.Quote(group ?? "")} must have 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters.", nameof(group));
 
-    /// <summary>The name of a person's own group.</summary>
-    /// <exception cref="ArgumentException">It is no name.</exception>
+    /// <summary>Returns the internal name of a user's group.</summary>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
     public static string OfUser(string user) => IsUser(user)
         ? UserMark + user
         : throw new ArgumentException($"The user {Wording.Quote(user ?? "")} must have 1-{MaxUserBytes} bytes of UTF-8.", nameof(user));
@@ -173,6 +174,6 @@ internal static class GroupName
     /// <summary>The user whose group has this name; <see langword="null"/> if it is an ordinary group.</summary>
     public static string? ToUser(string name) => name is [UserMark, .. var user] ? user : null;
 
-    /// <summary>Whether a person can be called so.</summary>
+    /// <summary>Whether a user name is valid.</summary>
     public static bool IsUser(string? user) => user is { Length: > 0 } && Encoding.UTF8.GetByteCount(user) <= MaxUserBytes;
 }

@@ -46,7 +46,6 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
 
     private TimeSpan Now => _plan.Time.GetElapsedTime(_start);
 
-    /// <param name="plan">What it is made of.</param>
     public static Props Props(GroupsPlan plan) => Akka.Actor.Props.Create(() => new GroupsActor(plan));
 
     protected override void PreStart()
@@ -168,7 +167,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         _publisher.WhenPublished((LocalGroup)members.Group, add.Published ?? (static () => { }));
     }
 
-    /// <summary>Counts a client as a member that it is about to be.</summary>
+    /// <summary>Counts a client as a member before its lane has added it.</summary>
     private LaneMembers Reserve(string name, ClientHandle client, MembershipLimit? places)
     {
         if (!_groups.TryGetValue(name, out var group))
@@ -311,7 +310,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
                 came.Reply("");
                 break;
             default:
-                came.Reply(ExchangeReply.Failed(FailureCode.OutOfRange, "what was said about groups is malformed, or of a later version"));
+                came.Reply(ExchangeReply.Failed(FailureCode.OutOfRange, "the group request is malformed or from a newer version"));
                 break;
         }
     }
@@ -327,7 +326,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             _publisher.Retry(peer);
         }
 
-        return isTaken ? "" : ExchangeReply.Failed(FailureCode.Conflict, "what was told before that is not known here; begin with number 0");
+        return isTaken ? "" : ExchangeReply.Failed(FailureCode.Conflict, "an earlier part of the group list is missing; restart with number 0");
     }
 
     private void Deliver(ExchangeLinkEvents.Came came, ImmutableArray<GroupMessage> messages)

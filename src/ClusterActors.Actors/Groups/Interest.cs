@@ -3,10 +3,10 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Groups;
 
-/// <summary>The groups of which this worker wants the messages, and how that has changed lately. Used by one actor alone.</summary>
+/// <summary>The groups whose messages this worker wants, and the recent changes to that set. Used by one actor.</summary>
 internal sealed class Interest
 {
-    // Whoever has missed more is told everything again.
+    // A worker that has missed more changes gets the full list again.
     private const int MostChanges = 64 * 1024;
 
     // Two groups may have one hash: it is wanted as long as one of them is.
@@ -20,7 +20,7 @@ internal sealed class Interest
     /// <summary>All groups that are wanted.</summary>
     public ulong[] All => [.. _wanted.Keys];
 
-    /// <summary>Messages of a group are wanted, for one more reason.</summary>
+    /// <summary>Increments a group's reference count.</summary>
     public void Add(string group)
     {
         var hash = GroupCodec.Hash(group);
@@ -30,7 +30,7 @@ internal sealed class Interest
             Note(hash, isWanted: true);
     }
 
-    /// <summary>One reason less.</summary>
+    /// <summary>Decrements a group's reference count.</summary>
     public void Remove(string group)
     {
         var hash = GroupCodec.Hash(group);
@@ -40,7 +40,9 @@ internal sealed class Interest
         Note(hash, isWanted: false);
     }
 
-    /// <summary>The changes behind a version, at most so many; <see langword="null"/>: some of them are forgotten.</summary>
+    /// <summary>
+    /// Returns a limited number of the changes after a version; <see langword="null"/> if some have been discarded.
+    /// </summary>
     public IReadOnlyList<(ulong Group, bool IsWanted)>? ChangesBehind(long version, int most) =>
         version < _forgotten ? null : _changes.GetRange((int)(version - _forgotten), (int)Math.Min(most, Version - version));
 
@@ -56,9 +58,11 @@ internal sealed class Interest
     }
 }
 
-/// <summary>Tells one other worker which groups are wanted here: first all, then what changes, one message after the other. Used by one actor alone.</summary>
-/// <param name="own">What is wanted here.</param>
-/// <param name="mostAtOnce">Groups in one message.</param>
+/// <summary>
+/// Sends one worker the groups wanted here: the full list, then changes, one message at a time. Used by one actor.
+/// </summary>
+/// <param name="own">The groups that are wanted here.</param>
+/// <param name="mostAtOnce">The maximum number of groups in one message.</param>
 internal sealed class InterestTeller(Interest own, int mostAtOnce)
 {
     private ulong[]? _all;
@@ -72,23 +76,23 @@ internal sealed class InterestTeller(Interest own, int mostAtOnce)
     /// </summary>
     public long ToldVersion { get; private set; } = -1;
 
-    /// <summary>Whether a message is not answered.</summary>
+    /// <summary>Whether a message is waiting for its reply.</summary>
     public bool IsUnderWay { get; private set; }
 
-    /// <summary>Whether it has told only a part of all.</summary>
+    /// <summary>Whether only part of the full list has been sent.</summary>
     public bool IsTellingAll => _all is not null;
 
-    /// <summary>Whether there is something to tell.</summary>
+    /// <summary>Whether there is something to send.</summary>
     public bool HasNews => _number == 0 || _all is not null || _version != own.Version;
 
-    /// <summary>The next message, even when there is nothing new: it says that this worker is there.</summary>
+    /// <summary>Builds the next message. Without changes it serves as a heartbeat.</summary>
     public GroupContent.Interest Next()
     {
         IsUnderWay = true;
         var changes = _number > 0 && _all is null ? own.ChangesBehind(_version, mostAtOnce) : null;
         if (changes is not null)
         {
-            // Of a group that came and went only the end counts.
+            // If a group changed several times, only its final state counts.
             var last = changes.GroupBy(change => change.Group, change => change.IsWanted).ToLookup(each => each.Last(), each => each.Key);
             _version += changes.Count;
             return new GroupContent.Interest(_number++, true, [.. last[true]], [.. last[false]]);
@@ -104,7 +108,7 @@ internal sealed class InterestTeller(Interest own, int mostAtOnce)
         return new GroupContent.Interest(_number++, isComplete, page, []);
     }
 
-    /// <summary>The message is answered, or lost: then everything is told again.</summary>
+    /// <summary>Records a reply or a loss. After a loss, the full list is sent again.</summary>
     public void Answered(bool isTaken)
     {
         IsUnderWay = false;
@@ -115,15 +119,15 @@ internal sealed class InterestTeller(Interest own, int mostAtOnce)
     }
 }
 
-/// <summary>What another worker has told of the groups that are wanted there. Used by one actor alone.</summary>
+/// <summary>The groups that another worker wants. Used by one actor.</summary>
 internal sealed class PeerInterest
 {
     private readonly HashSet<ulong> _wanted = [];
     private bool _isComplete;
     private int _next;
 
-    /// <summary>Takes a message.</summary>
-    /// <returns>False when one before it is missing: the other worker has to begin anew.</returns>
+    /// <summary>Applies an update.</summary>
+    /// <returns>False if an earlier update is missing, so that the other worker must start again.</returns>
     public bool Take(GroupContent.Interest told)
     {
         if (told.Number == 0)
@@ -137,10 +141,10 @@ internal sealed class PeerInterest
         return true;
     }
 
-    /// <summary>Whether messages of a group are to go there: as long as it has not told everything, those of all groups are.</summary>
+    /// <summary>Whether the worker wants a group's messages. True for all groups until its list is complete.</summary>
     public bool Wants(ulong group) => !_isComplete || _wanted.Contains(group);
 
-    /// <summary>What it has told is out of date.</summary>
+    /// <summary>Discards the outdated list.</summary>
     /// <returns>False.</returns>
     public bool Forget()
     {

@@ -235,7 +235,7 @@ internal sealed class InterestPublisher
         else if (reply.Code is FailureCode.BadRequest or FailureCode.UnknownAction)
         {
             if (peer.KnowsGroups != false)
-                _options.Log.Info("{Node} knows no groups, which came with version 0.6: its clients are in none", peer.Node);
+                _options.Log.Info("{Node} does not support groups, which need version 0.6: its clients get no group messages", peer.Node);
             _fleet.SetKnowsGroups(peer, false);
             peer.HeartbeatAt = peer.PausedUntil = now + OldWorkerInterval;
         }

@@ -3,7 +3,7 @@ using ClusterActors.Actors.Gateway.Clients;
 
 namespace ClusterActors.Actors.Groups;
 
-/// <summary>A group that has members among the clients of this worker, or is about to. Used by one actor alone.</summary>
+/// <summary>A group with current or pending members on this worker. Used by one actor.</summary>
 /// <param name="name">Its <see cref="GroupName"/>.</param>
 /// <param name="wantedSince">The version of the <see cref="Interest"/> that first included it.</param>
 internal sealed class LocalGroup(string name, long wantedSince)
@@ -19,15 +19,15 @@ internal sealed class LocalGroup(string name, long wantedSince)
     /// <summary>Where its members are.</summary>
     public ImmutableArray<LaneMembers> Lanes { get; private set; } = [];
 
-    /// <summary>Whether nobody is left.</summary>
+    /// <summary>Whether the group has no members left.</summary>
     public bool IsEmpty => _lanes.Count == 0;
 
     /// <summary>Where its members on one lane are; <see langword="null"/>: there are none.</summary>
     public LaneMembers? Find(int lane) => Lanes.FirstOrDefault(members => members.Lane == lane);
 
-    /// <summary>A client of a lane is to become a member. It counts until <see cref="Leave"/>, which the lane tells also when nothing comes of it.</summary>
-    /// <param name="lane">Number of the lane.</param>
-    /// <param name="create">Makes what keeps the first one.</param>
+    /// <summary>Counts a joining client until <see cref="Leave"/>, which the lane also reports if the join fails.</summary>
+    /// <param name="lane">The lane number.</param>
+    /// <param name="create">Creates the lane's member set for its first member.</param>
     public LaneMembers Join(int lane, Func<int, LaneMembers> create)
     {
         var index = _lanes.FindIndex(each => each.Members.Lane == lane);
@@ -43,7 +43,7 @@ internal sealed class LocalGroup(string name, long wantedSince)
         return members;
     }
 
-    /// <summary>A client of a lane is no member, or no more.</summary>
+    /// <summary>Records that a client of a lane has left or failed to join.</summary>
     public void Leave(LaneMembers members)
     {
         var index = _lanes.FindIndex(each => each.Members == members);

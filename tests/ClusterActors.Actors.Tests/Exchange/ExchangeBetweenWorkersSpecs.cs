@@ -92,7 +92,7 @@ public sealed class ExchangeBetweenWorkersSpecs
 
         Assert.Equal(("refused", "not today"), await AskAsync("w-2", "no"));
         Assert.Equal("internal", (await AskAsync("w-2", "fail")).Item1);
-        await fleet.Second.HasLoggedAsync("Business code failed for an exchange with w-1 (ScriptedHandler, failure 1 since the start)");
+        await fleet.Second.HasLoggedAsync("The handler failed for an exchange with w-1 (ScriptedHandler, failure 1 since the start)");
         Assert.Equal("out-of-range", (await AskAsync("w-2", "much")).Item1);
         Assert.Equal("out-of-range", (await AskAsync("w-2", new ExchangeMessage(MessageKind.Binary, new byte[2 * 1024 * 1024]))).Item1);
         Assert.Equal("unknown-node", (await AskAsync("w-3", "x")).Item1);
