@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace ClusterActors.Actors;
 
 /// <summary>
-/// Holds the port of Akka.Remote for it until it begins, and says why that cannot be: Akka has no better word for a port that is in use than a hundred
-/// lines of nested exceptions.
+/// Reserves the port of Akka.Remote until it starts. This gives a short error for a port in use, where Akka reports a
+/// hundred lines of nested exceptions.
 /// </summary>
 internal sealed class AkkaPort : IDisposable
 {
@@ -13,12 +13,10 @@ internal sealed class AkkaPort : IDisposable
 
     private AkkaPort(Socket socket) => _socket = socket;
 
-    /// <summary>The port.</summary>
     public int Port { get; private init; }
 
-    /// <summary>Opens the port, so that no other program takes it.</summary>
-    /// <param name="endpoint">Where; port 0 stands for any free one.</param>
-    /// <exception cref="StartupException">It cannot be opened.</exception>
+    /// <summary>Binds the port, so that no other program can. Port 0 selects any free port.</summary>
+    /// <exception cref="StartupException">The port cannot be opened.</exception>
     public static AkkaPort Hold(IPEndPoint endpoint)
     {
         var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -37,20 +35,20 @@ internal sealed class AkkaPort : IDisposable
         }
     }
 
-    /// <summary>Why an actor system with Akka.Remote could not be created, in one line: the port may have been taken since it was looked at.</summary>
-    /// <param name="failure">What creating the system threw.</param>
-    /// <param name="endpoint">Where it was to listen.</param>
+    /// <summary>
+    /// Describes in one line why Akka.Remote failed to start. Another program may have bound the port since its release.
+    /// </summary>
     public static string Explain(Exception failure, IPEndPoint endpoint) =>
         SocketErrorIn(failure) is { } socket ? Explain(endpoint, socket) : failure.GetBaseException().Message;
 
-    /// <summary>Leaves the port to Akka.Remote.</summary>
+    /// <summary>Releases the port for Akka.Remote.</summary>
     public void Dispose() => _socket.Dispose();
 
     private static string Explain(IPEndPoint endpoint, SocketException failure) =>
         $"cannot listen on {endpoint} (akkaPort): " + failure.SocketErrorCode switch
         {
             SocketError.AddressAlreadyInUse => "the port is in use by another program; choose another port or end that program",
-            SocketError.AccessDenied => "the system does not allow this user to open it; ports below 1024 often need rights",
+            SocketError.AccessDenied => "the system does not allow this user to open it; ports below 1024 often need privileges",
             _ => failure.Message,
         };
 

@@ -3,8 +3,8 @@ using Akka.Actor;
 namespace ClusterActors.Actors;
 
 /// <summary>
-/// What becomes of a duty at the top of the node (<c>/user/manager</c>, <c>/user/worker</c>, ...) that fails at a message: it goes on
-/// with the state it had, so that one bad message does not empty a registry or close a port. One that cannot start is stopped.
+/// Supervises the node's top-level actors (<c>/user/manager</c>, <c>/user/worker</c>, ...). A failed actor resumes with its
+/// state, so that one bad message does not empty a registry or close a port. An actor that cannot start is stopped.
 /// </summary>
 public sealed class DutySupervision : SupervisorStrategyConfigurator
 {

@@ -2,19 +2,16 @@ using Akka.Actor;
 
 namespace ClusterActors.Actors;
 
-/// <summary>
-/// The manager of a node, if it has one: from its start on by its role, or since management authority was handed over to it. Safe to share.
-/// </summary>
+/// <summary>A node's manager, started by its role or when leadership is transferred to the node. Thread-safe.</summary>
 /// <param name="start">Starts the manager; called at most once.</param>
 internal sealed class ManagerOnDemand(Func<IActorRef> start)
 {
     private IActorRef? _manager;
 
-    /// <summary>The manager; null while this node is none.</summary>
+    /// <summary>The manager, or null if it has not been started.</summary>
     public IActorRef? Current => Volatile.Read(ref _manager);
 
-    /// <summary>Begins to manage, if this node does not yet. To be called by one thread at a time.</summary>
-    /// <returns>The manager.</returns>
+    /// <summary>Returns the manager, and starts it if necessary. Do not call this concurrently.</summary>
     public IActorRef Begin()
     {
         if (_manager is null)

@@ -2,16 +2,15 @@ using System.Text;
 
 namespace ClusterActors.Actors;
 
-/// <summary>The directory of a node below <c>dataDirectory</c>: its id, in a form that every file system takes.</summary>
+/// <summary>A node's directory in <c>dataDirectory</c>. Its name is the node id, escaped for all file systems.</summary>
 internal static class NodeFolder
 {
-    /// <summary>What a node id may be, in words.</summary>
+    /// <summary>Describes valid node ids for error messages.</summary>
     public const string Allowed = "1 to 64 of the characters A-Z a-z 0-9 . _ : -";
 
-    /// <summary>Most characters of a node id.</summary>
     public const int MaxNodeLength = 64;
 
-    // What Windows takes for a device, with or without an extension.
+    // Windows reserves these names for devices, with or without an extension.
     private static readonly HashSet<string> Devices = new(StringComparer.OrdinalIgnoreCase)
     {
         "CON", "PRN", "AUX", "NUL",
@@ -19,20 +18,14 @@ internal static class NodeFolder
         "LPT1", "LPT2", "LPT3", "LPT4", "LPT5", "LPT6", "LPT7", "LPT8", "LPT9",
     };
 
-    /// <summary>The whole path of a file in the directory of a node.</summary>
-    /// <param name="dataDirectory">Setting <c>dataDirectory</c>.</param>
-    /// <param name="node">A node id, as in <see cref="NameOf"/>.</param>
-    /// <param name="name">Name of the file.</param>
+    /// <summary>Returns the full path of a file in a node's directory.</summary>
     public static string PathOf(string dataDirectory, string node, string name) =>
         Path.Combine(Path.GetFullPath(dataDirectory), NameOf(node), name);
 
-    /// <summary>Whether a node has a directory, and so has run here before.</summary>
-    /// <param name="dataDirectory">Setting <c>dataDirectory</c>.</param>
-    /// <param name="node">A node id, as in <see cref="NameOf"/>.</param>
+    /// <summary>Whether a node's directory exists, which means that it has run here before.</summary>
     public static bool Exists(string dataDirectory, string node) => dataDirectory.Length > 0 && Directory.Exists(PathOf(dataDirectory, node, ""));
 
-    /// <summary>The name of the directory: two ids never get the same one, as ids hold no <c>%</c>.</summary>
-    /// <param name="node">A node id: characters <c>A-Z a-z 0-9 . _ : -</c>.</param>
+    /// <summary>Returns the directory name. It is unique, because ids contain no <c>%</c>.</summary>
     public static string NameOf(string node)
     {
         var name = new StringBuilder(node.Replace(":", "%3A", StringComparison.Ordinal));
@@ -45,13 +38,13 @@ internal static class NodeFolder
         return name.ToString();
     }
 
-    /// <summary>The id behind the name of a directory.</summary>
+    /// <summary>Returns the node id for a directory name.</summary>
     public static string NodeOf(string name) => Uri.UnescapeDataString(name);
 
     /// <summary>Whether a text is a node id.</summary>
     public static bool IsNode(string text) =>
         text.Length is >= 1 and <= MaxNodeLength && text.All(IsNodeCharacter);
 
-    /// <summary>Whether a character may stand in a node id.</summary>
+    /// <summary>Whether a character is allowed in a node id.</summary>
     public static bool IsNodeCharacter(char character) => char.IsAsciiLetterOrDigit(character) || character is '.' or '_' or ':' or '-';
 }

@@ -16,12 +16,12 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace ClusterActors.Actors;
 
-/// <summary>Puts a node into a host that runs Akka.NET: <c>services.AddAkka("name", builder => builder.AddClusterActors(...))</c>.</summary>
+/// <summary>Extension methods that add a ClusterActors node to a .NET host or an Akka.NET actor system.</summary>
 public static class NodeRegistration
 {
     /// <summary>
-    /// What the actor system is called by which a server is a member of the fleet's Akka.Cluster: the same at all of them. The node makes that one itself;
-    /// the one that it is added to may have any name.
+    /// The name of the actor system with which every node joins the fleet's Akka.Cluster. The node creates that system
+    /// itself. The system that you add the node to can have any name.
     /// </summary>
     public const string SystemName = "cluster-actors";
 
@@ -30,46 +30,49 @@ public static class NodeRegistration
     private static readonly Config JsonLog = ConfigurationFactory.ParseString("akka.stdout-logger-class = \"ClusterActors.Actors.Logs.JsonLogger, ClusterActors.Actors\"");
 
     /// <summary>
-    /// Adds a node: <c>services.AddAkka("shop", akka => akka.AddClusterActors(ConfigurationLoader.Load("shop.hocon", args), new Orders()))</c>. The host
-    /// has started once its ports are open; when one cannot be opened its start fails with a <see cref="StartupException"/>.
+    /// Adds a node to an actor system. The host's start completes when the node's ports are open, and fails with a
+    /// <see cref="StartupException"/> if a port cannot be opened.
     /// </summary>
-    /// <param name="builder">The actor system to add it to.</param>
-    /// <param name="configuration">What the node is to be.</param>
-    /// <param name="handler">Business code; by default what <c>worker.handler</c> names.</param>
-    /// <exception cref="ArgumentException"><c>worker.handler</c> names no handler.</exception>
+    /// <example><c>services.AddAkka("shop", akka => akka.AddClusterActors(ConfigurationLoader.Load("shop.hocon", args), new
+    /// Orders()))</c></example>
+    /// <param name="builder">The builder of the actor system.</param>
+    /// <param name="configuration">The node's configuration.</param>
+    /// <param name="handler">The handler. The default is the one that <c>worker.handler</c> names.</param>
+    /// <exception cref="ArgumentException"><c>worker.handler</c> does not name a valid handler.</exception>
     public static AkkaConfigurationBuilder AddClusterActors(
         this AkkaConfigurationBuilder builder, LoadedConfiguration configuration, IBusinessHandler? handler = null) =>
         builder.AddToHost(configuration, handler is null ? null : HandlerServices.Given(handler));
 
     /// <summary>
-    /// Adds a node whose business code comes from the container of the host: its constructor gets what is registered there. It is disposed of when its clients
-    /// are gone. Where a service is missing the start of the host fails with a <see cref="StartupException"/>, which names it.
+    /// Adds a node whose handler is created by the host's container and disposed after its clients have disconnected. If a
+    /// dependency is missing, the host's start fails with a <see cref="StartupException"/> that names it.
     /// </summary>
-    /// <typeparam name="THandler">The business code.</typeparam>
-    /// <param name="builder">The actor system to add it to.</param>
-    /// <param name="configuration">What the node is to be.</param>
+    /// <typeparam name="THandler">The handler type.</typeparam>
+    /// <param name="builder">The builder of the actor system.</param>
+    /// <param name="configuration">The node's configuration.</param>
     public static AkkaConfigurationBuilder AddClusterActors<THandler>(this AkkaConfigurationBuilder builder, LoadedConfiguration configuration)
         where THandler : class, IBusinessHandler => builder.AddToHost(configuration, HandlerServices.OfHost<THandler>());
 
     /// <summary>
-    /// Adds a node to a host in one line: <c>builder.Services.AddClusterActors&lt;Orders&gt;(builder.Configuration)</c>. Settings are in section <c>ClusterActors</c>
-    /// (<see cref="ConfigurationLoader.Load(IConfiguration)"/>).
+    /// Adds a node to a host: <c>builder.Services.AddClusterActors&lt;Orders&gt;(builder.Configuration)</c>. Settings are read
+    /// from the <c>ClusterActors</c> section. See <see cref="ConfigurationLoader.Load(IConfiguration)"/>.
     /// </summary>
     /// <remarks>
     /// This also registers <see cref="IBusinessHost"/> and <see cref="IDataOrigins"/>. If the application calls <c>AddAkka</c> too, before
     /// or after, the node runs in a separate actor system.
     /// </remarks>
-    /// <typeparam name="THandler">The business code; its constructor gets what is registered at the host.</typeparam>
+    /// <typeparam name="THandler">The handler type. Its constructor can take any service of the host.</typeparam>
     /// <param name="services">The services of the host.</param>
     /// <param name="configuration">The configuration of the host.</param>
-    /// <exception cref="Configuration.ConfigurationException">There are mistakes; all of them are in it.</exception>
+    /// <exception cref="Configuration.ConfigurationException">The configuration is invalid. The exception lists all
+    /// errors.</exception>
     public static IServiceCollection AddClusterActors<THandler>(this IServiceCollection services, IConfiguration configuration)
         where THandler : class, IBusinessHandler
     {
         ArgumentNullException.ThrowIfNull(services);
         var loaded = ConfigurationLoader.Load(configuration);
 
-        // Business code that is named in the settings has it as well.
+        // A handler named in the settings gets a TimeProvider too.
         services.TryAddSingleton(TimeProvider.System);
         HostedNode.Register(services, (akka, provider) => akka.AddToHost(loaded, HandlerServices.OfHost<THandler>(provider)));
         return services.AddClusterActorsServices();
@@ -111,14 +114,14 @@ public static class NodeRegistration
     }
 
     /// <summary>Adds the actors of a node's role.</summary>
-    /// <param name="builder">The actor system to add them to.</param>
-    /// <param name="settings">What the node is to be.</param>
-    /// <param name="startup">Hears when every port is open, or why one cannot be.</param>
-    /// <param name="handler">Business code; by default what <c>worker.handler</c> names.</param>
-    /// <param name="time">Clock of every time limit of connections and servers; by default the system's.</param>
-    /// <param name="akka">Section <c>akka</c> of the user's file: what is about Akka.Remote and Akka.Cluster is for the membership in the fleet's Akka.Cluster
-    /// (<c>akkaMember</c>), everything else for the actor system that the node is added to.</param>
-    /// <exception cref="ArgumentException"><c>worker.handler</c> names no handler.</exception>
+    /// <param name="builder">The builder of the actor system.</param>
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="startup">Notified when all ports are open or the start has failed.</param>
+    /// <param name="handler">The handler. The default is the one that <c>worker.handler</c> names.</param>
+    /// <param name="time">The clock for connection and server timeouts. The default is the system clock.</param>
+    /// <param name="akka">The <c>akka</c> section of your configuration. Akka.Remote and Akka.Cluster settings apply to the
+    /// fleet membership (<c>akkaMember</c>). All others apply to the actor system that the node is added to.</param>
+    /// <exception cref="ArgumentException"><c>worker.handler</c> does not name a valid handler.</exception>
     public static AkkaConfigurationBuilder AddClusterActors(
         this AkkaConfigurationBuilder builder,
         NodeSettings settings,
@@ -128,7 +131,7 @@ public static class NodeRegistration
         Config? akka = null) =>
         builder.AddNode(settings, startup, handler is null ? null : HandlerServices.Given(handler), time ?? TimeProvider.System, akka ?? Config.Empty);
 
-    /// <summary>The same with business code that is made when the actor system is there.</summary>
+    /// <summary>Adds a node whose handler is created once the actor system exists.</summary>
     internal static AkkaConfigurationBuilder AddNode(
         this AkkaConfigurationBuilder builder,
         NodeSettings settings,

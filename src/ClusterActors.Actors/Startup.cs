@@ -4,7 +4,7 @@ using ClusterActors.Actors.Gateway;
 
 namespace ClusterActors.Actors;
 
-/// <summary>Collects the ports that a node opens while it starts, for whoever waits until the node is ready.</summary>
+/// <summary>Tracks the ports that a starting node opens, and signals when the node is ready.</summary>
 public sealed class Startup
 {
     private sealed record Opening(int? ClusterPort, ImmutableSortedDictionary<int, int> BusinessPorts);
@@ -16,7 +16,7 @@ public sealed class Startup
     private Opening _open = new(null, ImmutableSortedDictionary<int, int>.Empty);
 
     /// <param name="clusterPort">Whether the node opens a cluster port.</param>
-    /// <param name="businessPorts">How many business ports it opens.</param>
+    /// <param name="businessPorts">How many client ports it opens.</param>
     public Startup(bool clusterPort, int businessPorts)
     {
         _clusterPortExpected = clusterPort;
@@ -24,41 +24,44 @@ public sealed class Startup
         CompleteWhenAllAreOpen(_open);
     }
 
-    /// <summary>What is open, once everything is. Fails with <see cref="StartupException"/> when a port cannot be opened, and with <see cref="StoreBrokenException"/> when the store cannot be used.</summary>
+    /// <summary>
+    /// Completes when all ports are open. Fails with <see cref="StartupException"/> if a port cannot be opened, or with
+    /// <see cref="StoreBrokenException"/> if the store is unusable.
+    /// </summary>
     public Task<OpenPorts> Ready => _ready.Task;
 
-    /// <summary>The port of Akka.Remote; null on a node without one. To be told before the other ports open.</summary>
+    /// <summary>The port of Akka.Remote, if any. Set it before the other ports open.</summary>
     internal int? AkkaPort { get; set; }
 
     /// <summary>The cluster port, once it is open.</summary>
     public int? ClusterPort => Volatile.Read(ref _open).ClusterPort;
 
-    /// <summary>What the node waits for before it opens its business ports, however long that takes; null when it waits for nothing.</summary>
+    /// <summary>What the node is waiting for, without a timeout, before it opens its client ports; otherwise null.</summary>
     public string? WaitsFor
     {
         get => Volatile.Read(ref _waitsFor);
         set => Volatile.Write(ref _waitsFor, value);
     }
 
-    /// <summary>The node opens another number of business ports than was thought. To be told before it opens the first.</summary>
+    /// <summary>Changes the expected number of client ports. Call it before the first one opens.</summary>
     public void ExpectBusinessPorts(int count)
     {
         _businessPortsExpected = count;
         CompleteWhenAllAreOpen(_open);
     }
 
-    /// <summary>The cluster port is open.</summary>
+    /// <summary>Reports that the cluster port is open.</summary>
     public void ClusterPortOpened(int port) => Update(open => open with { ClusterPort = port });
 
-    /// <summary>A business port is open.</summary>
-    /// <param name="place">Its place among the business ports, from 0.</param>
+    /// <summary>Reports that a client port is open.</summary>
+    /// <param name="place">The zero-based index among the client ports.</param>
     /// <param name="port">The port.</param>
     public void BusinessPortOpened(int place, int port) => Update(open => open with { BusinessPorts = open.BusinessPorts.Add(place, port) });
 
-    /// <summary>The node cannot start.</summary>
+    /// <summary>Reports that the node cannot start.</summary>
     public void Failed(string reason) => _ready.TrySetException(new StartupException(reason));
 
-    /// <summary>The node cannot start, because of its store.</summary>
+    /// <summary>Reports that the node cannot start because its store is unusable.</summary>
     public void StoreBroken(string reason) => _ready.TrySetException(new StoreBrokenException(reason));
 
     private void Update(Func<Opening, Opening> change)
@@ -75,18 +78,20 @@ public sealed class Startup
 }
 
 /// <summary>A node cannot start because of something outside it, such as a port that is in use.</summary>
-/// <param name="message">What and why, in words.</param>
+/// <param name="message">A description of the error.</param>
 public sealed class StartupException(string message) : Exception(message);
 
-/// <summary>A node cannot start, or goes no further, because it cannot promise what it acknowledged: files of its store are damaged, or a disk failed.</summary>
-/// <param name="message">What and why, in words.</param>
+/// <summary>
+/// A node cannot start or continue, because damaged store files or a disk failure put acknowledged writes at risk.
+/// </summary>
+/// <param name="message">A description of the error.</param>
 public sealed class StoreBrokenException(string message) : Exception(message);
 
 /// <summary>A node leaves because its store is broken.</summary>
-/// <param name="why">In words.</param>
+/// <param name="why">A description of the error.</param>
 public sealed class StoreBrokenReason(string why) : CoordinatedShutdown.Reason
 {
-    /// <summary>What is broken, in words.</summary>
+    /// <summary>A description of the error.</summary>
     public string Why { get; } = why;
 
     /// <inheritdoc/>

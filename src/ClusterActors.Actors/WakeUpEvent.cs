@@ -5,12 +5,12 @@ using Microsoft.Win32.SafeHandles;
 namespace ClusterActors.Actors;
 
 /// <summary>
-/// Where one thread sleeps until others have something for it. It sleeps at once: looking for work for a while first costs more than the work where
-/// that leaves gaps, and on a machine that is busy the thread would wait for its next turn, with work at hand.
+/// Lets one thread sleep until another has work for it. It does not spin first. With sparse work, spinning costs more than
+/// the work, and on a busy machine the thread would use up its time slice and then wait with work pending.
 /// </summary>
 /// <remarks>
-/// On Linux it sleeps on an eventfd(2). The runtime's own events are guarded by a mutex which whoever rings still holds when the sleeper wakes, so
-/// that the sleeper is put to sleep and woken once more.
+/// On Linux it uses an eventfd(2). The runtime's events have a mutex that the signalling thread still holds when the
+/// sleeper wakes, which costs a second sleep and wake-up.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The descriptor closes itself, and an event without a wait handle holds nothing.")]
 internal sealed partial class WakeUpEvent
@@ -36,7 +36,7 @@ internal sealed partial class WakeUpEvent
     private readonly ManualResetEventSlim _event = new(false, spinCount: 0);
     private int _asleep;
 
-    /// <summary>There is something: wakes the thread, if it sleeps. To be called after what there is can be seen.</summary>
+    /// <summary>Wakes the thread if it sleeps. Call it after publishing the work.</summary>
     public void Ring()
     {
         if (Interlocked.Exchange(ref _asleep, 0) == 0)
@@ -47,26 +47,23 @@ internal sealed partial class WakeUpEvent
             _ = Write(_descriptor, 1, sizeof(ulong));
     }
 
-    /// <summary>Sleeps until somebody rings.</summary>
-    /// <param name="isNothing">Whether there is still nothing; looked at once more before the thread sleeps.</param>
+    /// <summary>Sleeps until signalled, unless a last check of <paramref name="isNothing"/> finds work.</summary>
     public void Wait(Func<bool> isNothing)
     {
-        // Whoever rings after this line sees the flag and wakes the thread; what was there before is seen below.
+        // A signal after this line sees the flag and wakes the thread. Earlier work is found by the check below.
         Interlocked.Exchange(ref _asleep, 1);
         if (isNothing() || Interlocked.Exchange(ref _asleep, 0) == 0)
             Sleep();
     }
 
-    /// <summary>Sleeps until somebody rings, or for a time: less than a second.</summary>
-    /// <param name="isNothing">Whether there is still nothing; looked at once more before the thread sleeps.</param>
-    /// <param name="atMost">How long.</param>
+    /// <summary>Like <see cref="Wait(Func{bool})"/>, with a timeout of less than a second.</summary>
     public void Wait(Func<bool> isNothing, TimeSpan atMost)
     {
         Interlocked.Exchange(ref _asleep, 1);
         if (isNothing())
             Sleep(atMost);
 
-        // Whoever took the flag has rung or is about to, and that must not be heard the next time.
+        // The thread that cleared the flag has signalled or is about to. Consume that signal, or it would end the next wait.
         if (Interlocked.Exchange(ref _asleep, 0) == 0)
             Sleep();
     }

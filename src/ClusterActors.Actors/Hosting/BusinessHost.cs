@@ -12,7 +12,7 @@ using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Hosting;
 
-/// <summary>The worker as business code sees it.</summary>
+/// <summary>Implements the worker's API for handlers.</summary>
 internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order) : IBusinessHost, ILocalGroups
 {
     private const int MostUnderWay = 64;
@@ -28,16 +28,16 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
 
     public CancellationToken Stopping { get; init; }
 
-    /// <summary>What the worker keeps; <see langword="null"/>: nothing.</summary>
+    /// <summary>The local store, if there is one.</summary>
     public IDataStore? Store { get; set; }
 
     public IDataStore Data => Store ?? throw new InvalidOperationException(
-        "This worker keeps no entries, because its handler does not say that it wants to: let its property UsesData return true.");
+        "This worker has no store. Return true from the handler's UsesData property.");
 
-    /// <summary>The way to other workers; set before business code starts.</summary>
+    /// <summary>Sends to other workers. Set before the handler starts.</summary>
     public ExchangeDoor? Exchange { get; set; }
 
-    /// <summary>The way to the groups; set before business code starts.</summary>
+    /// <summary>Sends to groups. Set before the handler starts.</summary>
     public GroupDoor? Door { get; set; }
 
     public IGroups Groups => Door ?? throw new InvalidOperationException(NotStarted);
@@ -107,9 +107,9 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
     public Task<ExchangeReply> ExchangeAsync(string to, ExchangeMessage message, TimeSpan? timeout = null) =>
         Exchange?.SendAsync(to, message, timeout) ?? Task.FromResult(ExchangeReply.Failed(FailureCode.Unreachable, NotStarted));
 
-    /// <summary>Sends a message to every client, however many such messages are under way.</summary>
-    /// <param name="message">It.</param>
-    /// <param name="done">Called, on any thread, once it is on its way to all.</param>
+    /// <summary>Sends a message to every client, ignoring the limit on broadcasts in flight.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="done">Called on any thread when the message is queued for all clients.</param>
     public void Publish(ExchangeMessage message, Action done) => Publish(ClientHandle.ToOpcode(message.Kind), message.Payload.Span, done);
 
     private void Publish(Opcode opcode, ReadOnlySpan<byte> payload, Action done)

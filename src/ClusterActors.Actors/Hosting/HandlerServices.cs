@@ -194,7 +194,7 @@ internal static class HandlerServices
             }
             catch (Exception failure)
             {
-                Logging.GetLogger(system, handler.GetType()).Error(failure, "Business code failed when it was disposed of");
+                Logging.GetLogger(system, handler.GetType()).Error(failure, "The handler failed when it was disposed");
             }
 
             return Akka.Done.Instance;

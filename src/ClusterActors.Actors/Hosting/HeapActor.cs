@@ -4,48 +4,48 @@ using Akka.Event;
 namespace ClusterActors.Actors.Hosting;
 
 /// <summary>
-/// Gives memory back to the system that the process needed for a moment only: .NET does so little by little, with each collection of its garbage, and a process that
-/// has nothing to do collects none. The collections run beside everything else and hold it up for some milliseconds at most.
+/// Returns memory to the operating system after a peak. .NET releases a little with each garbage collection, but an idle
+/// process never collects. The collections run in the background and pause the process for a few milliseconds at most.
 /// </summary>
 internal sealed class HeapActor : UntypedActor, IWithTimers
 {
     /// <summary>
-    /// When to collect: for some minutes after the heap has grown, as long as a part of it is empty. What is in use then may be garbage later, and only a collection
-    /// tells: while there is more of it than at the start, one is tried now and then.
+    /// Decides when to collect: for some minutes after the heap has grown, while part of it is free. Live objects may become
+    /// garbage later, so trial collections run occasionally while more is in use than at startup.
     /// </summary>
-    /// <param name="Settled">Bytes that the heap had taken from the system when it was quiet.</param>
-    /// <param name="Left">Collections that are left.</param>
+    /// <param name="Settled">The committed bytes when the heap last settled.</param>
+    /// <param name="Left">The remaining collections.</param>
     internal readonly record struct Pace(long Settled, int Left = 0)
     {
-        /// <summary>Each collection gives back about a tenth of what was empty in the ten before it.</summary>
+        /// <summary>Each collection releases about a tenth of the space that was free in the previous ten.</summary>
         public const int MostInARow = 60;
 
-        /// <summary>Looks between two trials.</summary>
+        /// <summary>Samples between two trials.</summary>
         public const int Rest = 24;
 
         private const long MiB = 1024 * 1024;
         private const long Growth = 64 * MiB;
         private const long Spare = 32 * MiB;
 
-        // By then it is known what is garbage, and counted.
+        // After this many collections, the garbage has been found and counted.
         private const int First = 3;
 
-        /// <summary>Bytes that the heap had taken at the start.</summary>
+        /// <summary>The committed bytes at startup.</summary>
         public long Start { get; init; } = Settled;
 
         /// <summary>How many of the settled bytes were in use.</summary>
         public long Used { get; init; }
 
-        /// <summary>Looks since it has settled.</summary>
+        /// <summary>Samples since the heap settled.</summary>
         public int Quiet { get; init; }
 
         /// <summary>Whether the collections only find out whether less is in use now.</summary>
         public bool IsTrial { get; init; }
 
-        /// <summary>Looks at the heap.</summary>
-        /// <param name="taken">Bytes that it has taken from the system.</param>
-        /// <param name="filled">How many of them are in use.</param>
-        /// <returns>The pace from now on; to be collected while <see cref="Left"/> is not 0.</returns>
+        /// <summary>Takes a sample of the heap.</summary>
+        /// <param name="taken">The committed bytes.</param>
+        /// <param name="filled">The bytes in use.</param>
+        /// <returns>The next state. Collect while <see cref="Left"/> is not 0.</returns>
         public Pace Look(long taken, long filled)
         {
             if (Left == 0)
@@ -103,6 +103,6 @@ internal sealed class HeapActor : UntypedActor, IWithTimers
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
     }
 
-    // The first is known from the last collection only, and the heap may have grown since.
+    // The committed size dates from the last collection, and the heap may have grown since.
     private static long Taken() => Math.Max(GC.GetGCMemoryInfo(GCKind.Any).TotalCommittedBytes, GC.GetTotalMemory(forceFullCollection: false));
 }

@@ -4,21 +4,21 @@ using ClusterActors.Actors.Worker.Commands;
 
 namespace ClusterActors.Actors.Hosting;
 
-/// <summary>Puts what commands changed before a restart over the configuration, where <c>worker.keepChanges</c> says so.</summary>
+/// <summary>Applies the changes that commands made before a restart, if <c>worker.keepChanges</c> is on.</summary>
 internal static class KeptChanges
 {
     /// <summary>The file of a node; <see langword="null"/> where changes are not kept.</summary>
     public static WorkerChangesFile? FileOf(NodeSettings settings) =>
         settings is { RunsWorker: true, Worker.KeepChanges: true } ? new WorkerChangesFile(settings.DataDirectory, settings.Node) : null;
 
-    /// <summary>The settings with the changes over them; each that differs is logged.</summary>
-    /// <exception cref="StartupException">They do not go together with the configuration.</exception>
+    /// <summary>Overrides the settings with the changes, and logs each difference.</summary>
+    /// <exception cref="StartupException">The changes conflict with the configuration.</exception>
     public static NodeSettings Over(NodeSettings settings, WorkerChanges changes, WorkerChangesFile file, ILoggingAdapter log)
     {
         if (changes.Ports is { IsEmpty: true } && !settings.ClustersSwitch)
         {
             throw new StartupException(
-                $"{file.FilePath} names no port, and a lone server (clustersSwitch 0) without a port can never be reached; "
+                $"{file.FilePath} names no port, and a standalone server (clustersSwitch 0) without a port can never be reached; "
                 + "delete the file to go back to the configuration.");
         }
 

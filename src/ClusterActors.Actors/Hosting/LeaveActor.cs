@@ -311,7 +311,7 @@ internal static class Leave
             Add(system, "leave-akka-cluster", done => membership.Tell(new MembershipSystemActor.Leave(done)));
     }
 
-    // The tasks of a phase run beside each other.
+    // The tasks of a phase run concurrently.
     private static void Add(ActorSystem system, string name, Action<Action> begin) =>
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, name, () =>
         {

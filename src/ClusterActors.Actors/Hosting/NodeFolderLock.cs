@@ -7,12 +7,12 @@ using Microsoft.Win32.SafeHandles;
 namespace ClusterActors.Actors.Hosting;
 
 /// <summary>
-/// A node's directory below the data directory, in the hands of one process: two with one ballot could promise the same vote twice. The
-/// system gives it back however the process ends.
+/// Locks a node's data directory for one process, because two processes with one ballot file could vote twice. The
+/// operating system releases the lock however the process exits.
 /// </summary>
 /// <remarks>
-/// On Linux and macOS the lock is <c>flock</c>, which .NET takes as well for a file that is not shared, but leaves out without a word where
-/// <c>DOTNET_SYSTEM_IO_DISABLEFILELOCKING</c> or the file system says so.
+/// On Linux and macOS this calls <c>flock</c>. .NET does too for an unshared file, but silently skips it if
+/// <c>DOTNET_SYSTEM_IO_DISABLEFILELOCKING</c> is set or the file system does not support it.
 /// </remarks>
 internal sealed partial class NodeFolderLock : IDisposable
 {
@@ -28,11 +28,11 @@ internal sealed partial class NodeFolderLock : IDisposable
 
     private NodeFolderLock(FileStream file) => _file = file;
 
-    /// <summary>Takes the directory, which is created where it is missing. Nothing is written: a node starts on a full disk too, and promises nothing there.</summary>
-    /// <param name="dataDirectory">Setting <c>dataDirectory</c>.</param>
-    /// <param name="node">Node id.</param>
-    /// <param name="log">Where it is noted that others can read the directory.</param>
-    /// <exception cref="StartupException">It may not be written, another process has it, or its file system has no locks.</exception>
+    /// <summary>
+    /// Creates and locks the directory. It writes no data, so a node can start on a full disk, where it will not vote.
+    /// </summary>
+    /// <exception cref="StartupException">The directory is not writable, is locked, or is on a file system without
+    /// locks.</exception>
     public static NodeFolderLock Acquire(string dataDirectory, string node, ILoggingAdapter log)
     {
         var path = NodeFolder.PathOf(dataDirectory, node, Name);
@@ -50,24 +50,23 @@ internal sealed partial class NodeFolderLock : IDisposable
         {
             file?.Dispose();
             throw new StartupException(
-                $"{directory}, where node {node} keeps what it has promised (dataDirectory), cannot be used: {failure.Message} "
+                $"{directory}, the data directory of node {node} (dataDirectory), cannot be used: {failure.Message} "
                 + "It must be writable, and belong to this node alone: another node needs another id (node) or another dataDirectory.");
         }
 
         if (OwnerFiles.IsOpenToOthers(directory))
-            log.Warning("Every user of this machine can read {Directory}, where this node keeps its data; 'chmod 700 {Directory}' leaves it to its owner", directory, directory);
+            log.Warning("Every user of this machine can read {Directory}, where this node keeps its data; restrict access with 'chmod 700 {Directory}'", directory, directory);
         return new NodeFolderLock(file);
     }
 
     /// <inheritdoc/>
     public void Dispose() => _file.Dispose();
 
-    /// <summary>Why a lock was not given, in a sentence.</summary>
-    /// <param name="error">What the system said (<c>errno</c>).</param>
+    /// <summary>Describes why locking failed with the given <c>errno</c>.</summary>
     internal static string WhyNot(int error) => error is LinuxWouldBlock or MacWouldBlock
         ? "another process uses it."
-        : $"its file system gives no lock ({new Win32Exception(error).Message}), so two processes could use it at once; "
-            + "name a directory on a local disk, or mount this one with locks.";
+        : $"its file system does not support locks ({new Win32Exception(error).Message}), so two processes could use it concurrently; "
+            + "choose a directory on a local disk, or mount this one with locks.";
 
     [LibraryImport("libc", EntryPoint = "flock", SetLastError = true)]
     private static partial int Lock(SafeFileHandle file, int operation);

@@ -20,12 +20,12 @@ using ClusterActors.Transport.Tls;
 
 namespace ClusterActors.Actors.Hosting;
 
-/// <summary>Hands each duty its part of the node's settings.</summary>
+/// <summary>Maps the node's settings to the options of each component.</summary>
 internal static class SettingsMapping
 {
     private const long LeastTotal = 64 * 1024 * 1024;
 
-    // A manager answers a command after twice its timeout at the latest: once for its turn, once for the worker.
+    // A manager replies within twice the command timeout: once in its queue, once waiting for the worker.
     private static readonly TimeSpan CommandAnswerMargin = TimeSpan.FromSeconds(5);
 
     public static Manager.ManagerSettings ToManager(NodeSettings settings) => new()
@@ -84,7 +84,7 @@ internal static class SettingsMapping
     };
 
     /// <param name="connection">Section <c>connection</c>.</param>
-    /// <param name="memory">What the process may use, in bytes: in a container the part of its limit that .NET takes.</param>
+    /// <param name="memory">The bytes available to the process. In a container, this is .NET's share of the limit.</param>
     public static Transport.Connections.ConnectionSettings ToTransport(ConnectionSettings connection, long memory) => new()
     {
         OutputHighWater = connection.OutputHighWater,
@@ -145,7 +145,7 @@ internal static class SettingsMapping
         CshBBrainAllocationReplies = settings.Compat.AllocationReply == AllocationReply.CshBBrain,
     };
 
-    /// <summary>A port that is open to other machines takes every page, unless it is said which.</summary>
+    /// <summary>A public port accepts every web origin unless origins are configured.</summary>
     private static OriginPolicy? OriginsOf(NodeSettings settings)
     {
         var isPublic = !IPAddress.IsLoopback(settings.BusinessBindAddress);
@@ -159,7 +159,7 @@ internal static class SettingsMapping
         _ => PollEngine.Auto,
     };
 
-    /// <summary>An eighth of the memory where nothing is set; never so little that one connection could take more than half of it.</summary>
+    /// <summary>Defaults to an eighth of the memory, and to at least twice the limit of one connection.</summary>
     private static int Total(int configured, long memory, int ofOne) =>
         configured > 0 ? configured : (int)Math.Clamp(memory / 8, Math.Max(LeastTotal, Math.Min(2L * ofOne, int.MaxValue)), int.MaxValue);
 
@@ -171,13 +171,13 @@ internal static class SettingsMapping
         ? settings.Worker.Threads
         : Math.Min(settings.Worker.MaxThreads, Math.Max(2, Environment.ProcessorCount));
 
-    /// <summary>Which clients are let in while there is a place; <see langword="null"/>: all.</summary>
+    /// <summary>The limits on new connections; <see langword="null"/> if there are none.</summary>
     public static NewcomerLimits? ToNewcomers(ClientLimitSettings limits, LoopGroup loops, TimeProvider time) =>
         limits is { ConnectionsPerAddress: 0, NewConnectionsPerSecond: 0 }
             ? null
             : new NewcomerLimits(limits.ConnectionsPerAddress, limits.NewConnectionsPerSecond, time) { RollCall = new RollCall(loops, time) };
 
-    /// <summary>How fast each client is read; <see langword="null"/>: as fast as it sends.</summary>
+    /// <summary>The read rate limits per client; <see langword="null"/> if there are none.</summary>
     public static ReadLimits? ToReading(ClientLimitSettings limits, TimeProvider time)
     {
         return limits is { MessagesPerSecond: 0, BytesPerSecond: 0 }

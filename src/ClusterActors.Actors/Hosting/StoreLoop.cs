@@ -4,8 +4,7 @@ using ClusterActors.Transport.Loops;
 
 namespace ClusterActors.Actors.Hosting;
 
-/// <summary>The reserved loop as business data sees it.</summary>
-/// <param name="io">The <see cref="IoActor"/> that has it.</param>
+/// <summary>Gives the store access to the reserved event loop of an <see cref="IoActor"/>.</summary>
 internal sealed class StoreLoop(IActorRef io) : IStoreLoop
 {
     private sealed class Call(Action action) : IRoundEnd

@@ -5,8 +5,8 @@ using Akka.Dispatch;
 namespace ClusterActors.Actors.Hosting;
 
 /// <summary>
-/// Runs one actor on a thread of its own: one that waits for the disk. Unlike Akka's PinnedDispatcher its thread sleeps as soon as there is nothing to do
-/// (<see cref="WakeUpEvent"/>).
+/// Runs an actor that blocks on disk I/O on a dedicated thread. Unlike Akka's PinnedDispatcher, the thread sleeps without
+/// spinning (<see cref="WakeUpEvent"/>).
 /// </summary>
 internal sealed class ThreadDispatcher : MessageDispatcher
 {
@@ -24,7 +24,7 @@ internal sealed class ThreadDispatcher : MessageDispatcher
         _queue.Enqueue(run);
         _bell.Ring();
 
-        // What comes after the end has only dead letters to make.
+        // After shutdown, tasks only produce dead letters, so the caller runs them.
         if (_ended)
             RunAll();
     }

@@ -17,15 +17,15 @@ using Microsoft.Extensions.Hosting;
 
 namespace ClusterActors.Node.Run;
 
-/// <summary>One life of a node: a host and its actor system, from their start to their end.</summary>
+/// <summary>Runs a node's host and actor system once, from start to termination.</summary>
 internal static class NodeLife
 {
     private static readonly TimeSpan StartNotice = TimeSpan.FromSeconds(30);
 
-    /// <summary>Starts a node, says when it is ready, and returns once it has ended.</summary>
-    /// <param name="configuration">What the node is to be.</param>
-    /// <param name="isFirst">Whether to greet: a node that starts anew says only that it is ready.</param>
-    /// <param name="stop">Tells it to leave.</param>
+    /// <summary>Starts a node, logs when it is ready, and returns when it has stopped.</summary>
+    /// <param name="configuration">The node's configuration.</param>
+    /// <param name="isFirst">Whether to print the banner. A restarted node only logs that it is ready.</param>
+    /// <param name="stop">Requests a graceful shutdown.</param>
     public static async Task<NodeEnd> RunAsync(LoadedConfiguration configuration, bool isFirst, CancellationToken stop)
     {
         var settings = configuration.Settings;
@@ -38,7 +38,7 @@ internal static class NodeLife
             var system = host.Services.GetRequiredService<ActorSystem>();
             using var hangup = StopSignals.HasTerminal ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => GoOn(signal, system.Log));
             if (await StartWait.IsReadyAsync(
-                startup, system.WhenTerminated, StartNotice, reason => system.Log.Warning("Not ready yet, no client is let in: {Reason}", reason), stop).ConfigureAwait(false))
+                startup, system.WhenTerminated, StartNotice, reason => system.Log.Warning("Not ready yet, clients are not accepted: {Reason}", reason), stop).ConfigureAwait(false))
             {
                 Announce(settings, await startup.Ready.ConfigureAwait(false), await HttpPort.AddressIn(system).ConfigureAwait(false), system, isFirst);
             }
@@ -63,11 +63,13 @@ internal static class NodeLife
         }
     }
 
-    /// <summary>A service is told SIGHUP when logs are rotated or files have changed. Nothing of that concerns a node, whose clients would be cut off.</summary>
+    /// <summary>
+    /// Ignores SIGHUP. Services receive it on log rotation or file changes, and exiting would disconnect the clients.
+    /// </summary>
     private static void GoOn(PosixSignalContext signal, ILoggingAdapter log)
     {
         signal.Cancel = true;
-        log.Info("SIGHUP: this server goes on as it is. It writes no log file, and reads its configuration at the next start; SIGTERM ends it");
+        log.Info("SIGHUP is ignored: this server writes no log file and reads its configuration only at startup. Use SIGTERM to stop it");
     }
 
     private static IHost Build(LoadedConfiguration configuration, Startup startup)
@@ -106,51 +108,43 @@ internal static class NodeLife
     }
 }
 
-/// <summary>How one life of a node ended: from the start of its actor system to the end of it.</summary>
+/// <summary>Why one run of a node ended.</summary>
 internal abstract record NodeEnd
 {
     private NodeEnd()
     {
     }
 
-    /// <summary>It was told to stop, and left.</summary>
+    /// <summary>The node was asked to stop and left gracefully.</summary>
     public sealed record Left : NodeEnd
     {
-        /// <summary>The only one.</summary>
         public static Left Instance { get; } = new();
     }
 
-    /// <summary>It could not start.</summary>
-    /// <param name="Reason">Why, in words.</param>
+    /// <summary>The node could not start.</summary>
     public sealed record NotStarted(string Reason) : NodeEnd;
 
-    /// <summary>Its store is broken: it must not be started again before somebody has looked.</summary>
-    /// <param name="Reason">Why, in words.</param>
+    /// <summary>The store is broken. The node must not restart until an operator has checked it.</summary>
     public sealed record StoreBroken(string Reason) : NodeEnd;
 
-    /// <summary>Its actor system ended although nobody told it to stop.</summary>
-    /// <param name="Reason">Why, in words.</param>
+    /// <summary>The actor system terminated without a stop request.</summary>
     public sealed record Ended(string Reason) : NodeEnd;
 }
 
-/// <summary>How long to wait before a node whose actor system has ended is built anew. Immutable.</summary>
+/// <summary>The exponential backoff before a node whose actor system has terminated is restarted. Immutable.</summary>
 /// <param name="Pause">The next pause.</param>
 internal sealed record RestartBackoff(TimeSpan Pause)
 {
-    /// <summary>The first pause.</summary>
     public static readonly TimeSpan Min = TimeSpan.FromSeconds(1);
 
-    /// <summary>The longest one.</summary>
     public static readonly TimeSpan Max = TimeSpan.FromSeconds(30);
 
-    /// <summary>A node that lived for this long was well: the next pause is the first one again.</summary>
+    /// <summary>A run of this length counts as healthy and resets the backoff.</summary>
     public static readonly TimeSpan WellAfter = TimeSpan.FromMinutes(1);
 
-    /// <summary>Before anything has ended.</summary>
     public static RestartBackoff First { get; } = new(Min);
 
-    /// <summary>A life has ended: how long to wait now, and what to do the next time.</summary>
-    /// <param name="lived">How long it was.</param>
+    /// <summary>Returns the pause after a run of the given length, and the next state.</summary>
     public (TimeSpan Pause, RestartBackoff Next) After(TimeSpan lived)
     {
         var pause = lived >= WellAfter ? Min : Pause;

@@ -25,8 +25,8 @@ public sealed class NodeFolderLockSpecs : IDisposable
 
     [Theory]
     [InlineData(11, "another process uses it.")]
-    [InlineData(37, "its file system gives no lock (No locks available), so two processes could use it at once; name a directory on a local disk")]
-    [InlineData(95, "its file system gives no lock (Operation not supported)")]
+    [InlineData(37, "its file system does not support locks (No locks available), so two processes could use it concurrently; choose a directory on a local disk")]
+    [InlineData(95, "its file system does not support locks (Operation not supported)")]
     public void A_lock_that_is_not_given_is_explained(int error, string said) =>
         Assert.StartsWith(said, NodeFolderLock.WhyNot(error), StringComparison.Ordinal);
 
