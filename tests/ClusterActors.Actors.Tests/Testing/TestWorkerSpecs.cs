@@ -104,7 +104,7 @@ public class TestWorkerSpecs
 
         Assert.Equal(1011, closed.Code);
         Assert.Equal("out of stock", Assert.IsType<InvalidOperationException>(closed.InnerException).Message);
-        Assert.Contains(worker.Log, line => line.Contains("Business code failed", StringComparison.Ordinal));
+        Assert.Contains(worker.Log, line => line.Contains("The handler failed", StringComparison.Ordinal));
     }
 
     [Fact]

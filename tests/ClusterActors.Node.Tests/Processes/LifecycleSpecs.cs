@@ -37,7 +37,7 @@ public static class LifecycleSpecs
 
             node.Send(Signal.HangUp);
 
-            await Eventually.HoldsAsync(() => node.Output.Contains("SIGHUP: this server goes on", StringComparison.Ordinal), "it says so");
+            await Eventually.HoldsAsync(() => node.Output.Contains("SIGHUP is ignored", StringComparison.Ordinal), "it says so");
             Assert.Equal("still here", await client.AskAsync("still here"));
             node.Send(Signal.Terminate);
             Assert.Equal(0, await node.EndAsync());
@@ -115,7 +115,7 @@ public static class LifecycleSpecs
 
             Assert.Equal(3, await node.EndAsync());
             await Eventually.HoldsAsync(
-                () => node.Output.Contains("threads = 5000; allowed is a whole number from 1 to 256", StringComparison.Ordinal), "the sentence is written");
+                () => node.Output.Contains("threads = 5000; expected a whole number from 1 to 256", StringComparison.Ordinal), "the sentence is written");
         }
 
         [Fact]

@@ -289,7 +289,7 @@ public abstract class AsyncHandlerSpecs(string execution)
 
         await Eventually.HoldsAsync(() => handler.Journal.Contains("disconnected"), "its end is told");
         Assert.Equal(["connected", "begin wait", "disconnected"], handler.Journal);
-        Assert.DoesNotContain(node.Log, line => line.Contains("Business code failed", StringComparison.Ordinal));
+        Assert.DoesNotContain(node.Log, line => line.Contains("The handler failed", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -313,7 +313,7 @@ public abstract class AsyncHandlerSpecs(string execution)
         await client.SendAsync([.. texts.Select(text => Wire.Text(text))]);
 
         Assert.Equal(texts, await ReadAsync(client, texts.Length));
-        Assert.Contains("is over", Assert.Throws<InvalidOperationException>(() => kept.First().Text).Message, StringComparison.Ordinal);
+        Assert.Contains("is no longer valid", Assert.Throws<InvalidOperationException>(() => kept.First().Text).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -447,8 +447,8 @@ public sealed class AsyncHandlersOnLoopsSpecs() : AsyncHandlerSpecs("auto")
             Assert.Equal(text, await client.ReadTextAsync());
         }
 
-        await node.HasLoggedAsync("Business code held a reader-writer");
-        Assert.Single(node.Log, line => line.Contains("Business code held a reader-writer", StringComparison.Ordinal));
+        await node.HasLoggedAsync("The handler blocked an event loop");
+        Assert.Single(node.Log, line => line.Contains("The handler blocked an event loop", StringComparison.Ordinal));
     }
 }
 
