@@ -8,15 +8,12 @@ using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway;
 
-/// <summary>A connection that somebody opened to one of our ports: reads the opening, keeps to the limit, answers or refuses.</summary>
-/// <param name="connection">The connection.</param>
-/// <param name="settings">Limits and times.</param>
-/// <param name="places">How many may be open at once.</param>
-/// <param name="takesHttp">Whether WebSocket clients are served here too (PROTOCOL.md section 7).</param>
+/// <summary>An inbound connection. Reads the handshake, enforces the connection limit, and accepts or refuses the peer.</summary>
+/// <remarks><paramref name="takesHttp"/> enables WebSocket clients (PROTOCOL.md section 7).</remarks>
 internal abstract class AcceptedActor(Connection connection, GatewaySettings settings, ConnectionLimit places, bool takesHttp)
     : FramedActor(connection, settings)
 {
-    private const string Answered = "it asked for something else than a connection, and got it";
+    private const string Answered = "the request was answered without opening a connection";
 
     private bool _counted;
     private ClientNetwork? _from;
@@ -25,7 +22,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
 
     protected ILoggingAdapter Log { get; } = Context.GetPartLogger();
 
-    /// <summary>What the answer says about who each side is, where the far end asked and there is a secret (PROTOCOL.md section 6).</summary>
+    /// <summary>The authentication fields of the response, if requested and a secret is set (PROTOCOL.md section 6).</summary>
     protected virtual AccessChallenge? Challenge => null;
 
     protected override void PreStart()
@@ -53,26 +50,27 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     {
         base.OnDisconnected(disconnected);
         if (takesHttp && !IsOpen && Connection.TlsOutcome?.Failure is { } failure)
-            Refuse($"no agreement on TLS: {failure}", ClientCount.RefusedTls);
+            Refuse($"the TLS handshake failed: {failure}", ClientCount.RefusedTls);
     }
 
-    // Not only when the connection has ended, which takes its time where nobody answers.
+    // Free the slot now, because closing takes long when the peer does not respond.
     protected override void OnLost() => GiveUpPlace();
 
-    /// <summary>The opening is good and a place is taken; called before the answer is written.</summary>
+    /// <summary>Called when a peer is accepted, before the response is written.</summary>
     protected abstract void OnAccepted(Peer peer);
 
-    /// <summary>The opening is good and a place is taken: says whether the peer may stay, by <see cref="Accept"/> or <see cref="TurnAway"/>, now or later.</summary>
-    /// <param name="peer">The peer.</param>
-    /// <param name="opening">Its opening, valid during the call.</param>
+    /// <summary>
+    /// Calls <see cref="Accept"/> or <see cref="TurnAway"/>, now or later, for a peer that has a connection slot.
+    /// </summary>
+    /// <remarks><paramref name="opening"/> is valid only during the call.</remarks>
     protected virtual void Judge(Peer peer, ReadOnlySpan<byte> opening) => Accept(peer);
 
-    /// <summary>The connection is refused, which may be counted.</summary>
+    /// <summary>Called when the connection is refused, so that a subclass can count it.</summary>
     protected virtual void OnRefused(ClientCount why)
     {
     }
 
-    /// <summary>Answers the opening: frames follow.</summary>
+    /// <summary>Writes the handshake response and switches to frames.</summary>
     protected void Accept(Peer peer)
     {
         OnAccepted(peer);
@@ -80,10 +78,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         BeginFrames(peer.Rules(MaxMessageBytes));
     }
 
-    /// <summary>Refuses a peer whose opening was good.</summary>
-    /// <param name="peer">The peer.</param>
-    /// <param name="refusal">The answer to a WebSocket client; a raw one gets its text.</param>
-    /// <param name="why">As what it counts.</param>
+    /// <summary>Refuses a peer after a valid handshake. A raw client gets only the text of the refusal.</summary>
     protected void TurnAway(Peer peer, HttpRefusal refusal, ClientCount why)
     {
         if (_intent == ClientIntent.Connect)
@@ -102,8 +97,8 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
             return RefusePlain(bytes);
         if (takesHttp && Connection.Tls is null && OpeningDetector.IsTls(bytes))
         {
-            // In plain text, by which TLS libraries know a port that does not speak it.
-            const string SpeaksNoTls = "it begins with TLS (wss:// or https://), which this port does not speak; use ws:// or http://, or give it a certificate (tls.certificate)";
+            // TLS libraries recognize a port without TLS by its plaintext reply.
+            const string SpeaksNoTls = "the client uses TLS (wss:// or https://), but this port does not; use ws:// or http://, or set tls.certificate";
             HandshakeWriter.WriteRefusal(Connection.Output, SpeaksNoTls);
             Refuse(SpeaksNoTls, ClientCount.RefusedTls);
             return bytes.Length;
@@ -139,7 +134,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
 
     private int RefuseProxy(ReadOnlySpan<byte> bytes)
     {
-        // Most clients behind a load balancer are browsers, and all others read it in the log.
+        // Reply in HTTP, because most clients of a load balancer are browsers. The reason is also logged.
         var reason = TrustedProxies.WhyNot(Settings.Proxies, Connection, bytes);
         WebSocketWriter.WriteRefusal(Connection.Output, HttpRefusal.BadRequest(reason));
         Refuse(reason, ClientCount.RefusedOpening);
@@ -148,7 +143,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
 
     private int RefusePlain(ReadOnlySpan<byte> bytes)
     {
-        const string SpeaksTls = "this port speaks TLS, use https:// or wss://";
+        const string SpeaksTls = "this port requires TLS; use https:// or wss://";
         var isHealthCheck = false;
         if (OpeningDetector.Detect(bytes) == Opening.NeedMore || (_isHttp && !OpeningReader().TryReadHealth(bytes, out isHealthCheck)))
             return 0;
@@ -161,7 +156,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         if (_isHttp)
             WebSocketWriter.WriteRefusal(Connection.Output, HttpRefusal.BadRequest(SpeaksTls));
         else
-            HandshakeWriter.WriteRefusal(Connection.Output, "this port speaks TLS, connect with it");
+            HandshakeWriter.WriteRefusal(Connection.Output, "this port requires TLS; enable it in the client");
         Refuse(SpeaksTls, ClientCount.RefusedTls);
         return bytes.Length;
     }
@@ -198,12 +193,12 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         {
             if (from is not null)
                 places.Newcomers!.Withdraw(from);
-            var full = $"this server is full: {places.Limit} connections are open; ask a manager for another one or come back later";
+            var full = $"this server is full: {places.Limit} connections are open; ask a manager for another server or try again later";
             if (_intent == ClientIntent.Connect)
                 peer.WriteFull(Connection.Output, full);
             else
                 ExplainedRefusals.Write(Connection.Output, peer, HttpRefusal.TryLater(full, Peer.RetryAfterSeconds));
-            Refuse($"all {places.Limit} places are taken", ClientCount.RefusedFull);
+            Refuse($"all {places.Limit} connection slots are in use", ClientCount.RefusedFull);
             places.RollCall?.Start(places, RollCall.Interval);
             return;
         }

@@ -10,33 +10,33 @@ using ClusterActors.Transport.Tls;
 
 namespace ClusterActors.Actors.Gateway;
 
-/// <summary>A connection that this node opened to another server: sends the handshake and reads its answer (PROTOCOL.md section 1).</summary>
-/// <param name="connection">The connection.</param>
-/// <param name="settings">Limits and times.</param>
-/// <param name="request">What the handshake says.</param>
-/// <param name="far">Who is at the far end, for reasons.</param>
-/// <param name="dialer">Hears <see cref="LinkEvents"/>.</param>
+/// <summary>
+/// An outbound connection to another server. Sends the handshake and reads the response (PROTOCOL.md section 1).
+/// </summary>
+/// <remarks>
+/// <paramref name="far"/> names the peer in messages. <paramref name="dialer"/> receives <see cref="LinkEvents"/>.
+/// </remarks>
 internal abstract class DialedActor(Connection connection, GatewaySettings settings, HandshakeRequest request, string far, IActorRef dialer)
     : FramedActor(connection, settings)
 {
     private string _end = "connection lost";
     private bool _awaitsProofTaken;
 
-    /// <summary>How far the handshake came.</summary>
+    /// <summary>How far the handshake got.</summary>
     protected HandshakeEnd Handshake { get; set; } = HandshakeEnd.Unanswered;
 
-    /// <summary>Why the connection is over, in words.</summary>
+    /// <summary>Why the connection closed.</summary>
     protected string End => EndReason ?? _end;
 
     protected override void PreStart()
     {
-        // Existing CshBBrain servers know nothing of it.
+        // CshBBrain servers do not support TLS.
         Connection.Tls = Settings.Access.AsksForProof && !request.IsCshBBrain ? TlsRole.Dialer.Instance : null;
         base.PreStart();
         HandshakeWriter.WriteRequest(Connection.Output, request);
         dialer.Tell(new LinkEvents.Started(Self));
 
-        // A loop may take the socket so late that the attempt has failed already: then the link must not open after all.
+        // An event loop may adopt the socket after the attempt has already failed. The link must not open then.
         Context.WatchWith(dialer, new SayGoodbye(CloseCode.GoingAway, "this server is leaving"));
     }
 
@@ -46,9 +46,8 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
         base.PostStop();
     }
 
-    /// <summary>Tells the actor that dialed that the link is open.</summary>
-    /// <param name="isCshBBrain">Whether the far end is an existing CshBBrain server.</param>
-    /// <param name="hasOwner">Whether the link belongs to somebody else from now on, and stays open without the actor that dialed.</param>
+    /// <summary>Notifies the dialer that the link is open.</summary>
+    /// <remarks>With <paramref name="hasOwner"/>, another actor owns the link from now on, and it outlives the dialer.</remarks>
     protected void TellOpened(bool isCshBBrain, bool hasOwner)
     {
         if (hasOwner)
@@ -56,18 +55,20 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
         dialer.Tell(new LinkEvents.Opened(Self, isCshBBrain));
     }
 
-    /// <summary>The handshake is answered well: calls <see cref="TryOpen"/> or <see cref="FramedActor.Refused"/>.</summary>
+    /// <summary>Handles a valid handshake response. Calls <see cref="TryOpen"/> or <see cref="FramedActor.Refused"/>.</summary>
     protected abstract void OnAnswered(HandshakeResponse response);
 
     /// <summary>A whole message has arrived on the open link; <paramref name="payload"/> is valid during the call.</summary>
     protected abstract void OnLinkFrame(FrameEventKind kind, ReadOnlySpan<byte> payload);
 
-    /// <summary>Opens the link and proves who this server is, unless the far end does not prove that it belongs to the fleet (PROTOCOL.md section 6).</summary>
+    /// <summary>
+    /// Opens the link and authenticates this server, unless the peer fails to authenticate (PROTOCOL.md section 6).
+    /// </summary>
     protected bool TryOpen(HandshakeResponse response)
     {
         if (Settings.Access.WhyNot(request, response, Settings.Node, Connection, out var proof) is { } reason)
         {
-            // One that answers only as an existing server does, and is none, is asked for its proof the next time.
+            // The peer accepted the CshBBrain handshake but is not such a server. Request its proof on the next attempt.
             if (request.IsCshBBrain && !response.IsCshBBrain)
                 Handshake = HandshakeEnd.NotCshBBrain;
             Refused(reason);
@@ -110,9 +111,9 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
         base.OnDisconnected(disconnected);
         _end = EndWords.Of(disconnected.End, far) ?? _end;
         if (Connection.TlsOutcome?.Failure is { } reason)
-            _end = $"it does not encrypt what it says, or not in a way that this server understands ({reason}); security.secretFile must hold the same on both";
+            _end = $"the TLS handshake failed ({reason}); security.secretFile must contain the same secret on both servers";
 
-        // One that cannot be an existing CshBBrain server of this fleet is not dialed as one.
+        // Do not retry with the CshBBrain handshake if the address cannot be a CshBBrain server of this fleet.
         if (Handshake == HandshakeEnd.Unanswered && !Settings.Access.Knows(Connection.Remote.Address))
             Handshake = HandshakeEnd.Understood;
     }
@@ -121,7 +122,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
     {
         _awaitsProofTaken = false;
         if (!MessageReader.TryRead(payload, out var message, out _) || message is not Reply { Seq: AccessKey.Seq } reply)
-            CloseWith(CloseCode.ProtocolError, "the proof of who this server is must be answered first");
+            CloseWith(CloseCode.ProtocolError, "the first reply must be to the authentication proof");
         else if (!reply.IsDone)
             CloseWith(CloseCode.PolicyViolation, $"{reply.Code}: {Wording.Quote(reply.Msg ?? "", Wording.SentenceCharacters)}");
     }

@@ -6,7 +6,7 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Gateway;
 
-/// <summary>What the exchange of business data tells others.</summary>
+/// <summary>Events of the exchange between workers.</summary>
 internal static class ExchangeEvents
 {
     /// <summary>Another worker of the fleet has opened a link to this one.</summary>

@@ -8,7 +8,7 @@ namespace ClusterActors.Actors.Gateway;
 /// <summary>Writes typed messages as frames of a link.</summary>
 internal static class FrameOutput
 {
-    // More than a worker without business data has in a view.
+    // More than the fleet view needs for a worker without stored data.
     private const int BytesPerServer = 700;
 
     [ThreadStatic]
@@ -31,7 +31,7 @@ internal static class FrameOutput
         Forget(scratch);
     }
 
-    /// <summary>Writes the answer to action 9.</summary>
+    /// <summary>Writes the reply to action 9.</summary>
     public static void WriteView(this IBufferWriter<byte> output, ViewReply view, string? seq)
     {
         using var scratch = new OutputBuffer();
@@ -40,11 +40,8 @@ internal static class FrameOutput
         FrameWriter.Write(output, Opcode.Text, scratch.Pending);
     }
 
-    /// <summary>Writes what carries content (PROTOCOL.md section 4.11): an <see cref="ExchangeRequest"/> or an <see cref="ExchangeAnswer"/>.</summary>
-    /// <param name="output">Where to.</param>
-    /// <param name="message">It.</param>
-    /// <param name="maxBytes">Most bytes of a message.</param>
-    /// <returns>How many bytes it has; when these are more, nothing is written.</returns>
+    /// <summary>Writes an <see cref="ExchangeRequest"/> or an <see cref="ExchangeAnswer"/> (PROTOCOL.md section 4.11).</summary>
+    /// <returns>The size of the message. Nothing is written if it exceeds <paramref name="maxBytes"/>.</returns>
     public static int WriteExchange(this IBufferWriter<byte> output, Message message, int maxBytes)
     {
         var scratch = Scratch();
@@ -68,7 +65,7 @@ internal static class FrameOutput
         Forget(scratch);
     }
 
-    /// <summary>Writes <c>action=1000</c>, the answer to every good report.</summary>
+    /// <summary>Writes <c>action=1000</c>, the reply to every valid report.</summary>
     public static void WriteDone(this IBufferWriter<byte> output, string? seq)
     {
         if (seq is null)
@@ -101,7 +98,7 @@ internal static class FrameOutput
 
     private static void Forget(ArrayBufferWriter<byte> scratch)
     {
-        // One answer about a large fleet must not keep its size for ever.
+        // Do not retain a buffer that one large reply has grown.
         if (scratch.Capacity > 64 * 1024)
             _scratch = null;
         else
@@ -109,17 +106,15 @@ internal static class FrameOutput
     }
 }
 
-/// <summary>Says in words how a connection ended that neither side closed with a reason.</summary>
+/// <summary>Describes the end of a connection that neither side closed with a reason.</summary>
 internal static class EndWords
 {
-    /// <param name="end">How it ended.</param>
-    /// <param name="far">Who is at the far end.</param>
-    /// <returns><see langword="null"/> when there is nothing to say about it.</returns>
+    /// <returns>The description, which calls the peer <paramref name="far"/>; null if there is none.</returns>
     public static string? Of(ConnectionEnd end, string far) => end switch
     {
         ConnectionEnd.EndOfStream => $"{far} closed the connection",
         ConnectionEnd.EndOfStreamInsideFrame => "the connection broke inside a message",
-        ConnectionEnd.Evicted => $"{far} read too slowly, and more waited for all connections together than connection.totalOutputLimit",
+        ConnectionEnd.Evicted => $"{far} read too slowly, and the pending output of all connections exceeded connection.totalOutputLimit",
         ConnectionEnd.SlowConsumer => $"{far} reads nothing",
         _ => null,
     };

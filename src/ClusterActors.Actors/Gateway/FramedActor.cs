@@ -11,18 +11,18 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Actors.Gateway;
 
 /// <summary>
-/// A connection that speaks frames after an opening. States: Opening (left when the opening is done or refused, or at the
-/// handshake timeout), Open (left by a close frame of either side, a violation, idleness, or the end of the connection) and
-/// Closing (left when the last bytes are out and the far end has closed, or at the close timeout).
+/// A connection that carries frames after a handshake. States: Opening (until the handshake completes, fails or times out),
+/// Open (until a close frame of either side, a violation, an idle timeout or a disconnect) and Closing (until all output
+/// is sent and the peer has closed, or the close times out).
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "PostStop gives the reader's buffer back.")]
+[SuppressMessage("Design", "CA1001", Justification = "PostStop releases the reader's buffer.")]
 internal abstract class FramedActor(Connection connection, GatewaySettings settings) : ConnectionActor(connection)
 {
-    /// <summary>Close the connection politely: the far end is told this code and these words.</summary>
+    /// <summary>Closes the connection gracefully.</summary>
     /// <param name="Code">Status code of the close frame (RFC 6455 section 7.4.1).</param>
-    /// <param name="Reason">For the far end, in words.</param>
-    /// <param name="Patience">How long to wait for the answer to a message that is being worked on; <see langword="null"/>: until it comes.</param>
-    /// <param name="Linger">How long the far end has to close its side then; <see langword="null"/>: <c>connection.closeTimeout</c>.</param>
+    /// <param name="Reason">A human-readable reason for the peer.</param>
+    /// <param name="Patience">How long to wait for the reply to a message in progress; null for no limit.</param>
+    /// <param name="Linger">How long the peer then has to close its side; null for <c>connection.closeTimeout</c>.</param>
     /// <param name="SparesStreams">Whether links that carry replication and exchanges stay open, because the last calls of the handler need them.</param>
     internal sealed record SayGoodbye(int Code, string Reason, TimeSpan? Patience = null, TimeSpan? Linger = null, bool SparesStreams = false)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -39,28 +39,28 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
 
     protected GatewaySettings Settings { get; } = settings;
 
-    /// <summary>Keeps the far end to how fast it may send; <see langword="null"/>: as fast as it likes.</summary>
+    /// <summary>Limits the rate at which the peer may send; null for no limit.</summary>
     protected ReadThrottle? Throttle { get; set; }
 
-    /// <summary>Whether the opening is done.</summary>
+    /// <summary>Whether the handshake is complete.</summary>
     protected bool IsOpen => _frames is not null;
 
-    /// <summary>Why the connection ends, as far as it is known before the end: the far end's close frame, or this side's reason.</summary>
+    /// <summary>The close reason of either side, once it is known.</summary>
     protected string? EndReason { get; private set; }
 
-    /// <summary>Status code of the close frame that this side closes with; <see langword="null"/> before that, and when the far end was first.</summary>
+    /// <summary>This side's close code; null until it closes, or if the peer closed first.</summary>
     protected int? OwnCode => _goodbye?.Code;
 
-    /// <summary>Whether the far end has sent a close frame.</summary>
+    /// <summary>Whether the peer has sent a close frame.</summary>
     protected bool HasFarEndClosed => _farCode is not null;
 
-    /// <summary>Whether the far end closed with a frame that says that it is leaving (RFC 6455 section 7.4.1, code 1001).</summary>
+    /// <summary>Whether the peer closed with code 1001, "going away" (RFC 6455 section 7.4.1).</summary>
     protected bool FarEndLeft { get; private set; }
 
-    /// <summary>Whether a message is being worked on elsewhere, so that a close has to wait for its answer.</summary>
+    /// <summary>Whether a message is being processed elsewhere, so that a close must wait for its reply.</summary>
     protected virtual bool IsBusy => false;
 
-    /// <summary>Whether the far end is read while <see cref="IsBusy"/>, so that its silence is its own.</summary>
+    /// <summary>Whether reading continues while <see cref="IsBusy"/>, so that the idle timeout still applies.</summary>
     protected virtual bool ReadsWhileBusy => false;
 
     /// <summary>Whether the subclass can take more input.</summary>
@@ -69,16 +69,16 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <summary>Whether either side has asked to close the connection.</summary>
     protected bool IsCloseRequested => _goodbye is not null || _farCode is not null;
 
-    /// <summary>Whether a silent far end is pinged and closed.</summary>
+    /// <summary>Whether an idle peer is pinged and disconnected.</summary>
     protected virtual bool ProbesIdle => true;
 
-    /// <summary>Whether a silent far end is pinged after <c>connection.pingAfter</c>, and not only at half of the idle timeout.</summary>
+    /// <summary>Whether an idle peer is pinged after <c>connection.pingAfter</c> rather than at half the idle timeout.</summary>
     protected virtual bool PingsEarly => true;
 
-    // Whoever turns the limit off may do so for clients that do not understand a ping.
+    // The idle timeout may be disabled because the clients do not understand pings.
     private bool MayPing => ProbesIdle && _idleTimeout is not null;
 
-    // The answer to a ping must have time to come before the connection counts as dead.
+    // The pong needs time to arrive before the idle timeout.
     private TimeSpan? PingAfter => PingsEarly && _idleTimeout is { } limit && Settings.PingAfter is { } wanted && wanted < limit / 2 ? wanted : _idleTimeout / 2;
 
     protected override void PreStart()
@@ -95,14 +95,14 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         base.PostStop();
     }
 
-    /// <summary>Most bytes of a message that the far end may send now.</summary>
+    /// <summary>The current size limit for the peer's messages.</summary>
     protected virtual int MaxMessageBytes => Settings.MaxMessageBytes;
 
-    /// <summary>Reads the opening; calls <see cref="BeginFrames"/> or <see cref="Refused"/> once it can tell.</summary>
+    /// <summary>Reads the handshake. Calls <see cref="BeginFrames"/> or <see cref="Refused"/> once enough has arrived.</summary>
     /// <returns>Bytes consumed.</returns>
     protected abstract int OnOpening(ReadOnlySpan<byte> bytes);
 
-    /// <summary>The opening is done and its answer is on its way; frames may be written.</summary>
+    /// <summary>Called after the handshake. Frames may be written from now on.</summary>
     protected virtual void OnOpened()
     {
     }
@@ -110,22 +110,21 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <summary>A whole message has arrived; <paramref name="payload"/> is valid during the call.</summary>
     protected abstract void OnFrame(FrameEventKind kind, ReadOnlySpan<byte> payload);
 
-    /// <summary>All complete frames of one read have been seen.</summary>
+    /// <summary>Called after the last complete frame of a read.</summary>
     protected virtual void OnReadEnd()
     {
     }
 
-    /// <summary>The far end has sent a close frame: nothing more comes from it, though the connection lives until the close is answered.</summary>
+    /// <summary>Called for the peer's close frame. The connection stays open until this side replies to it.</summary>
     protected virtual void OnFarEndClosed()
     {
     }
 
-    /// <summary>The opening will not be done: writes the refusal, where there is one. The connection is closed after it.</summary>
-    /// <param name="late">Whether it took too long; otherwise this side wants the end.</param>
-    /// <param name="reason">Why, in words.</param>
+    /// <summary>Writes the refusal, if any, for an aborted handshake. The connection is closed afterwards.</summary>
+    /// <remarks><paramref name="late"/> is true after a timeout, and false if this side is closing.</remarks>
     protected abstract void OnOpeningRefused(bool late, string reason);
 
-    /// <summary>The opening is done and answered: frames follow.</summary>
+    /// <summary>Switches to frames after the handshake.</summary>
     protected void BeginFrames(FrameRules rules)
     {
         _frames = new FrameReader(rules);
@@ -139,13 +138,12 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
             Connection.SetIdleLimit(PingAfter);
     }
 
-    /// <summary><see cref="MaxMessageBytes"/> has changed; it holds for the next message.</summary>
+    /// <summary>Applies a changed <see cref="MaxMessageBytes"/> from the next message on.</summary>
     protected void AllowMessages() => _frames!.Allow(MaxMessageBytes);
 
-    /// <summary>From now on the connection carries backup messages and nothing else (PROTOCOL.md section 4.10).</summary>
-    /// <param name="owner">Whose link it is; it ends with him.</param>
-    /// <param name="node">Node id of the far end.</param>
-    /// <param name="isDialed">Whether this side dialed.</param>
+    /// <summary>
+    /// Dedicates the connection to replication until <paramref name="owner"/> stops (PROTOCOL.md section 4.10).
+    /// </summary>
     protected void BeginStream(IActorRef owner, string node, bool isDialed = false)
     {
         _stream = new PeerStream(Connection, Self, owner);
@@ -155,18 +153,18 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         Connection.EndLast();
         Connection.SetDeadline(null);
         Connection.SetIdleLimit(PingAfter);
-        Context.WatchWith(owner, new SayGoodbye(CloseCode.GoingAway, "nobody is left here whom this link is for"));
+        Context.WatchWith(owner, new SayGoodbye(CloseCode.GoingAway, "this server no longer uses the link"));
         owner.Tell(new PeerLinkEvents.Opened(Self, node) { IsDialed = isDialed });
     }
 
-    /// <summary>The opening is refused, and the refusal written: closes.</summary>
+    /// <summary>Closes the connection after a refusal was written.</summary>
     protected void Refused(string reason)
     {
         EndReason = reason;
         Connection.Close();
     }
 
-    /// <summary>Closes with a frame, after the answers to what is being worked on.</summary>
+    /// <summary>Sends a close frame after the replies to the messages in progress.</summary>
     protected void CloseWith(int code, string reason)
     {
         _goodbye ??= new SayGoodbye(code, reason);
@@ -174,7 +172,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         CloseWhenIdle();
     }
 
-    /// <summary>Reads on, unless a message is being worked on or the far end has sent too much lately: then that does it when it is over.</summary>
+    /// <summary>Resumes reading, unless the connection is busy or throttled. Both call this again when they end.</summary>
     protected void ReadOn()
     {
         if (WantsInput && Throttle is not { IsSpent: true })
@@ -184,7 +182,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <summary>To be called when <see cref="IsBusy"/> has become false.</summary>
     protected void CloseWhenIdle()
     {
-        // In the middle of a read it may turn out at its end that there is something to wait for.
+        // During a read, it is not yet known whether there will be a reply to wait for.
         if (_reading || !IsCloseRequested || Connection.IsClosing)
             return;
         if (IsBusy)
@@ -219,17 +217,17 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
             Connection.SetDeadline(timeout);
     }
 
-    /// <summary>The far end has not answered a ping in time; its connection is closed after this.</summary>
+    /// <summary>Called when the peer has not answered a ping in time. The connection is closed afterwards.</summary>
     protected virtual void OnLost()
     {
     }
 
     /// <summary>
-    /// Asks a far end that is silent now, or soon, whether it is still there, without waiting for its usual time, and gives it up if it does not answer. Where it
-    /// must not be pinged its operating system is asked.
+    /// Checks early whether an idle peer is alive, and disconnects it if not. A peer that must not be pinged is probed at
+    /// the TCP level.
     /// </summary>
-    /// <param name="silence">How long it may be silent until then.</param>
-    /// <param name="patience">How long it has to answer.</param>
+    /// <param name="silence">The idle time before the check.</param>
+    /// <param name="patience">How long the peer has to respond.</param>
     protected void AskSoon(TimeSpan silence, TimeSpan patience)
     {
         if (!IsOpen || Connection.IsClosing || IsBusy || _stream is not null || _impatient || _patience is not null)
@@ -264,7 +262,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
             OnSilent();
     }
 
-    /// <summary>The far end has been silent for a while: pings it, and closes if that is not answered.</summary>
+    /// <summary>Pings an idle peer, and closes the connection if there is no response.</summary>
     protected virtual void OnSilent()
     {
         if (_pinged)
@@ -278,7 +276,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     {
         if (!IsOpen)
         {
-            var reason = $"the opening was not complete within {Settings.HandshakeTimeout.TotalSeconds:0.#} s";
+            var reason = $"the handshake was not complete within {Settings.HandshakeTimeout.TotalSeconds:0.#} s";
             OnOpeningRefused(late: true, reason);
             Refused(reason);
         }
@@ -292,17 +290,17 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
             var isLost = Connection.Probe.IsSilentFor(patience);
             StopAsking();
             if (isLost)
-                GiveUp("nothing heard", Connection.IdleTime);
+                GiveUp("nothing received", Connection.IdleTime);
         }
         else if (_patience is { } time && _pinged && (Connection.PendingOutput > 0 || Connection.Probe.IsReceiving(time)))
         {
-            // The ping is behind what the far end has not received yet. One that takes nothing is closed for that.
+            // The ping is queued after undelivered output. A peer that reads nothing is closed as a slow consumer.
             Connection.SetDeadline(time);
         }
         else if (_pinged && (!IsBusy || ReadsWhileBusy))
         {
-            // What reads nothing does not see the ping either.
-            var what = _stream is not null && Connection.PendingOutput > 0 ? "the far end read nothing" : "nothing heard";
+            // A peer that reads nothing does not see the ping either.
+            var what = _stream is not null && Connection.PendingOutput > 0 ? "the peer read nothing" : "nothing received";
             GiveUp(what, _patience is null ? _idleTimeout!.Value : Connection.IdleTime);
         }
     }
@@ -312,7 +310,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         if (givenUp.IsLate)
             CloseWith(CloseCode.PolicyViolation, $"a message was not complete within {Connection.Settings.MessageTimeout!.Value.TotalSeconds:0.#} s for each MiB of it");
         else
-            CloseWith(CloseCode.TryAgainLater, "this server waits for the rest of too many messages; come back later");
+            CloseWith(CloseCode.TryAgainLater, "this server is buffering too many incomplete messages; try again later");
     }
 
     protected override void OnMessage(object message)
@@ -344,9 +342,9 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     }
 
     protected override void OnDisconnected(ConnectionEvents.Disconnected disconnected) =>
-        _stream?.End(EndReason ?? EndWords.Of(disconnected.End, "the far end") ?? "the connection was lost");
+        _stream?.End(EndReason ?? EndWords.Of(disconnected.End, "the peer") ?? "the connection was lost");
 
-    /// <summary>Whether the next frame of a read may be looked at; a subclass that waits for an answer says no and pauses reading.</summary>
+    /// <summary>Whether to read the next frame. A subclass that waits for a reply returns false and pauses reading.</summary>
     protected virtual bool MayRead() => !Connection.IsClosing && _goodbye is null && _farCode is null && _stream is not { IsFull: true } && Throttle is not { IsSpent: true };
 
     private void StopAsking()
@@ -363,7 +361,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         OnLost();
         CloseWith(CloseCode.GoingAway, $"{what} for {silence.TotalSeconds:0} s");
 
-        // Nobody waits for answers of the dead.
+        // Do not wait for pending replies when the peer is dead.
         if (!Connection.IsClosing)
             CloseNow();
     }
@@ -389,7 +387,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         else
             FrameWriter.WriteClose(Connection.Output, code);
 
-        // Nobody waits for the rest of a message any more.
+        // Release the buffers of any incomplete message.
         _frames?.Dispose();
         Connection.KeptInput = 0;
         Connection.Close(_goodbye?.Linger);
@@ -397,10 +395,10 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     }
 
     private string Explain(in FrameEvent violation) => violation.CloseCode == CloseCode.TooBig && MaxMessageBytes < Settings.MaxMessageBytes
-        ? $"a message may have {MaxMessageBytes} bytes before it is proven by a secret who sends it"
+        ? $"a message is limited to {MaxMessageBytes} bytes until the sender authenticates with a secret"
         : violation.Reason!;
 
-    // Compiled by itself, so that the way of a message fits into it as a whole.
+    // Compiled separately, so that the JIT can inline the whole path of a message into it.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private int ReadFrames(Span<byte> bytes, out int needed)
     {
@@ -449,7 +447,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
                 break;
             case FrameEventKind.Close:
                 FarEndLeft = found.CloseCode == CloseCode.GoingAway;
-                EndReason ??= found.Reason is { } reason ? Wording.Quote(reason, Wording.SentenceCharacters) : "closed by the far end";
+                EndReason ??= found.Reason is { } reason ? Wording.Quote(reason, Wording.SentenceCharacters) : "closed by the peer";
                 _farCode = found.CloseCode;
                 OnFarEndClosed();
                 break;

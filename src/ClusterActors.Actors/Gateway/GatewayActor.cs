@@ -13,8 +13,8 @@ using ClusterActors.Transport.Loops;
 namespace ClusterActors.Actors.Gateway;
 
 /// <summary>
-/// The node's way to other servers: opens the cluster port (and the business ports of a manager-only server), dials every
-/// manager and voter, and hands each message to its duty. States: Serving (left by <see cref="GatewayCommands.Leave"/>) and Leaving.
+/// Connects the node to other servers. Opens the cluster port (and the client ports of a manager-only server), dials every
+/// manager and voter, and routes their messages. States: Serving (until <see cref="GatewayCommands.Leave"/>) and Leaving.
 /// </summary>
 internal sealed class GatewayActor : UntypedActor
 {
@@ -28,7 +28,7 @@ internal sealed class GatewayActor : UntypedActor
     private const string ExchangeLinks = "exchanges";
     private const string ManagerPrefix = "manager-";
 
-    // Whoever is told of managers by others, as he is of a handover, must not dial without end.
+    // Other servers can announce new managers, as in a handover, so the number of links needs a bound.
     private const int MostDials = 32;
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
@@ -62,7 +62,7 @@ internal sealed class GatewayActor : UntypedActor
 
     private int Links => _linked.Count + _plan.Links.Taken - (_self is { } self && _linked.Contains(self) ? 1 : 0);
 
-    /// <summary>Keeps the link to the holder of management authority, which may be this very node.</summary>
+    /// <summary>The actor that maintains the link to the leader, which may be this node.</summary>
     private IActorRef? HolderDial => _plan.Gate.Holder?.Node switch
     {
         null => null,
@@ -182,7 +182,7 @@ internal sealed class GatewayActor : UntypedActor
                 _questions.Forward(new QuestionsActor.AskLeader(question, null));
                 break;
             case LeadershipEvents.Dial or GatewayCommands.AskCluster or GatewayEvents.ClusterTold:
-                // Who leaves joins nothing any more.
+                // A node that is shutting down joins nothing.
                 break;
             default:
                 Unhandled(message);
@@ -220,7 +220,7 @@ internal sealed class GatewayActor : UntypedActor
             _plan.Startup.BusinessPortOpened(_portals.IndexOf(acceptor), port);
     }
 
-    /// <summary>Others are told the cluster port: now that it is open, they can be linked.</summary>
+    /// <summary>Starts the links to other servers. They advertise the cluster port, so it must be open first.</summary>
     private void Join(int port)
     {
         if (_open is not null)
@@ -237,7 +237,7 @@ internal sealed class GatewayActor : UntypedActor
             Dial(other, _settings.Managers.Contains(other));
     }
 
-    /// <summary>Another server takes part in authority, or becomes a manager: whoever was not known at the start.</summary>
+    /// <summary>Links to a voter or manager that was not known at startup.</summary>
     private void Dial(LeadershipEvents.Dial dial)
     {
         if (dial.Name == _names?.Own)
@@ -246,7 +246,7 @@ internal sealed class GatewayActor : UntypedActor
             Dial(address, dial.Reports);
     }
 
-    /// <summary>This server is manager and worker: it reports to itself, and commands itself.</summary>
+    /// <summary>Links a server that is both manager and worker to itself, for reports and commands.</summary>
     private void LinkSelf()
     {
         if (_self is not null)
@@ -264,7 +264,7 @@ internal sealed class GatewayActor : UntypedActor
         }
         else if (_dials.Count >= MostDials)
         {
-            _log.Warning("{Address} is not linked: {Count} servers are already", address, _dials.Count);
+            _log.Warning("Cannot link to {Address}: the limit of {Count} linked servers is reached", address, _dials.Count);
         }
         else
         {
@@ -284,8 +284,8 @@ internal sealed class GatewayActor : UntypedActor
         LeaveOn(ActorRefs.Nobody);
     }
 
-    /// <summary>Takes the next step: ports stay open until every manager knows that nobody is to be sent here any more.</summary>
-    /// <param name="ended">A child that has ended but may still be listed.</param>
+    /// <summary>Continues the shutdown. Ports stay open until every manager knows not to send more clients here.</summary>
+    /// <param name="ended">A child that has stopped but may still be listed.</param>
     private void LeaveOn(IActorRef ended)
     {
         if (Dials.Any(dial => !dial.Equals(ended)))
@@ -299,21 +299,21 @@ internal sealed class GatewayActor : UntypedActor
     }
 }
 
-/// <summary>What a gateway is made of.</summary>
-/// <param name="Settings">Addresses, limits and times.</param>
-/// <param name="Io">The actor that owns the loops.</param>
-/// <param name="Loops">The loops.</param>
-/// <param name="Links">Links that may be open at once.</param>
-/// <param name="PortalClients">Clients of a manager-only server's business ports that may be connected at once.</param>
-/// <param name="Manager">The manager of this node, when it is one or becomes one.</param>
-/// <param name="Startup">Hears of the ports.</param>
-/// <param name="Time">Clock.</param>
-/// <param name="Random">Spreads the dials of a fleet; safe to share.</param>
-/// <param name="Gate">Says at any moment whether this node may act as holder of management authority.</param>
-/// <param name="Authority">The authority of this node (<see cref="LeadershipEvents"/>), which commands come to as well; null for a lone server.</param>
-/// <param name="Cluster">What to answer when this node is asked which Akka.Cluster lives.</param>
-/// <param name="Backup">Who keeps copies of other workers' data here, and hears <see cref="PeerLinkEvents.Offered"/>; null where nobody does.</param>
-/// <param name="Exchange">Who takes the content that other servers hand over, and hears <see cref="ExchangeLinkEvents.Came"/>; null where no business code runs.</param>
+/// <summary>The settings and dependencies of a gateway.</summary>
+/// <param name="Settings">Addresses, limits and timeouts.</param>
+/// <param name="Io">The actor that owns the event loops.</param>
+/// <param name="Loops">The event loops.</param>
+/// <param name="Links">Limits the open links.</param>
+/// <param name="PortalClients">Limits the connections on the client ports of a manager-only server.</param>
+/// <param name="Manager">The manager of this node, if it is or becomes one.</param>
+/// <param name="Startup">Is notified when ports open or fail.</param>
+/// <param name="Time">The clock.</param>
+/// <param name="Random">Adds jitter to redials. Must be thread-safe.</param>
+/// <param name="Gate">Decides whether this node may currently act as leader.</param>
+/// <param name="Authority">Receives <see cref="LeadershipEvents"/> and commands; null for a standalone server.</param>
+/// <param name="Cluster">The live Akka.Cluster that this node reports when asked.</param>
+/// <param name="Backup">Hosts replicas and receives <see cref="PeerLinkEvents.Offered"/>; null if there are none.</param>
+/// <param name="Exchange">Receives <see cref="ExchangeLinkEvents.Came"/>; null if no handler runs here.</param>
 internal sealed record GatewayPlan(
     GatewaySettings Settings,
     IActorRef Io,

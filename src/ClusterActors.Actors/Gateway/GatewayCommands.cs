@@ -9,79 +9,80 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Gateway;
 
-/// <summary>What the gateway can be told to do.</summary>
+/// <summary>Commands for the gateway.</summary>
 public static class GatewayCommands
 {
-    /// <summary>Send a report to every manager that is linked.</summary>
-    /// <param name="Report">What to report.</param>
+    /// <summary>Sends a report to every linked manager.</summary>
+    /// <param name="Report">The report.</param>
     public sealed record SendReport(ServerReport Report) : INoSerializationVerificationNeeded;
 
-    /// <summary>Tell the sender of every manager that is linked, now and from now on: <see cref="GatewayEvents.ManagerLinked"/>.</summary>
+    /// <summary>Subscribes the sender to <see cref="GatewayEvents.ManagerLinked"/> for current and future links.</summary>
     public sealed record Subscribe : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The shared instance.</summary>
         public static Subscribe Instance { get; } = new();
     }
 
     /// <summary>
-    /// Ask every manager that is linked which Akka.Cluster lives (action 70, PROTOCOL.md section 4.7). Answered with
-    /// <see cref="GatewayEvents.ClusterAsked"/>, and then with one <see cref="GatewayEvents.ClusterAnswered"/> per manager unless its link ends
-    /// before; the sender also hears <see cref="GatewayEvents.ClusterTold"/> from now on.
+    /// Asks every linked manager for the live Akka.Cluster (action 70, PROTOCOL.md section 4.7). The sender receives
+    /// <see cref="GatewayEvents.ClusterAsked"/>, then one <see cref="GatewayEvents.ClusterAnswered"/> per manager whose link
+    /// stays open. It is also subscribed to <see cref="GatewayEvents.ClusterTold"/>.
     /// </summary>
-    /// <param name="Known">What to tell them: living members of the cluster this node is in.</param>
+    /// <param name="Known">The live members of this node's cluster, which are sent with the query.</param>
     public sealed record AskCluster(IReadOnlyList<string> Known) : INoSerializationVerificationNeeded;
 
-    /// <summary>A question to the holder of management authority, whichever server that is. It is answered once, within about 2 s.</summary>
+    /// <summary>A request to the current leader. It gets exactly one reply, within about 2 s.</summary>
     public interface ILeaderQuestion;
 
-    /// <summary>Read a register, or have it changed. Answered with <see cref="GatewayEvents.RegisterAnswered"/>.</summary>
-    /// <param name="Query">What is asked.</param>
+    /// <summary>Reads or changes a register. The reply is <see cref="GatewayEvents.RegisterAnswered"/>.</summary>
+    /// <param name="Query">The operation.</param>
     public sealed record AskRegister(RegisterQuery Query) : ILeaderQuestion, INoSerializationVerificationNeeded;
 
     /// <summary>
-    /// Which workers live? Answered with <see cref="GatewayEvents.WorkersAnswered"/>, or <see cref="GatewayEvents.WorkersUnavailable"/>.
+    /// Lists live workers. The reply is <see cref="GatewayEvents.WorkersAnswered"/> or
+    /// <see cref="GatewayEvents.WorkersUnavailable"/>.
     /// </summary>
-    /// <param name="Ticket">Given back with the answer.</param>
-    /// <param name="Origin">Whose data it is about, 1-128 bytes without control characters: of very many workers those that come first for it are named.</param>
+    /// <param name="Ticket">Returned with the reply.</param>
+    /// <param name="Origin">A local store's name (1-128 bytes, no control characters). A large fleet lists the workers
+    /// ranked first for it.</param>
     public sealed record AskWorkers(long Ticket, string Origin) : ILeaderQuestion, INoSerializationVerificationNeeded;
 
     /// <summary>
-    /// Where to send a client? For a browser, which cannot ask the holder itself: it has no cluster port for them. Answered with <see cref="GatewayEvents.AllocationAnswered"/>.
+    /// Requests an allocation for a client that cannot reach the leader's cluster port, such as a browser.
+    /// The reply is <see cref="GatewayEvents.AllocationAnswered"/>.
     /// </summary>
-    /// <param name="Request">What the client asked.</param>
+    /// <param name="Request">The client's request.</param>
     public sealed record AskAllocation(AllocateRequest Request) : ILeaderQuestion, INoSerializationVerificationNeeded;
 
-    /// <summary>
-    /// Leave: managers are told goodbye, and then every port this gateway owns is closed. Answered with <see cref="GatewayEvents.Left"/>.
-    /// </summary>
+    /// <summary>Notifies the managers, then closes the gateway's ports. The reply is <see cref="GatewayEvents.Left"/>.</summary>
     public sealed record Leave : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The shared instance.</summary>
         public static Leave Instance { get; } = new();
     }
 
-    /// <summary>How the gateway is; answered with <see cref="Status"/>.</summary>
+    /// <summary>Requests the gateway's <see cref="Status"/>.</summary>
     public sealed record Describe : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The shared instance.</summary>
         public static Describe Instance { get; } = new();
     }
 
-    /// <summary>How the gateway is.</summary>
-    /// <param name="Links">Links to others, dialed and accepted; the one of a server to itself does not count.</param>
-    /// <param name="ReaderWriters">Reader-writer loops.</param>
+    /// <summary>The status of the gateway.</summary>
+    /// <param name="Links">Dialed and accepted links, excluding the server's link to itself.</param>
+    /// <param name="ReaderWriters">The number of event loops.</param>
     /// <param name="Acceptors">Accept loops of this gateway's own ports.</param>
     public sealed record Status(int Links, int ReaderWriters, int Acceptors) : INoSerializationVerificationNeeded;
 }
 
-/// <summary>What the gateway tells the duties.</summary>
+/// <summary>Events that the gateway sends to other actors.</summary>
 public static class GatewayEvents
 {
-    /// <summary>Marks what the gateway tells.</summary>
+    /// <summary>Marks an event of the gateway.</summary>
     public interface IGatewayEvent;
 
-    /// <summary>A link to a manager is open: it wants a report now.</summary>
-    /// <param name="Manager">Which manager.</param>
+    /// <summary>A link to a manager has opened. The manager expects a report immediately.</summary>
+    /// <param name="Manager">The manager's address.</param>
     public sealed record ManagerLinked(HostAndPort Manager) : IGatewayEvent
     {
         /// <summary>Whether it is an existing CshBBrain server.</summary>
@@ -89,168 +90,156 @@ public static class GatewayEvents
     }
 
     /// <summary>The link to a manager is lost.</summary>
-    /// <param name="Manager">Which manager.</param>
+    /// <param name="Manager">The manager's address.</param>
     public sealed record ManagerLost(HostAndPort Manager) : IGatewayEvent;
 
-    /// <summary>These managers are being asked which Akka.Cluster lives.</summary>
-    /// <param name="Managers">All that are linked, this node itself left out.</param>
+    /// <summary>The query for the live Akka.Cluster is being sent.</summary>
+    /// <param name="Managers">All linked managers except this node.</param>
     public sealed record ClusterAsked(IReadOnlyList<HostAndPort> Managers) : IGatewayEvent, INoSerializationVerificationNeeded;
 
-    /// <summary>A manager said which Akka.Cluster lives.</summary>
-    /// <param name="Manager">Which manager.</param>
-    /// <param name="Members">Akka addresses of living members, those that are up first; empty: it knows none.</param>
-    /// <param name="Forming">Whether it may be about to form one.</param>
+    /// <summary>A manager has reported the live Akka.Cluster.</summary>
+    /// <param name="Manager">The manager's address.</param>
+    /// <param name="Members">Akka addresses of live members, those that are up first. Empty if it knows none.</param>
+    /// <param name="Forming">Whether the manager may be about to form a cluster.</param>
     public sealed record ClusterAnswered(HostAndPort Manager, IReadOnlyList<string> Members, bool Forming)
         : IGatewayEvent, INoSerializationVerificationNeeded;
 
-    /// <summary>A server that asked this node for the living Akka.Cluster said which one it is in itself.</summary>
-    /// <param name="Link">The link it said so on; more often than every 500 ms is not told.</param>
-    /// <param name="Members">Akka addresses of its living members.</param>
+    /// <summary>A server that queried this node has reported its own Akka.Cluster.</summary>
+    /// <param name="Link">The link of the query. A link raises this event at most every 500 ms.</param>
+    /// <param name="Members">Akka addresses of the live members.</param>
     public sealed record ClusterTold(LinkId Link, IReadOnlyList<string> Members) : IGatewayEvent, INoSerializationVerificationNeeded;
 
-    /// <summary>What became of a <see cref="GatewayCommands.AskRegister"/>.</summary>
-    /// <param name="Ticket">The one of the question.</param>
-    /// <param name="Outcome">It.</param>
+    /// <summary>The reply to <see cref="GatewayCommands.AskRegister"/>.</summary>
+    /// <param name="Ticket">The ticket of the request.</param>
+    /// <param name="Outcome">The result.</param>
     public sealed record RegisterAnswered(long Ticket, RegisterOutcome Outcome) : IGatewayEvent, INoSerializationVerificationNeeded;
 
-    /// <summary>The workers that live: they are up, late or draining.</summary>
-    /// <param name="Ticket">The one of the question.</param>
-    /// <param name="Settled">Whether the holder of management authority has managed for so long that every worker has had the time to link to it.</param>
-    /// <param name="Workers">At most 256; existing CshBBrain servers are not among them.</param>
+    /// <summary>The live workers: those that are up, late or draining.</summary>
+    /// <param name="Ticket">The ticket of the request.</param>
+    /// <param name="Settled">Whether the leader has been active long enough for every worker to link to it.</param>
+    /// <param name="Workers">At most 256 workers, excluding CshBBrain servers.</param>
     public sealed record WorkersAnswered(long Ticket, bool Settled, ImmutableArray<LivingWorker> Workers)
         : IGatewayEvent, INoSerializationVerificationNeeded;
 
-    /// <summary>Nobody could say which workers live.</summary>
-    /// <param name="Ticket">The one of the question.</param>
-    /// <param name="Reason">Why, in words.</param>
+    /// <summary>The list of live workers is unavailable.</summary>
+    /// <param name="Ticket">The ticket of the request.</param>
+    /// <param name="Reason">A human-readable reason.</param>
     public sealed record WorkersUnavailable(long Ticket, string Reason) : IGatewayEvent, INoSerializationVerificationNeeded;
 
-    /// <summary>What the holder of management authority said to a <see cref="GatewayCommands.AskAllocation"/>.</summary>
-    /// <param name="Reply">Its reply; <see langword="null"/>: it could not be asked, or did not answer.</param>
+    /// <summary>The leader's reply to <see cref="GatewayCommands.AskAllocation"/>.</summary>
+    /// <param name="Reply">The reply; <see langword="null"/> if the leader was unreachable or did not reply.</param>
     public sealed record AllocationAnswered(Reply? Reply) : IGatewayEvent, INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>Every manager was told goodbye and every port of the gateway is closed.</summary>
+    /// <summary>Every manager has been notified and every port of the gateway is closed.</summary>
     public sealed record Left : IGatewayEvent
     {
-        /// <summary>The only one.</summary>
+        /// <summary>The shared instance.</summary>
         public static Left Instance { get; } = new();
     }
 }
 
-/// <summary>What a link to a server is told to do.</summary>
+/// <summary>Commands for a link to a server.</summary>
 public static class LinkCommands
 {
     /// <summary>
-    /// Send a command to the server at the far end. Its reply comes as <see cref="Manager.ManagerEvents.CommandAnswered"/>; no reply comes
-    /// when the link ends before. One is under way at a time: the next one gives up the wait for the one before.
+    /// Sends a command to the peer. The reply arrives as <see cref="Manager.ManagerEvents.CommandAnswered"/>, unless the link
+    /// closes first. Only one command is in flight: a new one abandons the wait for the previous one.
     /// </summary>
-    /// <param name="Request">Without <c>seq</c> the next reply is its answer, as from an existing CshBBrain server.</param>
+    /// <param name="Request">The command. Without <c>seq</c>, the next reply belongs to it, as with a CshBBrain server.</param>
     public sealed record Send(CommandRequest Request) : INoSerializationVerificationNeeded;
 
-    /// <summary>Send a message about authority. It may get lost.</summary>
-    /// <param name="Message">It.</param>
+    /// <summary>Sends a leadership message. Delivery is not guaranteed.</summary>
     internal sealed record Notify(LeadershipMessage Message) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>Tell the far end who this node is, and how it stands.</summary>
-    /// <param name="Standing">What to tell.</param>
+    /// <summary>Sends this node's identity and voter status to the peer.</summary>
     internal sealed record Introduce(VoterStanding Standing) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>Tell the far end who holds management authority, or is about to: action 6.</summary>
-    /// <param name="Holder">Cluster address of that server.</param>
-    /// <param name="Epoch">The epoch at which that is true.</param>
+    /// <summary>Announces the current or upcoming leader to the peer (action 6).</summary>
+    /// <param name="Holder">The leader's cluster address.</param>
+    /// <param name="Epoch">The leader's epoch.</param>
     internal sealed record Announce(string Holder, long Epoch) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }
 
-/// <summary>What the gateway's own actors tell each other about links to managers.</summary>
+/// <summary>The gateway's internal messages about links to managers.</summary>
 internal static class LinkEvents
 {
-    /// <summary>The actor of a dialed connection runs; <see cref="Ended"/> follows some day.</summary>
-    /// <param name="Link">The connection's actor.</param>
+    /// <summary>The actor of a dialed connection has started. <see cref="Ended"/> eventually follows.</summary>
     public sealed record Started(IActorRef Link) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>A dialed link is open: its handshake is done.</summary>
-    /// <param name="Link">The connection's actor.</param>
-    /// <param name="IsCshBBrain">Whether the manager is an existing CshBBrain server.</param>
+    /// <summary>A dialed link has completed its handshake.</summary>
     public sealed record Opened(IActorRef Link, bool IsCshBBrain) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>A dialed link is over, or never opened.</summary>
-    /// <param name="Reason">Why, in words.</param>
-    /// <param name="Handshake">How far the handshake came.</param>
+    /// <summary>A dialed link has closed or failed to open.</summary>
     public sealed record Ended(string Reason, HandshakeEnd Handshake) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Sends a report on a dialed link.</summary>
-    /// <param name="Report">What to send.</param>
     public sealed record SendReport(ServerReport Report) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>The far end has become a manager: it is reported to from now on.</summary>
+    /// <summary>The peer has become a manager and receives reports from now on.</summary>
     public sealed record Reports : INoSerializationVerificationNeeded
     {
-        /// <summary>The only one.</summary>
         public static Reports Instance { get; } = new();
     }
 
-    /// <summary>Asks the server at the far end.</summary>
-    /// <param name="Request">The question, with its mark.</param>
-    /// <param name="Asker">Hears <see cref="Answered"/>, unless the link ends before.</param>
+    /// <summary>Sends a request to the peer.</summary>
+    /// <param name="Request">The request, with its <c>seq</c>.</param>
+    /// <param name="Asker">Receives <see cref="Answered"/>, unless the link closes first.</param>
     public sealed record Ask(Message Request, IActorRef Asker) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>The answer.</summary>
-    /// <param name="Seq">The mark of the question.</param>
-    /// <param name="Reply">It; <see langword="null"/> when the question was not sent.</param>
+    /// <summary>The reply to <see cref="Ask"/>. It is <see langword="null"/> if the request was not sent.</summary>
     public sealed record Answered(string Seq, Reply? Reply) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>Dial no more, say goodbye to the manager, and stop once that is done.</summary>
+    /// <summary>Stops dialing, closes the link gracefully, and then stops the actor.</summary>
     public sealed record Leave : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        /// <summary>The only one.</summary>
         public static Leave Instance { get; } = new();
     }
 }
 
-/// <summary>A worker that lives, as the holder of management authority knows it.</summary>
+/// <summary>A live worker, as the leader knows it.</summary>
 /// <param name="Node">Its node id.</param>
-/// <param name="Address">Its cluster port, <c>host:port</c>, as it calls itself.</param>
+/// <param name="Address">Its advertised cluster address, <c>host:port</c>.</param>
 public sealed record LivingWorker(string Node, string Address);
 
-/// <summary>What became of a <see cref="RegisterQuery"/>.</summary>
+/// <summary>The result of a <see cref="RegisterQuery"/>.</summary>
 public abstract record RegisterOutcome
 {
     private RegisterOutcome()
     {
     }
 
-    /// <summary>This is what the register says; a change was done, and a majority of the voters has it on disk.</summary>
-    /// <param name="Revision">How often it was changed; 0 when there is none of that name.</param>
-    /// <param name="Text">What it says; <see langword="null"/> when there is none.</param>
+    /// <summary>The register's value. After a change, a majority of the voters has it on disk.</summary>
+    /// <param name="Revision">The number of changes so far; 0 if the register does not exist.</param>
+    /// <param name="Text">The value; <see langword="null"/> if the register does not exist.</param>
     public sealed record Value(long Revision, string? Text) : RegisterOutcome;
 
-    /// <summary>It is at another revision than the change asked for. Nothing was changed.</summary>
-    /// <param name="Revision">At which one; 0 when there is none of that name.</param>
-    /// <param name="Text">What it says; <see langword="null"/> when there is none.</param>
+    /// <summary>The register is not at the expected revision. Nothing was changed.</summary>
+    /// <param name="Revision">The actual revision; 0 if the register does not exist.</param>
+    /// <param name="Text">The value; <see langword="null"/> if the register does not exist.</param>
     public sealed record Conflict(long Revision, string? Text) : RegisterOutcome;
 
     /// <summary>
-    /// Nobody answered who could. A change may have been done or not: read the register again. What that says is final, unless the link to the holder broke
-    /// in between; whoever must be sure then has the register changed at the revision he read, which leaves no room for the change before.
+    /// The leader did not reply. A change may have been applied, so read the register again. That value is final unless the
+    /// link to the leader broke in between. To be sure, write at the revision you read, which rules out the earlier change.
     /// </summary>
-    /// <param name="Reason">Why, in words.</param>
+    /// <param name="Reason">A human-readable reason.</param>
     public sealed record Unavailable(string Reason) : RegisterOutcome;
 }
 
-/// <summary>What is asked of a register: a small named value that the voters for management authority keep for the whole fleet (PROTOCOL.md section 4.8).</summary>
-/// <param name="Ticket">Given back with the answer, so that the asker can tell a late one.</param>
-/// <param name="Name">Which register: 1-128 bytes without control characters.</param>
+/// <summary>An operation on a register, a small named value that the voters store (PROTOCOL.md section 4.8).</summary>
+/// <param name="Ticket">Returned with the reply, so that the caller can recognize a late one.</param>
+/// <param name="Name">The register's name: 1-128 bytes without control characters.</param>
 public abstract record RegisterQuery(long Ticket, string Name)
 {
-    /// <summary>What does it say?</summary>
-    /// <param name="Ticket">Given back with the answer.</param>
-    /// <param name="Name">Which register.</param>
+    /// <summary>Reads a register.</summary>
+    /// <param name="Ticket">Returned with the reply.</param>
+    /// <param name="Name">The register's name.</param>
     public sealed record Read(long Ticket, string Name) : RegisterQuery(Ticket, Name);
 
-    /// <summary>Have it say this, if nobody has changed it since.</summary>
-    /// <param name="Ticket">Given back with the answer.</param>
-    /// <param name="Name">Which register.</param>
-    /// <param name="Revision">The revision at which it must be, 0 when there must be none yet; the new one is one higher.</param>
-    /// <param name="Value">What it is to say, at most 4,096 bytes as UTF-8.</param>
+    /// <summary>Sets a register if it is still at the expected revision.</summary>
+    /// <param name="Ticket">Returned with the reply.</param>
+    /// <param name="Name">The register's name.</param>
+    /// <param name="Revision">The expected revision; 0 if the register must not exist yet. A change adds 1.</param>
+    /// <param name="Value">The new value, at most 4,096 bytes of UTF-8.</param>
     public sealed record CompareAndSet(long Ticket, string Name, long Revision, string Value) : RegisterQuery(Ticket, Name);
 }

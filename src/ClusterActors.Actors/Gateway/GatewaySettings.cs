@@ -14,43 +14,43 @@ using ClusterActors.Transport.Tls;
 
 namespace ClusterActors.Actors.Gateway;
 
-/// <summary>What the gateway and its connections are configured with. The defaults are in <c>reference.hocon</c>.</summary>
+/// <summary>Settings of the gateway and its connections. The defaults are in <c>reference.hocon</c>.</summary>
 public sealed record GatewaySettings
 {
     /// <summary>Node id of this server.</summary>
     public required string Node { get; init; }
 
-    /// <summary>Address that other servers and clients are told. <c>host</c>.</summary>
+    /// <summary>Address advertised to other servers and clients. <c>host</c>.</summary>
     public required string Host { get; init; }
 
-    /// <summary>Address that other servers are told for the cluster port; null: the same as <see cref="Host"/>. <c>clustersHost</c>.</summary>
+    /// <summary>Address advertised for the cluster port; null means <see cref="Host"/>. <c>clustersHost</c>.</summary>
     public string? ClusterHost { get; init; }
 
-    /// <summary>Address the cluster port listens on; <see langword="null"/> for a lone server, which has none.</summary>
+    /// <summary>Address the cluster port listens on; <see langword="null"/> for a standalone server.</summary>
     public IPEndPoint? ClusterEndpoint { get; init; }
 
-    /// <summary>Addresses of the business ports of a server that is a manager only (PROTOCOL.md section 7).</summary>
+    /// <summary>Addresses of the client ports of a manager-only server (PROTOCOL.md section 7).</summary>
     public IReadOnlyList<IPEndPoint> PortalEndpoints { get; init; } = [];
 
-    /// <summary>The managers, as host and cluster port: dialed, reported to by a worker, and voters for management authority. <c>clustersServer</c>.</summary>
+    /// <summary>Cluster addresses of the managers. They receive reports and elect the leader. <c>clustersServer</c>.</summary>
     public IReadOnlyList<HostAndPort> Managers { get; init; } = [];
 
     /// <summary>Workers that vote too. <c>clustersWitness</c>.</summary>
     public IReadOnlyList<HostAndPort> Witnesses { get; init; } = [];
 
-    /// <summary>Whether this server does business work, and so reports to its managers.</summary>
+    /// <summary>Whether this server runs a handler and reports to its managers.</summary>
     public bool IsWorker { get; init; }
 
-    /// <summary>Whether this server manages others from its start on; as a worker it then reports to itself too.</summary>
+    /// <summary>Whether this server starts as a manager. If it is also a worker, it reports to itself too.</summary>
     public bool IsManager { get; init; }
 
-    /// <summary>Where a server that is no manager sends those who ask it for one; the first manager of <c>clustersServer</c>.</summary>
+    /// <summary>Where a non-manager redirects requests for a manager: the first entry of <c>clustersServer</c>.</summary>
     public HostAndPort? OtherManager { get; init; }
 
-    /// <summary>How a listening socket is set up.</summary>
+    /// <summary>Options of listening sockets.</summary>
     public ListenSettings Listen { get; init; } = new();
 
-    /// <summary>Time for the handshake, from the first moment of the connection. <c>connection.handshakeTimeout</c>.</summary>
+    /// <summary>Timeout of the handshake, from the start of the connection. <c>connection.handshakeTimeout</c>.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Largest handshake in bytes. <c>connection.maxHandshakeBytes</c>.</summary>
@@ -62,22 +62,24 @@ public sealed record GatewaySettings
     /// <summary>Largest message in bytes. <c>connection.maxMessageBytes</c>.</summary>
     public int MaxMessageBytes { get; init; } = 1028 * 1024;
 
-    /// <summary>Whether WebSocket clients that offer it may have messages compressed. <c>connection.compression</c>.</summary>
+    /// <summary>Whether WebSocket clients may negotiate compression. <c>connection.compression</c>.</summary>
     public bool Compresses { get; init; }
 
     /// <summary>
-    /// Silence after which a connection is pinged, at half of <see cref="IdleTimeout"/> at the latest. <c>connection.pingAfter</c>; <see langword="null"/>: just then,
-    /// as clients without a WebSocket always are.
+    /// Idle time before a ping, capped at half of <see cref="IdleTimeout"/>. <c>connection.pingAfter</c>.
+    /// <see langword="null"/> means that cap, which always applies to raw clients.
     /// </summary>
     public TimeSpan? PingAfter { get; init; } = TimeSpan.FromSeconds(25);
 
-    /// <summary>Silence after which a connection is closed. <c>connection.idleTimeout</c>; <see langword="null"/>: it is neither closed nor pinged.</summary>
+    /// <summary>Idle time before a close; <see langword="null"/> also disables pings. <c>connection.idleTimeout</c>.</summary>
     public TimeSpan? IdleTimeout { get; init; } = TimeSpan.FromSeconds(120);
 
-    /// <summary>Silence after which a dialed manager, or the far end of a link for backup messages, is taken to be dead. <c>links.timeout</c>.</summary>
+    /// <summary>Idle time after which a dialed manager or a replication peer is considered dead. <c>links.timeout</c>.</summary>
     public TimeSpan LinkTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Time the manager of this node has to answer an operator's command, longer than it gives the worker. <c>manager.commandTimeout</c>.</summary>
+    /// <summary>
+    /// Timeout of the local manager for an operator's command; longer than the worker's. <c>manager.commandTimeout</c>.
+    /// </summary>
     public TimeSpan CommandAnswerLimit { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>First pause before a manager is dialed again. <c>links.redialMin</c>.</summary>
@@ -86,61 +88,63 @@ public sealed record GatewaySettings
     /// <summary>Longest pause before a manager is dialed again. <c>links.redialMax</c>.</summary>
     public TimeSpan RedialMax { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Whether requests for an allocation without <c>seq</c> are answered in the form of old servers. <c>compat.allocationReply</c>.</summary>
+    /// <summary>Whether allocation requests without <c>seq</c> get CshBBrain replies. <c>compat.allocationReply</c>.</summary>
     public bool CshBBrainAllocationReplies { get; init; }
 
-    /// <summary>What a worker's business ports answer to plain HTTP requests; <see langword="null"/>: nothing but a refusal. <c>worker.page</c>.</summary>
+    /// <summary>The page served for plain HTTP requests; null refuses them. <c>worker.page</c>.</summary>
     internal WorkerPage? Page { get; init; }
 
-    /// <summary>Which web pages may use the business ports; <see langword="null"/> where those are not on loopback: all.</summary>
+    /// <summary>The web origins that may use the client ports; null allows all, for ports that are not on loopback.</summary>
     internal OriginPolicy? Origins { get; init; }
 
-    /// <summary>Who is believed about whom it passes on to the business ports; <see langword="null"/>: nobody. <c>security.trustedProxies</c>.</summary>
+    /// <summary>The proxies that may report a client's address; null if there are none. <c>security.trustedProxies</c>.</summary>
     internal TrustedProxies? Proxies { get; init; }
 
-    /// <summary>Who may say what, and how he proves it. <c>security</c> and <c>compat.peers</c>.</summary>
+    /// <summary>How peers are authenticated and authorized. <c>security</c> and <c>compat.peers</c>.</summary>
     internal AccessPolicy Access { get; init; } = AccessPolicy.Open;
 
-    /// <summary>How the business ports are encrypted. <c>tls</c>; <see langword="null"/>: not at all.</summary>
+    /// <summary>TLS of the client ports; null if it is off. <c>tls</c>.</summary>
     internal BusinessTls? BusinessTls { get; init; }
 
-    /// <summary>How links to the cluster port are encrypted, where the dialer wants that; <see langword="null"/>: not at all.</summary>
+    /// <summary>TLS of the cluster port, for peers that start with it; null if it is off.</summary>
     internal TlsRole.Listener? ClusterTls { get; init; }
 
-    /// <summary>The handshake with another worker, by which it can tell who dials.</summary>
+    /// <summary>Creates the handshake that identifies this server to another worker.</summary>
     internal HandshakeRequest ToPeer()
     {
         var host = ClusterEndpoint is { } own ? new HostAndPort(Host, own.Port).ToString() : Host;
         return Asking(new HandshakeRequest(host, HandshakeKey.Create(), HandshakeRequest.Clusters));
     }
 
-    /// <summary>The request of a handshake with another server, with the question for a proof where there is a secret.</summary>
+    /// <summary>Adds the authentication challenge to a handshake if a secret is configured.</summary>
     internal HandshakeRequest Asking(HandshakeRequest request) => Access.KeyOf(Node)?.Ask(request) ?? request;
 }
 
-/// <summary>Certificates that a server makes for itself at its start: whose they are is proven otherwise, so nobody has to hand them out or to renew them.</summary>
+/// <summary>
+/// Self-signed certificates that a server creates at startup. Identity is proven separately, so they need no distribution or
+/// renewal.
+/// </summary>
 internal static class OwnCertificate
 {
-    // Whoever has the key is let in, whatever the time is: servers whose clocks differ, and one that has run for decades. The end is that of a certificate
-    // without one (RFC 5280 section 4.1.2.5).
+    // Only the key matters, so clock skew and long uptimes must not invalidate the certificate. The end date means
+    // "no expiry" (RFC 5280 section 4.1.2.5).
     private static readonly DateTimeOffset Begin = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly DateTimeOffset End = new(9999, 12, 31, 23, 59, 59, TimeSpan.Zero);
 
-    /// <summary>One of a key that is new.</summary>
+    /// <summary>Creates a TLS context with a new key.</summary>
     public static SslStreamCertificateContext Create()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         return Of(key);
     }
 
-    /// <summary>One of a key, signed by itself: the form in which TLS wants it.</summary>
+    /// <summary>Creates a TLS context with a self-signed certificate for a key.</summary>
     public static SslStreamCertificateContext Of(ECDsa key) => SslStreamCertificateContext.Create(Certify(key), additionalCertificates: null, offline: true);
 
-    /// <summary>The certificate alone.</summary>
     public static X509Certificate2 Certify(ECDsa key) =>
         ForTls(new CertificateRequest("CN=cluster-actors", key, HashAlgorithmName.SHA256).CreateSelfSigned(Begin, End));
 
-    /// <summary>The same certificate and key, so that TLS takes them: that of Windows takes no key that was never in one of its own containers.</summary>
+    /// <summary>Makes a certificate usable for TLS. Windows only accepts keys that were in one of its key containers.</summary>
     public static X509Certificate2 ForTls(X509Certificate2 certificate)
     {
         if (!OperatingSystem.IsWindows())
@@ -150,12 +154,12 @@ internal static class OwnCertificate
     }
 }
 
-/// <summary>The addresses of this server's cluster port, by which it tells itself from others.</summary>
-/// <param name="Told">What others are told: it may be the address of a router, or one on which the cluster port is not open.</param>
-/// <param name="Loopback">The one on this machine. By it the link of a server to itself is known.</param>
+/// <summary>The addresses of this server's cluster port, by which it recognizes itself.</summary>
+/// <param name="Told">The advertised address. It may be a router's, or one on which the cluster port is not open.</param>
+/// <param name="Loopback">The loopback address, which identifies the server's link to itself.</param>
 internal readonly record struct SelfAddress(HostAndPort Told, HostAndPort Loopback)
 {
-    /// <summary>Reads it from settings that name the port that is really open.</summary>
+    /// <summary>Reads the addresses from settings that contain the port that was actually bound.</summary>
     public static SelfAddress Of(GatewaySettings settings)
     {
         var endpoint = settings.ClusterEndpoint!;
@@ -173,17 +177,15 @@ internal readonly record struct SelfAddress(HostAndPort Told, HostAndPort Loopba
 }
 
 /// <summary>
-/// The names by which servers speak of authority: the addresses of the configuration, which every server writes alike, and for the others
-/// the address they are told by.
+/// The names of servers in leader election. A voter has its configured address, which is the same on every server.
+/// Any other server has its advertised address.
 /// </summary>
-/// <param name="Own">This node's.</param>
-/// <param name="Voters">The voters'.</param>
-/// <param name="Rank">This node's place among the managers that vote; null when it is none of them.</param>
+/// <param name="Own">This node's name.</param>
+/// <param name="Voters">The names of the voters.</param>
+/// <param name="Rank">This node's index among the voting managers; null if it is not one.</param>
 internal sealed record VoterNames(string Own, ImmutableArray<string> Voters, int? Rank)
 {
-    /// <summary>Reads them from settings.</summary>
-    /// <param name="settings">Who votes, and whether this node manages.</param>
-    /// <param name="self">Its own addresses, with the port that is really open.</param>
+    /// <summary>Derives the names. <paramref name="self"/> must have the port that was actually bound.</summary>
     public static VoterNames Of(GatewaySettings settings, SelfAddress self)
     {
         HostAndPort[] managers = settings.Managers.Count == 0 && settings.IsManager ? [self.Told] : [.. settings.Managers];

@@ -6,46 +6,41 @@ using System.Net.Sockets;
 
 namespace ClusterActors.Actors.Gateway;
 
-/// <summary>
-/// Which newcomers are let in where there is a place for them: so many connections from one address, and so many new ones a second. Those that are turned away
-/// count for neither. Used from every loop.
-/// </summary>
-/// <param name="perAddress">Connections from one address at once; 0: as many as there are places.</param>
-/// <param name="perSecond">New connections a second, and as many at once; 0: as many as come.</param>
-/// <param name="time">Clock.</param>
+/// <summary>Limits connections per address and new connections per second. Refused ones do not count. Thread-safe.</summary>
+/// <param name="perAddress">Concurrent connections from one address; 0 for no limit.</param>
+/// <param name="perSecond">New connections per second, which is also the burst size; 0 for no limit.</param>
+/// <param name="time">The clock.</param>
 internal sealed class NewcomerLimits(int perAddress, int perSecond, TimeProvider time)
 {
     private readonly ConcurrentDictionary<ClientNetwork, int> _open = new();
     private readonly RateLimit? _rate = perSecond == 0 ? null : new RateLimit(perSecond, TimeSpan.FromSeconds(1), time.TimestampFrequency);
     private long _fullAt;
 
-    /// <summary>Finds connections of an address that have gone without a word, when it has as many as it may; <see langword="null"/>: nobody looks for them.</summary>
+    /// <summary>Finds dead connections of an address that has reached its limit; null disables the check.</summary>
     public RollCall? RollCall { get; init; }
 
     /// <summary>Addresses that have connections.</summary>
     public int AddressCount => _open.Count;
 
-    /// <summary>Counts a newcomer, if it may come in now; <see cref="Leave"/> is to be called at its end then.</summary>
-    /// <param name="from">Where from.</param>
-    /// <param name="reason">Why it may not, in words.</param>
+    /// <summary>Counts a new connection if the limits allow it. Call <see cref="Leave"/> when it closes.</summary>
     public bool TryAdmit(ClientNetwork from, [NotNullWhen(false)] out string? reason)
     {
         reason = null;
         if (perAddress > 0 && !TryCount(from))
         {
-            reason = $"this server takes {perAddress} connections from one address, and yours has as many; close one or come back later";
+            reason = $"this server allows {perAddress} connections from one address, and yours has reached that limit; close one or try again later";
             RollCall?.Start(from, RollCall.Interval);
         }
         else if (_rate is not null && !TryTakeToken(_rate))
         {
-            reason = $"this server takes {perSecond} new connections a second, and more have come; come back later";
+            reason = $"this server allows {perSecond} new connections per second, and that limit is reached; try again later";
             Leave(from);
         }
 
         return reason is null;
     }
 
-    /// <summary>A newcomer that was counted has found no place after all.</summary>
+    /// <summary>Undoes <see cref="TryAdmit"/> for a connection that found no free slot.</summary>
     public void Withdraw(ClientNetwork from)
     {
         Leave(from);
@@ -53,7 +48,7 @@ internal sealed class NewcomerLimits(int perAddress, int perSecond, TimeProvider
             Interlocked.Add(ref _fullAt, -_rate.TimeOf(1));
     }
 
-    /// <summary>A connection that was counted is over.</summary>
+    /// <summary>Notes that a counted connection has closed.</summary>
     public void Leave(ClientNetwork from)
     {
         while (perAddress > 0 && _open.TryGetValue(from, out var count))
@@ -88,14 +83,9 @@ internal sealed class NewcomerLimits(int perAddress, int perSecond, TimeProvider
     }
 }
 
-/// <summary>
-/// What counts as one address: an IPv4 address, or the first half of an IPv6 one. In the second half a machine can give itself as many as it likes.
-/// </summary>
-/// <param name="IsIPv6">Which of the two it is.</param>
-/// <param name="Number">The address, or the half of it.</param>
+/// <summary>An IPv4 address or an IPv6 /64 prefix. A host can choose any number of addresses within its prefix.</summary>
 internal sealed record ClientNetwork(bool IsIPv6, ulong Number)
 {
-    /// <summary>The one that an address belongs to.</summary>
     public static ClientNetwork Of(IPAddress address)
     {
         var plain = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;

@@ -9,30 +9,28 @@ using ClusterActors.Protocol.Handshake;
 
 namespace ClusterActors.Actors.Gateway;
 
-/// <summary>The far end of an accepted connection, known from a good opening that is not answered yet.</summary>
+/// <summary>The peer of an accepted connection, after a valid handshake and before the response.</summary>
 internal abstract record Peer
 {
-    /// <summary>When whoever is refused for a while is told to come back.</summary>
+    /// <summary>The retry delay that is sent with a temporary refusal.</summary>
     public const int RetryAfterSeconds = 5;
 
-    /// <summary>The allocation a client claims, when it claims one.</summary>
+    /// <summary>The lease that the client presents, if any.</summary>
     public abstract string? Lease { get; }
 
-    /// <summary>How often a client wants a heartbeat, in seconds (PROTOCOL.md section 7.1); <see langword="null"/>: not at all.</summary>
+    /// <summary>The requested heartbeat interval (PROTOCOL.md section 7.1); null for no heartbeat.</summary>
     public abstract int? HeartbeatSeconds { get; }
 
     /// <summary>Whether it is an existing CshBBrain server or client (PROTOCOL.md section 5).</summary>
     public virtual bool IsCshBBrain => false;
 
-    /// <summary>What its frames must look like.</summary>
+    /// <summary>Returns the rules that the peer's frames must follow.</summary>
     public abstract FrameRules Rules(int maxMessageBytes);
 
-    /// <summary>Writes the answer that opens the connection.</summary>
-    /// <param name="output">Where to.</param>
-    /// <param name="challenge">What it says about who each side is, where the far end asked (PROTOCOL.md section 6).</param>
+    /// <summary>Writes the accepting response, with the authentication fields if requested (PROTOCOL.md section 6).</summary>
     public abstract void WriteAccept(IBufferWriter<byte> output, AccessChallenge? challenge = null);
 
-    /// <summary>Writes a polite refusal: this server is full. The connection is closed after it.</summary>
+    /// <summary>Writes the refusal of a full server. Close the connection afterwards.</summary>
     public abstract void WriteFull(IBufferWriter<byte> output, string reason);
 
     /// <summary>Writes the refusal of a peer that may not connect. The connection is closed after it.</summary>
@@ -79,21 +77,20 @@ internal abstract record Peer
     }
 }
 
-/// <summary>Reads how an accepted connection opens: the handshake of PROTOCOL.md section 1 or, on business ports, HTTP (section 7).</summary>
-/// <param name="settings">Limits, and what is there for browsers.</param>
+/// <summary>
+/// Reads the handshake of an accepted connection: raw (PROTOCOL.md section 1) or, on client ports, HTTP (section 7).
+/// </summary>
+/// <param name="settings">Limits and browser settings.</param>
 /// <param name="port">The port on which the connection was accepted.</param>
-/// <param name="readiness">What health checks are told; <see langword="null"/> on the cluster port, where no HTTP is spoken.</param>
-/// <param name="output">Receives the answer when the opening is no client's.</param>
+/// <param name="readiness">The state for health checks; null on the cluster port, which does not serve HTTP.</param>
+/// <param name="output">Receives the response if the request is not a valid handshake.</param>
 internal readonly ref struct PeerReader(GatewaySettings settings, int port, Readiness? readiness, IBufferWriter<byte> output)
 {
     private const string HealthPath = "/healthz";
     private const int MostWithToken = 16 * 1024;
 
-    /// <summary>Reads the opening from the first bytes of a connection.</summary>
-    /// <param name="bytes">All that has arrived.</param>
-    /// <param name="peer">Who opened, when done.</param>
-    /// <param name="consumed">Bytes of the opening, when done.</param>
-    /// <param name="reason">What is wrong with the opening when it is bad, in words; <see langword="null"/> when it asked for something else and got it.</param>
+    /// <summary>Reads the handshake from all bytes received so far.</summary>
+    /// <remarks>On a violation, <paramref name="reason"/> is null if a health check or a file was served.</remarks>
     public ReadStatus TryRead(ReadOnlySpan<byte> bytes, out Peer? peer, out int consumed, out string? reason)
     {
         peer = null;
@@ -107,10 +104,8 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
         };
     }
 
-    /// <summary>Answers a health check where nobody else is answered: one without TLS on a port that speaks it, since some load balancers know no other.</summary>
-    /// <param name="bytes">All that has arrived, an HTTP request.</param>
-    /// <param name="isHealthCheck">Whether it was one, and has its answer.</param>
-    /// <returns>Whether that can be told yet.</returns>
+    /// <summary>Answers a plaintext health check on a TLS port, because some load balancers support no other kind.</summary>
+    /// <returns>False if more bytes are needed.</returns>
     public bool TryReadHealth(ReadOnlySpan<byte> bytes, out bool isHealthCheck)
     {
         var status = WebSocketUpgradeReader.TryRead(bytes, settings.MaxHttpHeadBytes, out _, out _, out var refusal);
@@ -120,7 +115,7 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
 
     private ReadStatus ReadHandshake(ReadOnlySpan<byte> bytes, ref Peer? peer, ref int consumed, ref string? reason)
     {
-        // On a port for clients it may carry a token.
+        // On a client port, the handshake may carry a token.
         var most = readiness is null ? settings.MaxHandshakeBytes : Math.Max(settings.MaxHandshakeBytes, MostWithToken);
         var status = HandshakeRequestReader.TryRead(bytes, most, out var request, out consumed, out reason);
         if (status == ReadStatus.Done)
@@ -151,7 +146,7 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
         return ReadStatus.Violation;
     }
 
-    /// <summary>Answers whoever only wants to know whether clients are to be sent here. Some load balancers ask with OPTIONS unless they are told otherwise.</summary>
+    /// <summary>Answers a health check. Some load balancers use OPTIONS by default.</summary>
     private bool TryAnswerHealth(PlainRequest request)
     {
         if (request.Path != HealthPath && !request.IsOptions)
@@ -162,39 +157,35 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
 }
 
 /// <summary>
-/// Keeps web pages of other machines out of a business port that is open on loopback only: the browser of whoever works at this machine reaches it, and would
-/// read and write there for any page it shows.
+/// Keeps web pages of other hosts out of a loopback client port. A local browser can reach that port, so any page that
+/// it shows could otherwise read and write there.
 /// </summary>
-/// <param name="allowed">Origins that are let in all the same: <c>security.allowedOrigins</c>.</param>
-/// <param name="isPublic">Whether the port is open to other machines: then pages of the host that the browser connects to are let in, and those that are allowed.</param>
+/// <param name="allowed">Origins that are always allowed: <c>security.allowedOrigins</c>.</param>
+/// <param name="isPublic">Whether other machines can reach the port. If so, pages of the requested host are allowed too.</param>
 internal sealed class OriginPolicy(ImmutableArray<string> allowed, bool isPublic = false)
 {
     /// <summary>Allows every page.</summary>
     public const string Any = "*";
 
-    /// <summary>Judges a request by the page that makes it.</summary>
-    /// <param name="page">The page; <see langword="null"/> for a program, which is let in.</param>
-    /// <param name="port">The port on which the request arrived.</param>
-    /// <returns>The answer to a page that may not; <see langword="null"/>: it may.</returns>
+    /// <summary>Checks the origin of a request. A request without one is not from a browser and is allowed.</summary>
+    /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>
     public HttpRefusal? WhyNot(PageOrigin? page, int port) =>
         page is null || allowed.Contains(Any) || allowed.Contains(page.Origin, StringComparer.OrdinalIgnoreCase) ? null
-            : isPublic ? page.IsOfHost ? null : HttpRefusal.Forbidden($"Pages of {Wording.Quote(page.Origin)} may not connect here; security.allowedOrigins lets them in.")
+            : isPublic ? page.IsOfHost ? null : HttpRefusal.Forbidden($"Pages of {Wording.Quote(page.Origin)} may not connect here. Add the origin to security.allowedOrigins.")
             : !page.IsForeignOn(port) ? null
             : HttpRefusal.Forbidden(
-                $"This port is for the machine it is on, and not for pages of {Wording.Quote(page.Origin)}; security.allowedOrigins lets them in, and so does " +
-                "a proxy that passes on the header Host.");
+                $"This port is local, and pages of {Wording.Quote(page.Origin)} may not connect. Add the origin to security.allowedOrigins, " +
+                "or use a proxy that forwards the Host header.");
 }
 
-/// <summary>Tells under which address the server at the far end of a link can be reached by others.</summary>
+/// <summary>Determines the address at which other servers can reach a peer.</summary>
 internal static class FarAddress
 {
     /// <summary>
-    /// Reads the <c>Host</c> of a handshake (PROTOCOL.md section 1). A server that calls itself a loopback address while its
-    /// connection comes from elsewhere is known by where it comes from.
+    /// Parses the <c>Host</c> of a handshake, <c>host</c> or <c>host:port</c> (PROTOCOL.md section 1). If a remote peer
+    /// advertises a loopback address, its source address is used instead.
     /// </summary>
-    /// <param name="host">What the dialer says: <c>host</c> or <c>host:port</c>.</param>
-    /// <param name="remote">Where its connection comes from.</param>
-    /// <returns>The address, and the cluster port or 0 when none was told.</returns>
+    /// <returns>The address and the cluster port, which is 0 if the peer sent none.</returns>
     public static (string Ip, int Port) Of(string host, IPAddress remote)
     {
         var from = remote.IsIPv4MappedToIPv6 ? remote.MapToIPv4() : remote;

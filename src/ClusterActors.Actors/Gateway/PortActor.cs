@@ -12,10 +12,9 @@ using ClusterActors.Transport.Loops;
 namespace ClusterActors.Actors.Gateway;
 
 /// <summary>
-/// One listening port: opens its accept loop, tells its parent <see cref="PortEvents.Opened"/> or <see cref="PortEvents.Failed"/>,
-/// and closes it when it is told to or stops. The connections it accepted go on, unless it is closed to be drained. States: Opening
-/// (left when it is open or cannot be), Listening (left by <see cref="PortCommands.Close"/>) and Emptying (left when the clients'
-/// time is over).
+/// Owns the accept loop of one port, and sends <see cref="PortEvents.Opened"/> or <see cref="PortEvents.Failed"/> to its
+/// parent. Accepted connections outlive the port unless it is drained. States: Opening, Listening (until
+/// <see cref="PortCommands.Close"/>) and Emptying (until the drain timeout).
 /// </summary>
 internal sealed class PortActor : UntypedActor, IWithTimers
 {
@@ -49,12 +48,7 @@ internal sealed class PortActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <param name="io">The actor that owns the loops.</param>
-    /// <param name="endpoint">Where to listen.</param>
-    /// <param name="settings">How the socket is set up.</param>
-    /// <param name="loops">Who is to own the connections.</param>
-    /// <param name="factory">Which actor is to serve each.</param>
-    /// <param name="opening">What its connections know of the port, where it can be drained.</param>
+    /// <remarks><paramref name="opening"/> is shared with the connections of a port that can be drained.</remarks>
     public static Props Props(
         IActorRef io,
         IPEndPoint endpoint,
@@ -116,7 +110,7 @@ internal sealed class PortActor : UntypedActor, IWithTimers
                 Open();
                 break;
             case Terminated when _loop is null:
-                Fail($"port {_endpoint.Port} cannot be opened: the reader-writers could not be started", FailureCode.Internal);
+                Fail($"port {_endpoint.Port} cannot be opened: the event loops could not be started", FailureCode.Internal);
                 break;
             case Terminated:
                 Context.Stop(Self);
@@ -125,10 +119,10 @@ internal sealed class PortActor : UntypedActor, IWithTimers
                 Close(_loop.Endpoint.Port, close.DrainAfter);
                 break;
             case AcceptEvents.Paused paused:
-                _log.Warning("Port {Port} accepts nothing for a moment: {Reason}", paused.Port, paused.Reason);
+                _log.Warning("Port {Port} has paused accepting connections: {Reason}", paused.Port, paused.Reason);
                 break;
             case AcceptEvents.Resumed resumed:
-                _log.Info("Port {Port} accepts again", resumed.Port);
+                _log.Info("Port {Port} accepts connections again", resumed.Port);
                 break;
             default:
                 Unhandled(message);
@@ -165,7 +159,7 @@ internal sealed class PortActor : UntypedActor, IWithTimers
             return;
         }
 
-        // Set first: a connection that is accepted right now sees it when it starts, or is told with the others.
+        // Set this first. A connection that is being accepted either sees it at startup or is notified with the others.
         var goodbye = new FramedActor.SayGoodbye(CloseCode.GoingAway, $"port {port} of this server is being closed", Linger: time);
         _opening.Goodbye = goodbye;
         CloseLoop();
@@ -177,19 +171,19 @@ internal sealed class PortActor : UntypedActor, IWithTimers
 }
 
 /// <summary>
-/// One opening of a business port, known to the connections that came through it: when the port is closed and drained, they go
-/// and those of a later opening of the same port stay.
+/// Identifies one period in which a client port is open. A drain closes the connections of that period only, not those
+/// that arrive after the port is reopened.
 /// </summary>
 internal sealed class PortOpening
 {
-    /// <summary>The port is drained. Told to every connection; matters to those of the opening.</summary>
-    /// <param name="Opening">Which opening.</param>
-    /// <param name="Goodbye">What the client is told; <see langword="null"/>: it has had its time and is closed at once.</param>
+    /// <summary>Sent to every connection when a port is drained. Only the connections of this opening react.</summary>
+    /// <param name="Opening">The drained opening.</param>
+    /// <param name="Goodbye">The close request; null after the drain timeout, which closes immediately.</param>
     public sealed record Drained(PortOpening Opening, FramedActor.SayGoodbye? Goodbye) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private volatile FramedActor.SayGoodbye? _goodbye;
 
-    /// <summary>What a client is told that was accepted in the moment in which the port was closed.</summary>
+    /// <summary>The close request for a client that was accepted while the port was closing.</summary>
     public FramedActor.SayGoodbye? Goodbye
     {
         get => _goodbye;

@@ -6,45 +6,43 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Gateway;
 
-/// <summary>What the actor of a listening port tells its parent.</summary>
+/// <summary>Events that the actor of a listening port sends to its parent.</summary>
 public static class PortEvents
 {
     /// <summary>The port is open.</summary>
-    /// <param name="Port">The port; the one the system chose where any was asked for.</param>
+    /// <param name="Port">The bound port, which the system chooses if 0 was requested.</param>
     public sealed record Opened(int Port) : INoSerializationVerificationNeeded;
 
     /// <summary>The port cannot be opened.</summary>
-    /// <param name="Reason">Which and why, in words.</param>
-    /// <param name="Code">The same as one of <see cref="FailureCode"/>: port-in-use, out-of-range (privileged) or internal.</param>
+    /// <param name="Reason">A human-readable reason that names the port.</param>
+    /// <param name="Code">A <see cref="FailureCode"/>: port-in-use, out-of-range (privileged) or internal.</param>
     public sealed record Failed(string Reason, string Code = FailureCode.Internal) : INoSerializationVerificationNeeded;
 
-    /// <summary>The port is closed. The actor stays while connections that came through it are to be closed.</summary>
+    /// <summary>The port is closed. The actor keeps running while its connections drain.</summary>
     /// <param name="Port">The port.</param>
     public sealed record Closed(int Port) : INoSerializationVerificationNeeded;
 }
 
-/// <summary>What the actor of a listening port can be told to do.</summary>
+/// <summary>Commands for the actor of a listening port.</summary>
 public static class PortCommands
 {
-    /// <summary>Close the port. Answered to the parent with <see cref="PortEvents.Closed"/>.</summary>
-    /// <param name="DrainAfter">
-    /// How long the connections it accepted may stay, having been told at once; <see langword="null"/>: as long as they like.
-    /// </param>
+    /// <summary>Closes the port. The parent receives <see cref="PortEvents.Closed"/>.</summary>
+    /// <param name="DrainAfter">How long its connections may stay after an immediate close frame; null leaves them open.</param>
     public sealed record Close(TimeSpan? DrainAfter) : INoSerializationVerificationNeeded;
 }
 
 /// <summary>The ports a node listens on.</summary>
 /// <param name="ClusterPort">Its cluster port, when it has one.</param>
-/// <param name="BusinessPorts">Its business ports, in the order they are configured.</param>
+/// <param name="BusinessPorts">Its client ports, in the configured order.</param>
 public sealed record OpenPorts(int? ClusterPort, ImmutableArray<int> BusinessPorts)
 {
-    /// <summary>The port of Akka.Remote, which opens right after the others; null on a node that is no member of an Akka.Cluster.</summary>
+    /// <summary>The Akka.Remote port, which opens right after the others; null if the node is not in an Akka.Cluster.</summary>
     public int? AkkaPort { get; init; }
 
-    /// <summary>Logs that a node is ready, in one line that begins so.</summary>
+    /// <summary>Logs the <c>ready:</c> line of a node.</summary>
     /// <param name="system">Its actor system.</param>
     /// <param name="node">Its id.</param>
-    /// <param name="page">Where its page for browsers is, if it has one; that is a line of its own.</param>
+    /// <param name="page">The URL of its web page, if any. It is logged on a separate line.</param>
     public void LogReady(ActorSystem system, string node, string? page = null)
     {
         ArgumentNullException.ThrowIfNull(system);
@@ -59,17 +57,19 @@ public sealed record OpenPorts(int? ClusterPort, ImmutableArray<int> BusinessPor
     }
 }
 
-/// <summary>What a link to a manager and the executor of commands tell each other.</summary>
+/// <summary>Messages between a link to a manager and the command executor.</summary>
 public static class CommandEvents
 {
-    /// <summary>A manager has sent a command; the link that tells it gets <see cref="Answered"/>, once.</summary>
+    /// <summary>A manager has sent a command. The link receives <see cref="Answered"/> once.</summary>
     /// <param name="Request">The command.</param>
     /// <param name="Manager">Address of the manager, for the log.</param>
     /// <param name="IsCshBBrain">Whether the manager is an existing CshBBrain server, which knows nothing of epochs.</param>
     public sealed record Received(CommandRequest Request, string Manager, bool IsCshBBrain = false) : INoSerializationVerificationNeeded;
 
-    /// <summary>A command has its answer. A link that has ended meanwhile misses it: the manager may ask again with the same <c>seq</c>.</summary>
-    /// <param name="Reply">The answer, with the <c>seq</c> of the command.</param>
-    /// <param name="Request">What is answered, the same object as in <see cref="Received"/>.</param>
+    /// <summary>
+    /// The reply to a command. It is lost if the link has closed. The manager may retry with the same <c>seq</c>.
+    /// </summary>
+    /// <param name="Reply">The reply, with the <c>seq</c> of the command.</param>
+    /// <param name="Request">The command, the same object as in <see cref="Received"/>.</param>
     public sealed record Answered(Reply Reply, CommandRequest Request) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }

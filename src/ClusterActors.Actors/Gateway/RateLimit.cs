@@ -5,8 +5,8 @@ using ClusterActors.Protocol.Frames;
 namespace ClusterActors.Actors.Gateway;
 
 /// <summary>
-/// A token bucket: so much a second, and at once what was not used before. What a bucket holds is kept as one moment, that at which it is full again (the generic
-/// cell rate algorithm), so that threads can share a bucket without a lock. A new one is full since 0.
+/// A token bucket. Its state is one timestamp, the time at which it is full again (the generic cell rate algorithm), so
+/// threads can share it without a lock. The state of a new bucket is 0.
 /// </summary>
 internal sealed class RateLimit
 {
@@ -15,9 +15,9 @@ internal sealed class RateLimit
     private readonly long _capacity;
     private readonly long _portion;
 
-    /// <param name="perSecond">Tokens a second, 1 at least.</param>
-    /// <param name="burst">Time in which an empty bucket fills up; it has room for one token at least.</param>
-    /// <param name="frequency">Ticks of the clock in a second.</param>
+    /// <param name="perSecond">Tokens per second, at least 1.</param>
+    /// <param name="burst">The time in which an empty bucket fills. It holds at least one token.</param>
+    /// <param name="frequency">Clock ticks per second.</param>
     public RateLimit(int perSecond, TimeSpan burst, long frequency)
     {
         _perSecond = perSecond;
@@ -29,36 +29,36 @@ internal sealed class RateLimit
     }
 
     /// <summary>Whether a bucket holds a token.</summary>
-    /// <param name="fullAt">When it is full again.</param>
-    /// <param name="now">The present time.</param>
     public bool HasToken(long fullAt, long now) => fullAt - now <= _capacity - TimeOf(1);
 
-    /// <summary>Takes tokens out of a bucket, also more than it holds: that is a debt, which the next ones wait for.</summary>
+    /// <summary>Takes tokens from a bucket. It may go into debt, which later callers wait for.</summary>
     /// <returns>When it is full again.</returns>
     public long Take(long fullAt, int tokens, long now) => Math.Max(fullAt, now) + TimeOf(tokens);
 
-    /// <summary>The time in which so many tokens come.</summary>
+    /// <summary>Returns the time it takes to refill this many tokens.</summary>
     public long TimeOf(int tokens) => Math.Max(1, tokens * _frequency / _perSecond);
 
-    /// <summary>How long to wait at a bucket without a token: until there are some more than one, so that waiting does not cost more than what is waited for.</summary>
+    /// <summary>
+    /// Returns how long to wait at an empty bucket. It waits for several tokens to amortize the cost of a pause.
+    /// </summary>
     public long PauseOf(long fullAt, long now) => HasToken(fullAt, now) ? 0 : fullAt - now - _capacity + _portion;
 }
 
 /// <summary>How fast each client may be read.</summary>
-/// <param name="Messages">Frames; <see langword="null"/>: as many as they like.</param>
-/// <param name="Bytes">Bytes, with the headers of frames, and decompressed; <see langword="null"/>: as many as they like.</param>
-/// <param name="Time">Clock of both.</param>
+/// <param name="Messages">The limit on frames; null for none.</param>
+/// <param name="Bytes">The limit on decompressed bytes, including frame headers; null for none.</param>
+/// <param name="Time">The clock.</param>
 internal sealed record ReadLimits(RateLimit? Messages, RateLimit? Bytes, TimeProvider Time);
 
 /// <summary>
-/// Keeps the far end of one connection to its limits: when it has used up what it may send, its connection is not read for a while, and TCP slows it down.
-/// A message is taken as a whole, however long it is; the pause after it is the longer.
+/// Enforces the rate limits of one connection by pausing reads, so that TCP slows the peer down. A message of any length
+/// is accepted whole, and the pause after it is correspondingly longer.
 /// </summary>
 /// <param name="limits">The limits.</param>
 /// <param name="reader">The actor of the connection: gets <see cref="Refilled"/> after a pause.</param>
 internal sealed class ReadThrottle(ReadLimits limits, IActorRef reader) : IDisposable
 {
-    /// <summary>The far end may send again.</summary>
+    /// <summary>The peer may send again.</summary>
     public sealed record Refilled : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static Refilled Instance { get; } = new();
@@ -72,10 +72,10 @@ internal sealed class ReadThrottle(ReadLimits limits, IActorRef reader) : IDispo
     /// <summary>Whether nothing more is to be read until <see cref="Refilled"/>.</summary>
     public bool IsSpent { get; private set; }
 
-    /// <summary>Something was read.</summary>
-    /// <param name="kind">What.</param>
-    /// <param name="bytes">Its length.</param>
-    /// <param name="payload">That of the whole message that has ended with it.</param>
+    /// <summary>Counts received input.</summary>
+    /// <param name="kind">The kind of frame.</param>
+    /// <param name="bytes">The bytes consumed.</param>
+    /// <param name="payload">The length of the message that this input completes.</param>
     public void Count(FrameEventKind kind, int bytes, int payload)
     {
         if (bytes == 0)
@@ -84,7 +84,7 @@ internal sealed class ReadThrottle(ReadLimits limits, IActorRef reader) : IDispo
         var pause = 0L;
         if (limits.Bytes is { } ofBytes)
         {
-            // A compressed message counts as what it has become: it costs as much as one that came so.
+            // A compressed message counts with its decompressed size, because it costs as much to process.
             _sinceMessage += bytes;
             var inflated = (int)Math.Max(0, payload - _sinceMessage);
             if (kind is FrameEventKind.Text or FrameEventKind.Binary)
@@ -115,7 +115,7 @@ internal sealed class ReadThrottle(ReadLimits limits, IActorRef reader) : IDispo
         _timer ??= limits.Time.CreateTimer(
             static actor => ((IActorRef)actor!).Tell(Refilled.Instance, ActorRefs.NoSender), reader, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
-        // Timers count whole milliseconds, and one that is too early would be for nothing.
+        // Timers count whole milliseconds. Round up so that this one does not fire early.
         _timer.Change(time + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
     }
 }

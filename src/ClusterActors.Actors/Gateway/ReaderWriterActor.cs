@@ -6,10 +6,10 @@ using ClusterActors.Transport.Loops;
 
 namespace ClusterActors.Actors.Gateway;
 
-/// <summary>Has the loops of the node resized, for commands 4 and 5: what is "two more" there is an absolute number here.</summary>
+/// <summary>Resizes the event loops for commands 4 and 5. Converts a relative change into an absolute count.</summary>
 internal sealed class ReaderWriterActor : UntypedActor
 {
-    // Only a reader-writer that is held up for long lets them pile up.
+    // Requests queue up only while an event loop is blocked.
     private const int MostOrders = 16;
 
     private readonly record struct Order(long Run, IActorRef Asker);
@@ -27,9 +27,9 @@ internal sealed class ReaderWriterActor : UntypedActor
         _rule = rule;
     }
 
-    /// <param name="io">The actor that owns the loops; it takes <see cref="IoActor.Resize"/> and answers in the same order.</param>
-    /// <param name="count">Tells how many there are.</param>
-    /// <param name="rule">How many there may be.</param>
+    /// <param name="io">The actor that owns the event loops. It replies to <see cref="IoActor.Resize"/> in order.</param>
+    /// <param name="count">Returns the current number of event loops.</param>
+    /// <param name="rule">The allowed range.</param>
     public static Props Props(IActorRef io, Func<int> count, ResizeRule rule) =>
         Akka.Actor.Props.Create(() => new ReaderWriterActor(io, count, rule));
 
@@ -59,7 +59,7 @@ internal sealed class ReaderWriterActor : UntypedActor
 
     private void Resize(long run, long change)
     {
-        // One that is still being made counts as made: the next comes on top of it.
+        // A change is relative to the last pending resize.
         var present = _orders.Count > 0 ? _last : _count();
         if (_rule.WhyNot(present, change) is { } refused)
         {
@@ -69,7 +69,7 @@ internal sealed class ReaderWriterActor : UntypedActor
 
         if (_orders.Count == MostOrders)
         {
-            const string Why = "earlier changes of reader-writers are not done yet: one of them is held up, such as by business code that says that it never blocks";
+            const string Why = "earlier changes of reader-writers are still pending: an event loop is blocked, possibly by a handler that sets NeverBlocks";
             Sender.Tell(new WorkerEvents.Executed(run, new CommandOutcome.Refused(FailureCode.NoCapacity, Why)));
             return;
         }
@@ -81,8 +81,8 @@ internal sealed class ReaderWriterActor : UntypedActor
 }
 
 /// <summary>
-/// Whether new clients are wanted here, as load balancers ask on business ports (PROTOCOL.md section 7). The worker says when it drains; that the node
-/// leaves is known by itself.
+/// Whether this node accepts new clients, for health checks on client ports (PROTOCOL.md section 7). The worker sets it
+/// when it drains. Shutdown is detected automatically.
 /// </summary>
 internal sealed class Readiness : IExtension
 {
@@ -98,13 +98,12 @@ internal sealed class Readiness : IExtension
 
     private Readiness(CoordinatedShutdown shutdown) => _shutdown = shutdown;
 
-    /// <summary>Why nobody new is wanted, in words; <see langword="null"/>: everybody is welcome.</summary>
+    /// <summary>Why new clients should go elsewhere; <see langword="null"/> if the node is ready.</summary>
     public string? WhyNot
     {
         get => _shutdown.ShutdownReason is null ? _refusal : "this server is leaving";
         set => _refusal = value;
     }
 
-    /// <summary>That of the node that runs in an actor system.</summary>
     public static Readiness Of(ActorSystem system) => Id.Instance.Apply(system);
 }

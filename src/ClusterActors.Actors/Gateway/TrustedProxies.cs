@@ -86,12 +86,12 @@ internal sealed class TrustedProxies
         if (connection.Preface is null)
         {
             return proxies?.KindOf(connection.Remote.Address) is null
-                ? "it begins with the PROXY protocol, which is taken only from addresses in security.trustedProxies"
+                ? "it begins with the PROXY protocol, which is accepted only from addresses in security.trustedProxies"
                 : $"it begins with the PROXY protocol, but {Declared} {TrustedProxy.XForwardedForWord}";
         }
 
         _ = ProxyHeader.TryRead(opening, out _, out _, out var reason);
-        return $"its header of the PROXY protocol is not taken: {reason ?? "it is the second one"}";
+        return $"its PROXY protocol header is invalid: {reason ?? "it is the second one"}";
     }
 
     private ProxyKind? KindOf(IPAddress address)

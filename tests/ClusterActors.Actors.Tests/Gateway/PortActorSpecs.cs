@@ -112,7 +112,7 @@ public sealed class PortActorSpecs : TestKit
         Sys.Stop(io.Ref);
 
         Assert.Equal(
-            "port 7070 cannot be opened: the reader-writers could not be started",
+            "port 7070 cannot be opened: the event loops could not be started",
             _parent.ExpectMsg<PortEvents.Failed>(Eventually.Limit).Reason);
     }
 

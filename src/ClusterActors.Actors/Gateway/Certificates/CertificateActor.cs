@@ -7,8 +7,8 @@ using ClusterActors.Actors.Logs;
 namespace ClusterActors.Actors.Gateway.Certificates;
 
 /// <summary>
-/// Looks every few seconds whether the files of a certificate have changed, which is how programs that renew certificates hand them over, and gives the business ports what is in them. What
-/// cannot be used changes nothing. Warns before a certificate ends.
+/// Polls the certificate files and applies renewed certificates to the client ports. If the files are unusable, the
+/// current certificate stays in use. Warns before a certificate expires.
 /// </summary>
 internal sealed class CertificateActor : UntypedActor
 {
@@ -17,7 +17,7 @@ internal sealed class CertificateActor : UntypedActor
         public static Look Instance { get; } = new();
     }
 
-    /// <summary>What is known of the files of a certificate beside what is in use.</summary>
+    /// <summary>The problems and warnings that were seen for one certificate.</summary>
     private sealed class Watched(PortTls tls)
     {
         public PortTls Tls { get; } = tls;
@@ -29,7 +29,6 @@ internal sealed class CertificateActor : UntypedActor
         public TimeSpan? Warned { get; set; }
     }
 
-    /// <summary>Time between two looks.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
@@ -49,7 +48,7 @@ internal sealed class CertificateActor : UntypedActor
     {
         foreach (var each in _watched)
         {
-            _log.Info("Clients are encrypted with the certificate of {Certificate}", each.Tls.Current.Words);
+            _log.Info("Client ports use the TLS certificate of {Certificate}", each.Tls.Current.Words);
             WarnOfEnd(each);
         }
 
@@ -78,7 +77,7 @@ internal sealed class CertificateActor : UntypedActor
     {
         var problem = TryRenew(watched.Tls);
 
-        // Certificate and key are written one after the other: what is wrong in one look is right in the next.
+        // Certificate and key are written one after the other, so log a problem only if two polls in a row see it.
         if (problem is null || problem != watched.Problem)
         {
             (watched.Problem, watched.IsTold) = (problem, false);
@@ -87,11 +86,11 @@ internal sealed class CertificateActor : UntypedActor
         {
             watched.IsTold = true;
             _log.Warning(
-                "The files of a certificate have changed and cannot be used, so clients go on getting that of {Certificate}: {Problem}", watched.Tls.Current.Words, problem);
+                "The changed certificate files cannot be used, so clients still get the certificate of {Certificate}: {Problem}", watched.Tls.Current.Words, problem);
         }
     }
 
-    /// <returns>What is wrong with the files as they are now.</returns>
+    /// <returns>The problem with the current files, or null.</returns>
     private string? TryRenew(PortTls tls)
     {
         try
@@ -101,9 +100,9 @@ internal sealed class CertificateActor : UntypedActor
                 return null;
             var renewed = PortCertificate.Create(tls.Settings, bytes);
             if (renewed.End <= _time.GetUtcNow() && tls.Current.End > renewed.End)
-                return $"{tls.Settings.Certificate}: the certificate of {renewed.Words}, has ended";
+                return $"{tls.Settings.Certificate}: the certificate of {renewed.Words}, has expired";
             tls.Current = renewed;
-            _log.Info("New clients are encrypted with the certificate of {Certificate}", renewed.Words);
+            _log.Info("New connections use the TLS certificate of {Certificate}", renewed.Words);
             foreach (var warning in renewed.Warnings)
                 _log.Warning("{Warning}", warning);
             return null;
@@ -121,9 +120,9 @@ internal sealed class CertificateActor : UntypedActor
         if (due is { } time && time != watched.Warned)
         {
             if (time == TimeSpan.Zero)
-                _log.Error("The certificate of {Certificate}, has ended: clients refuse to connect; put a new one into {File}", certificate.Words, watched.Tls.Settings.Certificate);
+                _log.Error("The certificate of {Certificate}, has expired, so clients refuse to connect. Put a new one into {File}", certificate.Words, watched.Tls.Settings.Certificate);
             else
-                _log.Warning("The certificate of {Certificate}, ends in {Left}; put a new one into {File}", certificate.Words, CertificateTerm.Words(certificate.End - now), watched.Tls.Settings.Certificate);
+                _log.Warning("The certificate of {Certificate}, expires in {Left}. Put a new one into {File}", certificate.Words, CertificateTerm.Words(certificate.End - now), watched.Tls.Settings.Certificate);
         }
 
         watched.Warned = due;
@@ -138,13 +137,13 @@ internal sealed class CertificateActor : UntypedActor
     };
 }
 
-/// <summary>When to warn that a certificate ends.</summary>
+/// <summary>Decides when to warn that a certificate expires.</summary>
 internal static class CertificateTerm
 {
     private static readonly ImmutableArray<TimeSpan> Warnings = [TimeSpan.Zero, TimeSpan.FromDays(1), TimeSpan.FromDays(7), TimeSpan.FromDays(30)];
 
-    /// <summary>The last warning that is due by now, as the time before the end that it is for; zero when it has ended, and <see langword="null"/> when none is due.</summary>
-    /// <remarks>One that is made for some days is renewed shortly before its end: no warning is due in the first half of its time.</remarks>
+    /// <summary>Returns the latest warning threshold that has been reached: zero after expiry, null if none.</summary>
+    /// <remarks>No warning is due in the first half of the lifetime, because short-lived certificates are renewed late.</remarks>
     public static TimeSpan? Warning(DateTimeOffset begin, DateTimeOffset end, DateTimeOffset now)
     {
         foreach (var time in Warnings)
@@ -156,7 +155,7 @@ internal static class CertificateTerm
         return null;
     }
 
-    /// <summary>A time in days, or in hours where it is less than two.</summary>
+    /// <summary>Formats a duration in days, or in hours if it is less than two days.</summary>
     public static string Words(TimeSpan left) =>
         left.TotalDays >= 2 ? FormattableString.Invariant($"{left.TotalDays:0} days") : FormattableString.Invariant($"{Math.Max(1, left.TotalHours):0} h");
 }

@@ -83,7 +83,7 @@ internal sealed class CertificateFile
             case "CERTIFICATE REQUEST" or "NEW CERTIFICATE REQUEST":
                 throw new CertificateException($"{where}it holds a request for a certificate; use the certificate that the authority issued for it");
             case "OPENSSH PRIVATE KEY":
-                throw new CertificateException($"{where}it holds a key for SSH; TLS has keys of its own");
+                throw new CertificateException($"{where}it holds a key for SSH; use the certificate's TLS key");
             case "PKCS7":
                 throw new CertificateException(where + Pkcs7);
         }
@@ -176,7 +176,7 @@ internal sealed class CertificateFile
     }
 
     private CertificateException WrongPassword(string where, string otherCause) => new(
-        _password is null ? $"{where}its private key is encrypted; name the file that its password is in" : $"{where}the password does not open it, or {otherCause}",
+        _password is null ? $"{where}its private key is encrypted; set the file that contains its password" : $"{where}the password does not open it, or {otherCause}",
         TlsSetting.PasswordFile);
 
     private static AsymmetricAlgorithm? ImportKey(byte[] der) =>

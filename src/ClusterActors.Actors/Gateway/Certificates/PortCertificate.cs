@@ -10,32 +10,31 @@ using ClusterActors.Transport.Tls;
 
 namespace ClusterActors.Actors.Gateway.Certificates;
 
-/// <summary>By what business ports prove who they are, as the files had it when they were read.</summary>
-/// <param name="Role">What a connection takes it from.</param>
-/// <param name="Fingerprint">Tells whether the files have changed since.</param>
-/// <param name="Warnings">What clients may object to, and who else can read the key; one sentence each.</param>
+/// <summary>The TLS certificate of client ports, as loaded from its files.</summary>
+/// <param name="Role">The TLS options for a connection.</param>
+/// <param name="Fingerprint">A hash of the files, to detect changes.</param>
+/// <param name="Warnings">Reasons why clients may reject the certificate, and unsafe file permissions.</param>
 internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, ImmutableArray<string> Warnings)
 {
     private const string ServerUse = "1.3.6.1.5.5.7.3.1"; // RFC 5280 section 4.2.1.12
 
-    /// <summary>The certificate itself.</summary>
     public X509Certificate2 Certificate => Role.Certificate.TargetCertificate;
 
-    /// <summary>When it ends.</summary>
+    /// <summary>The expiry time.</summary>
     public DateTimeOffset End => Certificate.NotAfter;
 
-    /// <summary>Whose it is.</summary>
+    /// <summary>The host name or subject.</summary>
     public string Names => NameOf(Certificate);
 
-    /// <summary>Whose it is and until when, for people.</summary>
+    /// <summary>The name and expiry time, for the log.</summary>
     public string Words => string.Create(CultureInfo.InvariantCulture, $"{NameOf(Certificate)}, valid until {Certificate.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC");
 
-    /// <summary>Reads the files and makes it of them.</summary>
-    /// <exception cref="CertificateException">That cannot be; names the setting and the cause.</exception>
+    /// <summary>Loads the certificate from its files.</summary>
+    /// <exception cref="CertificateException">A file cannot be used. The exception names the setting and the cause.</exception>
     public static PortCertificate Load(PortTlsSettings settings) => Create(settings, CertificateBytes.Read(settings));
 
-    /// <summary>Makes it of what the files hold.</summary>
-    /// <exception cref="CertificateException">As above.</exception>
+    /// <summary>Creates the certificate from the content of its files.</summary>
+    /// <exception cref="CertificateException">A file cannot be used.</exception>
     public static PortCertificate Create(PortTlsSettings settings, CertificateBytes bytes)
     {
         try
@@ -59,7 +58,7 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
         var authorityFile = bytes.Authorities is null ? null : CertificateException.Of(TlsSetting.ClientAuthorities, () => CertificateFile.ReadCertificates(bytes.Authorities));
         var authorities = authorityFile is null ? null : Authorities(authorityFile);
 
-        // Clients with several certificates choose by the names of these. Windows sends none.
+        // A client with several certificates chooses one by the names of the authorities. Windows does not send them.
         var trust = authorities is null ? null : SslCertificateTrust.CreateForX509Collection(authorities, sendTrustInHandshake: OperatingSystem.IsLinux());
         var context = SslStreamCertificateContext.Create(own, others, offline: true, trust);
         var clients = authorities is null ? null : new ClientCertificateRule(authorities, settings.ClientCertificates == ClientCertificateDemand.Require);
@@ -75,14 +74,14 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
         if (file.Certificates.Count == 0)
             throw new CertificateException(file.ExplainMissing("certificate"), TlsSetting.Certificate);
 
-        // A PFX file says itself which key belongs to which certificate.
+        // A PFX file already pairs each key with its certificate.
         if (!hasKeyFile && file.Certificates.Where(certificate => certificate.HasPrivateKey).OrderBy(IsAuthority).FirstOrDefault() is { } complete)
             return complete;
         if (keys.Keys.Count == 0)
         {
             throw hasKeyFile ? new CertificateException(keys.ExplainMissing("private key"), TlsSetting.Key)
                 : file.Skipped.FirstOrDefault() is { } skipped ? new CertificateException(skipped, TlsSetting.Certificate)
-                : new CertificateException("the file of the certificate holds no private key; name the file that it is in", TlsSetting.Key);
+                : new CertificateException("the certificate file holds no private key; set the file that contains the key", TlsSetting.Key);
         }
 
         return file.Certificates
@@ -113,7 +112,7 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
             : authorities;
     }
 
-    /// <summary>The certificate of its issuer, which is its own where it has signed itself.</summary>
+    /// <summary>Finds the issuer's certificate. A self-signed certificate is its own issuer.</summary>
     private static X509Certificate2? IssuerOf(X509Certificate2 certificate, IEnumerable<X509Certificate2> among) =>
         among.Prepend(certificate).FirstOrDefault(other => other.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData));
 
@@ -121,14 +120,14 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
     {
         var own = context.TargetCertificate;
         if (!own.Extensions.OfType<X509SubjectAlternativeNameExtension>().Any())
-            yield return $"The certificate {NameOf(own)} names no host (subjectAltName), so no browser takes it.";
+            yield return $"The certificate {NameOf(own)} names no host (subjectAltName), so browsers reject it.";
         if (own.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is { } uses && uses.EnhancedKeyUsages[ServerUse] is null)
             yield return $"The certificate {NameOf(own)} was not issued for servers (extendedKeyUsage), so clients refuse it.";
         var last = context.IntermediateCertificates.Count > 0 ? context.IntermediateCertificates[^1] : own;
         if (IssuerOf(last, others) is null && !IsKnownHere(last.IssuerName))
         {
-            yield return $"The certificate {NameOf(own)} comes without that of {last.Issuer}, which this machine does not know as an authority: clients that do not know it either refuse "
-                + "to connect. Certificates between it and its authority belong into the same file, as in the fullchain.pem of certbot.";
+            yield return $"The certificate {NameOf(own)} comes without that of {last.Issuer}, an authority unknown to this machine. Clients that do not know it "
+                + "will refuse to connect. Put the intermediate certificates into the same file, as in certbot's fullchain.pem.";
         }
     }
 
@@ -150,7 +149,7 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
     {
         var file = settings.Key.Length > 0 ? settings.Key : settings.Certificate;
         if (OwnerFiles.IsOpenToOthers(file))
-            yield return $"Every user of this machine can read the private key in {file}; 'chmod 600 {file}' leaves it to its owner.";
+            yield return $"Every user of this machine can read the private key in {file}. Run 'chmod 600 {file}'.";
     }
 
     private static string NameOf(X509Certificate2 certificate) =>
@@ -160,12 +159,12 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
 /// <summary>The bytes of the files that a <see cref="PortCertificate"/> is made of.</summary>
 internal sealed record CertificateBytes(byte[] Certificate, byte[]? Key, byte[]? Password, byte[]? Authorities)
 {
-    /// <summary>Two of the same have the same.</summary>
+    /// <summary>A hash of all files.</summary>
     public string Fingerprint { get; } = Convert.ToHexString(SHA256.HashData(
         [.. new[] { Certificate, Key, Password, Authorities }.SelectMany(bytes => SHA256.HashData(bytes ?? []))]));
 
-    /// <summary>Reads the files, behind links too.</summary>
-    /// <exception cref="CertificateException">One cannot be read; names the setting and the cause.</exception>
+    /// <summary>Reads the files, following links.</summary>
+    /// <exception cref="CertificateException">A file cannot be read. The exception names the setting and the cause.</exception>
     public static CertificateBytes Read(PortTlsSettings settings) => new(
         ReadFile(TlsSetting.Certificate, settings.Certificate)!,
         ReadFile(TlsSetting.Key, settings.Key),
@@ -185,14 +184,14 @@ internal static class TlsSetting
 }
 
 /// <summary>A file of certificates or keys cannot be used.</summary>
-/// <param name="problem">What is wrong with it, in words that follow its name.</param>
+/// <param name="problem">The cause, as text that follows the file's name.</param>
 /// <param name="setting">The setting that names it (<see cref="TlsSetting"/>), or the one that is missing.</param>
 internal sealed class CertificateException(string problem, string? setting = null) : Exception(problem)
 {
     /// <summary>The setting to look at.</summary>
     public string Setting => setting ?? TlsSetting.Certificate;
 
-    /// <summary>Reads a file, and says in a failure which one it was.</summary>
+    /// <summary>Runs <paramref name="read"/>, and attributes a failure to the setting unless it names one already.</summary>
     public static T Of<T>(string setting, Func<T> read)
     {
         try

@@ -4,28 +4,27 @@ using ClusterActors.Transport.Tls;
 
 namespace ClusterActors.Actors.Gateway.Certificates;
 
-/// <summary>How the business ports are encrypted. Safe to share.</summary>
+/// <summary>The TLS configurations of all client ports. Thread-safe.</summary>
 internal sealed class BusinessTls
 {
     private readonly TlsSettings _settings;
     private readonly ImmutableArray<PortTls> _all;
 
-    /// <param name="settings">Section <c>tls</c>, whose certificates are read already.</param>
+    /// <param name="settings">Section <c>tls</c>, with its certificates already loaded.</param>
     public BusinessTls(TlsSettings settings)
     {
         _settings = settings;
         _all = [.. settings.Ports.Values.Prepend(settings.Common).OfType<PortTlsSettings>().Distinct().Select(each => new PortTls(each))];
     }
 
-    /// <summary>Each that differs from the others.</summary>
+    /// <summary>The distinct configurations.</summary>
     public IReadOnlyList<PortTls> All => _all;
 
-    /// <summary>How a port is encrypted; <see langword="null"/>: not at all.</summary>
+    /// <summary>Returns the configuration of a port; null if it does not use TLS.</summary>
     public PortTls? Of(int port) => _settings.Of(port) is { } wanted ? _all.First(each => each.Settings == wanted) : null;
 }
 
-/// <summary>How one or several business ports are encrypted. New connections take the certificate of the moment, and keep it.</summary>
-/// <param name="settings">Where it comes from.</param>
+/// <summary>The TLS configuration of one or more client ports. A connection keeps the certificate that it started with.</summary>
 internal sealed class PortTls(PortTlsSettings settings)
 {
     private volatile PortCertificate _current = settings.Loaded!;
@@ -33,13 +32,12 @@ internal sealed class PortTls(PortTlsSettings settings)
     /// <summary>Where the certificate comes from.</summary>
     public PortTlsSettings Settings { get; } = settings;
 
-    /// <summary>The certificate of the moment.</summary>
     public PortCertificate Current
     {
         get => _current;
         set => _current = value;
     }
 
-    /// <summary>What a new connection is encrypted by.</summary>
+    /// <summary>The TLS options for a new connection.</summary>
     public TlsRole Role => _current.Role;
 }

@@ -58,7 +58,7 @@ internal sealed class ClientActor : AcceptedActor
     public static Props Props(Connection connection, ClientContext context) =>
         Akka.Actor.Props.Create(() => new ClientActor(connection, context));
 
-    /// <summary>Place in the <see cref="ClientSet"/>, -1 when not in it.</summary>
+    /// <summary>The index in the <see cref="ClientSet"/>; -1 if the client is not in it.</summary>
     internal int HubSlot { get; set; } = -1;
 
     protected override bool IsBusy => _dispatcher.IsBusy || _handle.HasDiverted;
@@ -67,13 +67,13 @@ internal sealed class ClientActor : AcceptedActor
 
     protected override bool WantsInput => _isDispatching && _dispatcher.WantsInput && !IsCloseRequested && !(_handle.HasDiverted && _handle.HasBacklog);
 
-    // Clients of that kind choke on a ping (PROTOCOL.md section 5).
+    // CshBBrain clients fail on a ping (PROTOCOL.md section 5).
     protected override bool ProbesIdle => !_isCshBBrain;
 
-    // Only a WebSocket passes the proxies that close soon. A raw client may be a short script that takes the next frame for its answer.
+    // Only WebSockets pass proxies with short idle timeouts. A raw client may be a script that mistakes a ping for its reply.
     protected override bool PingsEarly => _isWebSocket;
 
-    /// <summary>The client as business code sees it.</summary>
+    /// <summary>The client as the handler sees it.</summary>
     internal ClientHandle Client => _handle;
 
     /// <summary>The groups that it is in.</summary>
@@ -82,7 +82,7 @@ internal sealed class ClientActor : AcceptedActor
     /// <summary>Whether the connection is about to end.</summary>
     internal bool IsLeaving => Connection.IsClosing;
 
-    /// <summary>Whether something waits for the client to read.</summary>
+    /// <summary>Whether output is waiting for the client to read.</summary>
     internal bool IsStuck => Connection.IsStuck;
 
     /// <summary>The client as operators see it.</summary>
@@ -90,14 +90,14 @@ internal sealed class ClientActor : AcceptedActor
         _handle.Id, _handle.Remote.ToString(), Connection.LocalPort, (long)Connection.Age.TotalMilliseconds, _isWebSocket, Connection.TlsOutcome is { IsEncrypted: true })
     { User = _handle.Admission.User };
 
-    /// <summary>Sends frames that are for many clients.</summary>
+    /// <summary>Sends frames that are shared between clients.</summary>
     internal void Deliver(SharedOutput frames, int start, int end)
     {
         if (IsOpen && !Connection.IsClosing)
             Connection.Send(frames, start, end);
     }
 
-    /// <summary>Calls back when what its loop has to send has had its turn.</summary>
+    /// <summary>Calls back after the event loop has tried to send its pending output.</summary>
     internal void AfterOutput(Action call) => Connection.AfterOutput(call);
 
     /// <summary>Has the dispatcher run again. Thread-safe.</summary>
@@ -252,7 +252,7 @@ internal sealed class ClientActor : AcceptedActor
 
     protected override void OnSentNothing()
     {
-        // Behind what the client does not read it would only add to it.
+        // Skip the heartbeat while output is pending.
         if (IsOpen && !Connection.IsClosing && Connection.PendingOutput == 0)
             WriteHeartbeat();
     }
@@ -314,13 +314,13 @@ internal sealed class ClientActor : AcceptedActor
         _handle.Admission = admission;
         if (stay is { } time)
         {
-            var goodbye = new SayGoodbye(CloseCode.PolicyViolation, "what proves who you are has expired; come back with a new one", CloseGrace);
+            var goodbye = new SayGoodbye(CloseCode.PolicyViolation, "Credentials expired. Reconnect with a new token.", CloseGrace);
             _end = Context.System.Scheduler.ScheduleTellOnceCancelable(time, Self, goodbye, Self);
         }
 
         Accept(peer is Peer.Web web && admission.Subprotocol is { } chosen ? new Peer.Web(web.Upgrade with { Subprotocol = chosen }) : peer);
 
-        // What the handler is to do first does not wait for the client's first message.
+        // Run the handler's connect call without waiting for the client's first message.
         OnReadEnd();
     }
 
@@ -362,7 +362,7 @@ internal sealed class ClientActor : AcceptedActor
         Connection.Output, _isWebSocket ? Opcode.Text : Opcode.Ping, _context.ReturnTime);
 
     private void LogTooSlow() => LogThrottle.Of(Context.System).Log(
-        Log, LogLevel.InfoLevel, nameof(LogTooSlow), "Closed client {Client} from {Remote}: it does not take what is sent to it", _handle.Id, _handle.Remote);
+        Log, LogLevel.InfoLevel, nameof(LogTooSlow), "Closed client {Client} from {Remote}: it is not reading its messages", _handle.Id, _handle.Remote);
 
     private void CountEnd()
     {

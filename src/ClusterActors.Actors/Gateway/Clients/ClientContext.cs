@@ -10,17 +10,17 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.Actors.Gateway.Clients;
 
 /// <summary>What every client connection of a worker's port shares.</summary>
-/// <param name="Settings">Limits and times.</param>
-/// <param name="Clients">Clients that may be connected at once: <c>worker.maxClientCount</c>.</param>
-/// <param name="Handler">Business code.</param>
+/// <param name="Settings">Limits and timeouts.</param>
+/// <param name="Clients">Limits the connected clients: <c>worker.maxClientCount</c>.</param>
+/// <param name="Handler">The handler.</param>
 /// <param name="CreateDispatcher">Creates the dispatcher that calls the handler for one client.</param>
 /// <param name="Threads">The worker threads.</param>
-/// <param name="Hubs">The clients of every loop.</param>
-/// <param name="Worker">The worker: hears of leases.</param>
-/// <param name="Failures">Takes what business code throws.</param>
-/// <param name="OutputLimit">Bytes that may wait for a client: <c>connection.outputLimit</c>.</param>
-/// <param name="OutputHighWater">Bytes of answers after which the rest of a client's messages waits until it has taken them: <c>connection.outputHighWater</c>.</param>
-/// <param name="Opening">The opening of the business port that the client came through.</param>
+/// <param name="Hubs">The clients of all lanes.</param>
+/// <param name="Worker">Is notified of claimed leases.</param>
+/// <param name="Failures">Reports exceptions of the handler.</param>
+/// <param name="OutputLimit">The limit on a client's pending output: <c>connection.outputLimit</c>.</param>
+/// <param name="OutputHighWater">The pending output at which a client's messages wait: <c>connection.outputHighWater</c>.</param>
+/// <param name="Opening">The opening of the client port that accepted the client.</param>
 /// <param name="Metrics">Where durations are recorded.</param>
 internal sealed record ClientContext(
     GatewaySettings Settings,
@@ -36,16 +36,17 @@ internal sealed record ClientContext(
     PortOpening Opening,
     NodeMetrics Metrics)
 {
-    // So many clients of a lost worker ask a manager and connect elsewhere in a second. Each costs the two about half a millisecond of a core, and others are served meanwhile.
+    // The rate at which the clients of a lost worker reconnect. Each costs the manager and the new worker about 0.5 ms
+    // of CPU, and other clients are served meanwhile.
     private const int ReturnsPerSecond = 1000;
 
-    /// <summary>How clients of the port are encrypted; <see langword="null"/>: not at all.</summary>
+    /// <summary>The TLS configuration of the port; null if it does not use TLS.</summary>
     public PortTls? Tls { get; init; }
 
-    /// <summary>Decides who may connect; null: everybody may.</summary>
+    /// <summary>Decides which clients may connect; null admits all.</summary>
     public Gatekeeper? Gatekeeper { get; init; }
 
-    /// <summary>How fast each client may send; null: as fast as it likes.</summary>
+    /// <summary>The rate limits of each client; null for none.</summary>
     public ReadLimits? Reading { get; init; }
 
     /// <summary>Adds a client to its user's group. The task completes when the other workers know of the user.</summary>
@@ -60,11 +61,11 @@ internal sealed record ClientContext(
     /// <summary>Creates the scopes behind <see cref="IClient.Services"/>; null when the node has no service container.</summary>
     public IServiceScopeFactory? Scopes { get; init; }
 
-    /// <summary>The time over which the clients there are now come back when this worker is lost.</summary>
+    /// <summary>The period over which the current clients should spread their reconnects if this worker is lost.</summary>
     public TimeSpan ReturnTime => TimeSpan.FromSeconds((double)Clients.Taken / ReturnsPerSecond);
 }
 
-/// <summary>Serves the connections of a worker's business ports.</summary>
+/// <summary>Serves the connections of a worker's client ports.</summary>
 /// <param name="context">What the connections share.</param>
 /// <param name="wantsReserved">Whether they belong on the event loop of the worker's store.</param>
 internal sealed class ClientFactory(ClientContext context, bool wantsReserved) : IConnectionFactory

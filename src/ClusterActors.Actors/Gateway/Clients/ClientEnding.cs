@@ -7,8 +7,8 @@ namespace ClusterActors.Actors.Gateway.Clients;
 /// <summary>Why the connection of a client ended.</summary>
 internal static class ClientEnding
 {
-    /// <summary>As what it counts.</summary>
-    /// <param name="end">What the transport said; null: its actor stopped by itself.</param>
+    /// <summary>Returns the counter for a closed connection.</summary>
+    /// <param name="end">The reason from the transport; null if the actor stopped by itself.</param>
     /// <param name="code">The code that this side closed with, if it did.</param>
     /// <param name="hasFarEndClosed">Whether the client sent a close frame.</param>
     /// <param name="isLost">Whether it did not answer a ping.</param>

@@ -315,6 +315,6 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, Clien
         return scope.Client == this && scope.Batch is { } batch
             ? batch
             : throw new InvalidOperationException(
-                "A client's messages are deferred and postponed only within OnMessage for that client, by a handler that may block at times: NeverBlocks must be false.");
+                "Defer and Postpone can be called only within OnMessage for that client, and NeverBlocks must be false.");
     }
 }

@@ -12,15 +12,15 @@ using ClusterActors.Transport.Loops;
 namespace ClusterActors.Actors.Gateway.Clients;
 
 /// <summary>
-/// Tells operators which clients are connected, and closes those that they name (PROTOCOL.md section 4.12). Each lane looks through its own clients, some
-/// hundred at a time, and serves them in between.
+/// Lists and disconnects clients for operators (PROTOCOL.md section 4.12). Each lane scans its own clients, a few hundred
+/// at a time, and serves them in between.
 /// </summary>
 internal sealed class ClientSearchActor : UntypedActor
 {
-    /// <summary>A lane has looked through some of its clients.</summary>
+    /// <summary>A lane has scanned a batch of its clients.</summary>
     private sealed record LaneLooked(Search Search) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>One order. Its parts belong to the lanes while they look, and to this actor once all have.</summary>
+    /// <summary>One command. Its parts belong to the lanes while they scan, and to this actor afterwards.</summary>
     private sealed class Search(long run, IActorRef asker, ServerCommand command)
     {
         public long Run => run;
@@ -36,7 +36,7 @@ internal sealed class ClientSearchActor : UntypedActor
 
     private const string UsualReason = "an operator of this server has closed the connection";
 
-    // How long business code may go on with what a client has sent before.
+    // How long the handler may keep processing the client's earlier messages.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly LoopGroup _loops;
@@ -50,9 +50,7 @@ internal sealed class ClientSearchActor : UntypedActor
         _maxBytes = maxBytes;
     }
 
-    /// <param name="loops">Run the lanes.</param>
-    /// <param name="clients">The clients of every lane.</param>
-    /// <param name="maxBytes">Most bytes of a page of clients.</param>
+    /// <remarks><paramref name="maxBytes"/> limits the size of a page of clients.</remarks>
     public static Props Props(LoopGroup loops, Broadcaster clients, int maxBytes) =>
         Akka.Actor.Props.Create(() => new ClientSearchActor(loops, clients, maxBytes));
 
@@ -108,44 +106,40 @@ internal sealed class ClientSearchActor : UntypedActor
             return new CommandOutcome.Done("", "") { Values = ClientSearch.Page(search.Parts.Values, list.Most, _maxBytes).ToValues() };
         var closed = search.Parts.Values.Sum(part => part.Count).ToString(CultureInfo.InvariantCulture);
         return closed == "0"
-            ? new CommandOutcome.Refused(FailureCode.UnknownClient, "no client that is meant is connected to this server; 'clients' shows who is")
+            ? new CommandOutcome.Refused(FailureCode.UnknownClient, "no matching client is connected to this server; 'clients' lists the connected ones")
             : new CommandOutcome.Done(closed, "0") { Values = [new Parameter("closed", closed)] };
     }
 }
 
-/// <summary>Looks through the clients of one lane for those that are meant, and keeps the newest of them or sends them away. Used on one thread at a time.</summary>
-/// <param name="which">Who is meant.</param>
-/// <param name="before">Only clients with a lower number are kept.</param>
-/// <param name="most">How many are kept.</param>
+/// <summary>Scans one lane for matching clients, and collects the newest or disconnects them. Not thread-safe.</summary>
+/// <param name="which">The filter.</param>
+/// <param name="before">Only clients with a lower id are collected.</param>
+/// <param name="most">The maximum number to collect.</param>
 internal sealed class ClientSearch(ClientFilter which, long before = 0, int most = 0)
 {
-    // Each takes a millisecond or two at most: to look is quick, to close is not.
+    // A batch takes at most a millisecond or two. Closing a client is much slower than inspecting it.
     private const int LooksAtOnce = 512;
     private const int ClosesAtOnce = 32;
 
     private readonly IPAddress? _address = which.Address is null ? null : Plain(IPAddress.Parse(which.Address));
 
-    // By number, so that one that is seen twice is kept once.
+    // Keyed by id, so that a client that is seen twice is listed once.
     private readonly SortedDictionary<long, ClientView> _kept = [];
     private int _next = int.MaxValue;
     private int _older;
 
-    /// <summary>What each of them is told; <see langword="null"/>: they stay.</summary>
+    /// <summary>The close request for matching clients; null to only list them.</summary>
     public FramedActor.SayGoodbye? Goodbye { get; init; }
 
-    /// <summary>How many are meant, of those that were looked at.</summary>
+    /// <summary>The number of matches so far.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Whether all were looked at.</summary>
     public bool IsDone => _next == 0;
 
-    /// <summary>Looks at some more of them.</summary>
+    /// <summary>Scans the next batch.</summary>
     public void Look(ClientSet clients) => _next = clients.Show(_next, Goodbye is null ? LooksAtOnce : ClosesAtOnce, Look);
 
-    /// <summary>The newest clients that were found in all lanes.</summary>
-    /// <param name="parts">What was found in each lane.</param>
-    /// <param name="most">How many at most.</param>
-    /// <param name="maxBytes">How many bytes they may take; one client may take more.</param>
+    /// <summary>Returns the newest matches of all lanes. The first client may exceed <paramref name="maxBytes"/>.</summary>
     public static ClientPage Page(ICollection<ClientSearch> parts, int most, int maxBytes)
     {
         var clients = new List<ClientView>();

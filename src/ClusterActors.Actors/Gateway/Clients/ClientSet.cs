@@ -14,24 +14,23 @@ internal sealed class ClientSet(LoopGroup loops)
 {
     private const int PackSize = 64 * 1024;
 
-    // Up to so much goes into one piece with what is sent to all before and after it.
+    // Frames up to this size are packed together with the broadcasts before and after them.
     private const int PackUpTo = 4 * 1024;
 
-    // Longer than code takes that is compiled first, and shorter than a person waits without noticing.
+    // Longer than a first call with JIT compilation takes, and shorter than a user would notice.
     private const long LongMilliseconds = 250;
 
     private readonly List<ClientActor> _clients = [];
     private SharedOutput? _pack;
     private long _begun;
 
-    /// <summary>What they have done, and those before them.</summary>
+    /// <summary>The counters of the current and past clients.</summary>
     public ClientCounters Counters { get; } = new();
 
-    /// <summary>Since when business code handles the messages of one read; 0 while nobody wants to know.</summary>
+    /// <summary>When the handler started on the messages of one read; 0 if durations are not recorded.</summary>
     public long HandlingSince { get; private set; }
 
-    /// <summary>Business code begins with the messages of one read.</summary>
-    /// <param name="since">When; 0 while nobody wants to know.</param>
+    /// <summary>Notes that the handler starts on the messages of one read, and sets <see cref="HandlingSince"/>.</summary>
     public void BeginHandling(long since)
     {
         HandlingSince = since;
@@ -46,8 +45,8 @@ internal sealed class ClientSet(LoopGroup loops)
         return since;
     }
 
-    /// <summary>It has done what it does at once.</summary>
-    /// <returns>How long it has held the loop, where that was long.</returns>
+    /// <summary>Notes that the synchronous part of the handler has returned.</summary>
+    /// <returns>How long it blocked the event loop, if that was too long.</returns>
     public TimeSpan? EndHandling()
     {
         var held = Environment.TickCount64 - _begun;
@@ -75,14 +74,14 @@ internal sealed class ClientSet(LoopGroup loops)
         _pack = null;
     }
 
-    /// <summary>Each of them is sent so many messages.</summary>
+    /// <summary>Counts messages that are sent to every client.</summary>
     public void CountSent(int messages, long bytes) => Counters.Sent((long)messages * _clients.Count, bytes * _clients.Count);
 
-    /// <summary>Shows some of them, from the last place down: so nobody is missed who stays, while others come and go between two calls.</summary>
-    /// <param name="from">The place below which to begin.</param>
-    /// <param name="most">How many to show.</param>
-    /// <param name="to">Sees each; nobody comes or goes during the call.</param>
-    /// <returns>Where to go on; 0 when there are no more.</returns>
+    /// <summary>
+    /// Visits a batch of clients below index <paramref name="from"/>. The visitor must not add or remove clients.
+    /// </summary>
+    /// <remarks>It goes downward, so changes between two calls cannot hide a client that stays connected.</remarks>
+    /// <returns>The index for the next call; 0 at the end.</returns>
     public int Show(int from, int most, Action<ClientActor> to)
     {
         var next = Math.Min(from, _clients.Count);
@@ -91,15 +90,10 @@ internal sealed class ClientSet(LoopGroup loops)
         return next;
     }
 
-    /// <summary>Sends frames to all of them.</summary>
-    /// <param name="frames">What to send.</param>
-    /// <param name="done">Called once each has had its turn.</param>
+    /// <summary>Sends frames to all clients. Calls <paramref name="done"/> after each has tried to send them.</summary>
     public void Send(SharedOutput frames, Action done) => Send(CollectionsMarshal.AsSpan(_clients), frames, done);
 
-    /// <summary>Sends frames to some of them. Whoever cannot take them now waits for the same bytes as all the others.</summary>
-    /// <param name="clients">To whom.</param>
-    /// <param name="frames">What to send.</param>
-    /// <param name="done">Called once each has had its turn.</param>
+    /// <summary>Sends frames to some clients. Those that cannot accept them yet share one buffer.</summary>
     public void Send(ReadOnlySpan<ClientActor> clients, SharedOutput frames, Action done)
     {
         if (clients.IsEmpty)
@@ -127,7 +121,7 @@ internal sealed class ClientSet(LoopGroup loops)
         clients[^1].AfterOutput(done);
     }
 
-    // Who reads slowly waits for many small messages: as one piece they take no more room than their bytes.
+    // A slow reader has many small messages pending. Packed into one buffer, they have no overhead per message.
     private int Pack(SharedOutput frames)
     {
         if (_pack?.HasRoom(frames.Length) != true)
@@ -142,7 +136,7 @@ internal sealed class ClientSet(LoopGroup loops)
     }
 }
 
-/// <summary>The open clients of all lanes: carries one message to all of them, one visit per lane.</summary>
+/// <summary>The open clients of all lanes. Broadcasts a message with one visit per lane.</summary>
 internal sealed class Broadcaster(LoopGroup loops)
 {
     private sealed class Visit(SharedOutput frames, int lanes, Action done)
@@ -165,7 +159,7 @@ internal sealed class Broadcaster(LoopGroup loops)
     /// <summary>The clients of one lane.</summary>
     public ClientSet Of(int lane) => _hubs.GetOrAdd(lane, _ => new ClientSet(loops));
 
-    /// <summary>Adds up what the clients of all lanes have done. May be called on any thread.</summary>
+    /// <summary>Sums a counter over all lanes. Thread-safe.</summary>
     public long Total(ClientCount what)
     {
         var total = 0L;
@@ -175,8 +169,8 @@ internal sealed class Broadcaster(LoopGroup loops)
     }
 
     /// <summary>Writes frames to every open client.</summary>
-    /// <param name="frames">What to write; emptied.</param>
-    /// <param name="done">Called, on some loop's thread, once every client's connection has it and has had its turn to send it.</param>
+    /// <param name="frames">The frames. The buffer is emptied.</param>
+    /// <param name="done">Called on an event loop after every connection has tried to send the frames.</param>
     public void Publish(OutputBuffer frames, Action done)
     {
         if (frames.Length == 0)
@@ -190,7 +184,7 @@ internal sealed class Broadcaster(LoopGroup loops)
         copy.Write(frames.Pending);
         frames.Dispose();
 
-        // Counted from above: how many lanes there are is known only after they were asked.
+        // Count down from int.MaxValue, because the number of lanes is known only afterwards.
         var visit = new Visit(copy, int.MaxValue, done);
         var asked = loops.RunOnEachLane(lane =>
         {
@@ -202,10 +196,10 @@ internal sealed class Broadcaster(LoopGroup loops)
     }
 
     /// <summary>Writes one message to the members of a group.</summary>
-    /// <param name="frames">Its frame; emptied.</param>
-    /// <param name="lanes">Where they are, at least one.</param>
-    /// <param name="bytes">Bytes of the message itself.</param>
-    /// <param name="done">As above.</param>
+    /// <param name="frames">Its frame. The buffer is emptied.</param>
+    /// <param name="lanes">The members by lane. Must not be empty.</param>
+    /// <param name="bytes">The size of the payload.</param>
+    /// <param name="done">Called after every connection has tried to send the frame.</param>
     public void Publish(OutputBuffer frames, ImmutableArray<LaneMembers> lanes, int bytes, Action done)
     {
         var copy = loops.Share(frames.Length);

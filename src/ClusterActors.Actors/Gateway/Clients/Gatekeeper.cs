@@ -9,18 +9,16 @@ using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway.Clients;
 
-/// <summary>Asks whoever decides about clients, one after the other and off the loops. Safe to share.</summary>
-/// <param name="tokens">Checks their tokens; null: nobody does.</param>
-/// <param name="business">Business code that decides; null: none does.</param>
-/// <param name="cookie">Which cookie has the token; null: none has.</param>
-/// <param name="patience">How long a decision may take.</param>
+/// <summary>Admits clients by running the gates in sequence, off the event loops. Thread-safe.</summary>
+/// <param name="tokens">The gate that validates tokens, if any.</param>
+/// <param name="business">The application's gate, if any.</param>
+/// <param name="cookie">The cookie that holds the token, if any.</param>
+/// <param name="patience">The timeout of a decision.</param>
 /// <param name="time">The clock.</param>
-/// <param name="log">Hears of those that fail.</param>
+/// <param name="log">Logs exceptions of the gates.</param>
 internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? business, TokenCookie? cookie, TimeSpan patience, TimeProvider time, ILoggingAdapter log)
 {
-    /// <summary>It is decided; for the connection of the client.</summary>
-    /// <param name="Admission">How.</param>
-    /// <param name="Stay">How long the client may stay at most; null: as long as it likes.</param>
+    /// <summary>The decision for a client. <c>Stay</c> is how long it may stay connected; null for no limit.</summary>
     public sealed record Decided(ClientAdmission Admission, TimeSpan? Stay) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private const string Bearer = "Bearer ";
@@ -28,9 +26,7 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? business, Tok
     // Just under int.MaxValue milliseconds, which every timer accepts.
     private static readonly TimeSpan LongestStay = TimeSpan.FromDays(24);
 
-    /// <summary>Has it decided whether a client may stay.</summary>
-    /// <param name="request">The client.</param>
-    /// <param name="client">Hears <see cref="Decided"/>.</param>
+    /// <summary>Starts the admission of a client. <paramref name="client"/> receives <see cref="Decided"/>.</summary>
     /// <remarks>
     /// The gates run on the thread pool, because they may block before their first await. They start with an empty
     /// execution context: the event loop's context is shared by all its clients.
@@ -38,10 +34,7 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? business, Tok
     public void Ask(ClientRequest request, IActorRef client) => ThreadPool.UnsafeQueueUserWorkItem(
         static call => _ = call.Gatekeeper.AskAsync(call.Request, call.Client), (Gatekeeper: this, Request: request, Client: client), preferLocal: false);
 
-    /// <summary>What a client says of itself.</summary>
-    /// <param name="connection">Its connection.</param>
-    /// <param name="peer">How it opened.</param>
-    /// <param name="opening">Its opening.</param>
+    /// <summary>Builds the request for the gates from a client's handshake.</summary>
     public ClientRequest Describe(Connection connection, Peer peer, ReadOnlySpan<byte> opening)
     {
         var request = new ClientRequest
@@ -95,16 +88,16 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? business, Tok
         }
         catch (OperationCanceledException) when (over.IsCancellationRequested)
         {
-            return ClientAdmission.Refuse("this server did not decide in time whether you may connect; come back later", (int)HttpStatusCode.ServiceUnavailable);
+            return ClientAdmission.Refuse("the admission check timed out; try again later", (int)HttpStatusCode.ServiceUnavailable);
         }
         catch (Exception failure)
         {
-            log.Error(failure, "Business code failed to decide about a client from {Remote}, which is turned away", request.Remote);
-            return ClientAdmission.Refuse("this server failed to decide whether you may connect", (int)HttpStatusCode.InternalServerError);
+            log.Error(failure, "The admission check failed for a client from {Remote}, so the client is refused", request.Remote);
+            return ClientAdmission.Refuse("the admission check failed on this server", (int)HttpStatusCode.InternalServerError);
         }
     }
 
-    // What business code leaves open is as the token says; a token ends when it ends.
+    // The token supplies what the application's gate leaves unset. That gate cannot extend the token's expiry.
     private static ClientAdmission Join(ClientAdmission proven, ClientAdmission admission) => admission with
     {
         User = admission.User ?? proven.User,
@@ -115,14 +108,14 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? business, Tok
 }
 
 /// <summary>
-/// The cookie in which browsers have their token. They send it along for every page that connects, so it counts only for pages of this host and for those that are
-/// allowed: any other would act in the name of whoever looks at it.
+/// The cookie that holds a browser's token. Browsers send it for every page that connects, so it is accepted only from
+/// pages of this host and allowed origins. Otherwise any page could act as the user who views it.
 /// </summary>
 /// <param name="Name">Its name: <c>tokens.cookie</c>.</param>
-/// <param name="Origins">Origins of pages that may use it: <c>security.allowedOrigins</c>, of which those for everybody do not count.</param>
+/// <param name="Origins">The origins that may use it: <c>security.allowedOrigins</c>, without wildcard and opaque ones.</param>
 internal sealed record TokenCookie(string Name, ImmutableArray<string> Origins)
 {
-    /// <summary>The token of a request; null: there is none that counts.</summary>
+    /// <summary>Returns the token of a request; null if there is none or its origin is not allowed.</summary>
     public string? Find(IReadOnlyDictionary<string, string> headers, IReadOnlyDictionary<string, string> cookies) =>
         headers.GetValueOrDefault("Origin") is not { } origin
         || new PageOrigin(origin, headers.GetValueOrDefault("Host") ?? "", IsForwarded: false).IsOfHost
@@ -131,14 +124,12 @@ internal sealed record TokenCookie(string Name, ImmutableArray<string> Origins)
             : null;
 }
 
-/// <summary>The HTTP answer to a client that is turned away.</summary>
+/// <summary>Builds the HTTP response for a refused client.</summary>
 internal static class AdmissionRefusals
 {
-    /// <summary>The answer.</summary>
-    /// <param name="admission">One that refuses.</param>
     public static HttpRefusal Of(ClientAdmission admission) => new(admission.RefusedWith!.Value, Phrase(admission.RefusedWith.Value), admission.Reason)
     {
-        // Status 401 must say how to do better (RFC 9110 section 15.5.2).
+        // Status 401 must name an authentication scheme (RFC 9110 section 15.5.2).
         Headers = admission.RefusedWith == (int)HttpStatusCode.Unauthorized ? ["WWW-Authenticate: Bearer"] : [],
     };
 

@@ -8,29 +8,25 @@ using ClusterActors.Transport.Loops;
 
 namespace ClusterActors.Actors.Gateway.Clients;
 
-/// <summary>
-/// The members of groups, kept where their connections are: has the lanes add them, remove them, and send to them. What one thread asks for is done in that order.
-/// </summary>
+/// <summary>Adds, removes and sends to group members on their own lanes. Calls from one thread run in order.</summary>
 internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
 {
-    /// <summary>A client is not in a group any more, or was not added to it.</summary>
-    /// <param name="Members">Where it was, or was to be.</param>
+    /// <summary>A client has left a group, or could not be added.</summary>
     public sealed record Left(LaneMembers Members) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    // Of each worker; a page of them fits into a message.
+    // Per worker, so that a page of users fits into one message.
     private const int MostUsers = 1000;
 
     private static readonly FramedActor.SayGoodbye GapGoodbye = new(
         CloseCode.MessageGap, "Messages were lost between servers. Reconnect and catch up.", TimeSpan.FromSeconds(1));
 
-    /// <summary>Adds a client. Where it is gone or a member already, <see cref="Left"/> takes it back.</summary>
+    /// <summary>Adds a client. If it has disconnected or is already a member, <see cref="Left"/> undoes the addition.</summary>
     public void Add(LaneMembers members, ClientHandle client) => loops.RunOnLane(members.Lane, _ => members.Admit(client));
 
-    /// <summary>Adds a client, and sends it messages in front of all that come to the group from then on.</summary>
-    /// <param name="members">Where to.</param>
-    /// <param name="client">The client. A member gets the messages too.</param>
-    /// <param name="messages">They.</param>
-    /// <param name="told">Gets, on any thread, whether the client is there.</param>
+    /// <summary>
+    /// Adds a client and replays messages to it before any later group message, even if it is already a member.
+    /// </summary>
+    /// <remarks><paramref name="told"/> is called on any thread with whether the client is still connected.</remarks>
     public void Add(LaneMembers members, ClientHandle client, ImmutableArray<ExchangeMessage> messages, Action<bool> told)
     {
         var isRunning = loops.RunOnLane(members.Lane, _ =>
@@ -43,11 +39,10 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
             told(false);
     }
 
-    /// <summary>Removes a client, which is told by <see cref="Left"/>.</summary>
+    /// <summary>Removes a client. <see cref="Left"/> confirms it.</summary>
     public void Remove(LaneMembers members, ClientHandle client) => loops.RunOnLane(members.Lane, _ => client.Present?.Memberships.Remove(members));
 
     /// <summary>Disconnects the members of a group that have missed messages.</summary>
-    /// <param name="lanes">Where they are.</param>
     public void CloseAfterGap(ImmutableArray<LaneMembers> lanes)
     {
         foreach (var members in lanes)
@@ -64,10 +59,7 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
         }
     }
 
-    /// <summary>Sends a message to all members of a group.</summary>
-    /// <param name="lanes">Where they are.</param>
-    /// <param name="message">The message.</param>
-    /// <param name="done">Called, on any thread, once it is on its way to all.</param>
+    /// <summary>Sends a message to all members, then calls <paramref name="done"/> on any thread.</summary>
     public void Send(ImmutableArray<LaneMembers> lanes, ExchangeMessage message, Action done)
     {
         if (lanes.IsEmpty)
@@ -81,9 +73,7 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
         hubs.Publish(frames, lanes, message.Payload.Length, done);
     }
 
-    /// <summary>Counts the members of a group.</summary>
-    /// <param name="lanes">Where they are.</param>
-    /// <param name="told">Gets how many there are, and who those of them are who are known; on any thread.</param>
+    /// <summary>Passes the number of members and their user names to <paramref name="told"/>, on any thread.</summary>
     public void Count(ImmutableArray<LaneMembers> lanes, Action<int, IEnumerable<string>> told)
     {
         var roll = new RollOfMembers(lanes.Length, told);
@@ -120,21 +110,19 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
 
 /// <summary>The clients of one lane that are in one group. Changed and read on the thread of that lane's loop only.</summary>
 /// <param name="lane">Number of the lane.</param>
-/// <param name="group">The group, as its owner knows it.</param>
-/// <param name="owner">Hears when one of them leaves.</param>
-/// <param name="places">Where memberships are counted; <see langword="null"/>: these are not.</param>
+/// <param name="group">The state of the group in <paramref name="owner"/>.</param>
+/// <param name="owner">Is notified when a member leaves.</param>
+/// <param name="places">Counts the memberships; null if they are not counted.</param>
 internal sealed class LaneMembers(int lane, object group, IActorRef owner, MembershipLimit? places)
 {
     private ClientActor[] _clients = new ClientActor[1];
     private int _count;
 
-    /// <summary>Number of the lane.</summary>
     public int Lane => lane;
 
-    /// <summary>The group, as its owner knows it. May be read on any thread.</summary>
+    /// <summary>The state of the group in the groups actor. May be read on any thread.</summary>
     public object Group => group;
 
-    /// <summary>They.</summary>
     public ReadOnlySpan<ClientActor> Clients => _clients.AsSpan(0, _count);
 
     /// <summary>Where memberships are counted; <see langword="null"/> if these are not.</summary>
@@ -149,8 +137,7 @@ internal sealed class LaneMembers(int lane, object group, IActorRef owner, Membe
             Leave();
     }
 
-    /// <summary>Takes a client.</summary>
-    /// <returns>Its place.</returns>
+    /// <summary>Adds a client and returns its index.</summary>
     public int Add(ClientActor client)
     {
         if (_count == _clients.Length)
@@ -159,8 +146,7 @@ internal sealed class LaneMembers(int lane, object group, IActorRef owner, Membe
         return _count++;
     }
 
-    /// <summary>Frees a place.</summary>
-    /// <returns>The client that has it now; <see langword="null"/>: none.</returns>
+    /// <summary>Removes the client at an index. Returns the client that moved to that index, if any.</summary>
     public ClientActor? Free(int place)
     {
         var last = _clients[--_count];
@@ -171,18 +157,17 @@ internal sealed class LaneMembers(int lane, object group, IActorRef owner, Membe
         return place == _count ? null : last;
     }
 
-    /// <summary>A client is not a member any more, or was not made one.</summary>
+    /// <summary>Reports that a client has left, or could not be added.</summary>
     public void Leave() => owner.Tell(new GroupLanes.Left(this), ActorRefs.NoSender);
 }
 
-/// <summary>The groups that a client is in, and its place in each. Used on the thread of its loop only.</summary>
+/// <summary>A client's groups and its index in each. On the client's event loop only.</summary>
 internal sealed class ClientMemberships(ClientActor client)
 {
     private readonly List<(LaneMembers Members, int Place)> _all = [];
     private MembershipLimit? _places;
 
-    /// <summary>Makes the client a member.</summary>
-    /// <returns>False when it is one.</returns>
+    /// <summary>Makes the client a member. Returns false if it already is one.</summary>
     public bool Add(LaneMembers members)
     {
         if (Find(members) >= 0)
@@ -199,7 +184,7 @@ internal sealed class ClientMemberships(ClientActor client)
             RemoveAt(index);
     }
 
-    /// <summary>The client is gone.</summary>
+    /// <summary>Ends all memberships after the client has disconnected.</summary>
     public void RemoveAll()
     {
         _places?.FreeAll(client.Client);

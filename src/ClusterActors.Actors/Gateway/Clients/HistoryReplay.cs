@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 
 /// <summary>
 /// Sends a client the message history of a group as fast as the client reads it. The history may be larger than
-/// <c>connection.outputLimit</c>, and only the piece in flight is copied. Later messages wait behind it.
+/// <c>connection.outputLimit</c>, and only the piece in flight is copied. Later messages wait until it is sent.
 /// </summary>
 internal sealed class HistoryReplay(ClientHandle client, ImmutableArray<ExchangeMessage> messages) : IOutputSource
 {

@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 
 /// <summary>
 /// Enforces the limits on memberships when the handler asks, before the groups actor has seen the request. Adding a
-/// member again takes nothing, and removing one frees its place immediately. Thread-safe.
+/// member again takes nothing, and removing one frees its slot immediately. Thread-safe.
 /// </summary>
 /// <param name="perClient">How many groups a client may be in.</param>
 /// <param name="total">How many memberships all clients together may have.</param>
@@ -30,11 +30,11 @@ internal sealed class MembershipLimit(int perClient, int total)
             if (groups.AsSpan().Contains(key))
                 return;
             if (groups.Length >= perClient)
-                throw new InvalidOperationException($"Client {client.Id} is in {perClient} groups, the most that it may be in (worker.groups.perClient).");
+                throw new InvalidOperationException($"Client {client.Id} is in {perClient} groups, which is the limit (worker.groups.perClient).");
             if (Interlocked.Increment(ref _taken) > total)
             {
                 Interlocked.Decrement(ref _taken);
-                throw new InvalidOperationException($"The groups of this worker have {total} memberships, the most that there may be (worker.groups.memberships).");
+                throw new InvalidOperationException($"The groups of this worker have {total} memberships, which is the limit (worker.groups.memberships).");
             }
 
             if (groups.Length == 0 ? _groups.TryAdd(client, [key]) : _groups.TryUpdate(client, [.. groups, key], groups))

@@ -4,20 +4,20 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Actors.Gateway.Clients;
 
 /// <summary>
-/// Frames that business code has sent a client outside the handling of its messages, on their way to the client's loop. The thread that wrote them may add
-/// more until the loop takes them.
+/// Frames that the handler sent to a client outside that client's call, on their way to its event loop. The thread that
+/// wrote them may append more until the loop takes them.
 /// </summary>
 /// <param name="frames">The first frame.</param>
 /// <param name="messages">How many messages it counts for in the metrics.</param>
-/// <param name="content">Bytes of the message in it.</param>
+/// <param name="content">The size of its payload.</param>
 internal sealed class Push(ArraySegment<byte> frames, int messages, int content)
 {
     private const long Taken = -1;
 
-    // What was added, in one word so that it is taken as a whole. 16 bits each, from the lowest: bytes of frames, bytes of messages, messages.
+    // The appended frames, in one word for atomic access. 16 bits each, from the lowest: frame bytes, payload bytes, messages.
     private long _added;
 
-    /// <summary>The one that was sent before it; once they are taken, the one behind it.</summary>
+    /// <summary>The previous push, or the next one after <see cref="Reverse"/>.</summary>
     public Push? Next { get; set; }
 
     /// <summary>Turns a list that starts with the newest push into one that starts with the oldest.</summary>
@@ -29,9 +29,9 @@ internal sealed class Push(ArraySegment<byte> frames, int messages, int content)
         return first;
     }
 
-    /// <summary>Adds a frame that stands right behind the others, unless they are taken.</summary>
+    /// <summary>Appends a frame that directly follows the others in memory, unless they were taken.</summary>
     /// <param name="frame">The frame.</param>
-    /// <param name="bytes">Bytes of the message in it. One that was compressed is not added: the sum might not fit.</param>
+    /// <param name="bytes">The size of its payload. A compressed frame is not appended, because the sum might overflow.</param>
     public bool TryExtend(ArraySegment<byte> frame, int bytes)
     {
         var added = Volatile.Read(ref _added);
@@ -40,8 +40,8 @@ internal sealed class Push(ArraySegment<byte> frames, int messages, int content)
     }
 
     /// <summary>Takes the frames, once. They are valid until <see cref="Release"/>.</summary>
-    /// <param name="count">How many they are.</param>
-    /// <param name="bytes">Bytes of the messages in them.</param>
+    /// <param name="count">The number of messages.</param>
+    /// <param name="bytes">The total size of their payloads.</param>
     public ReadOnlySpan<byte> Take(out int count, out int bytes)
     {
         var added = Interlocked.Exchange(ref _added, Taken);
@@ -50,7 +50,6 @@ internal sealed class Push(ArraySegment<byte> frames, int messages, int content)
         return frames.Array.AsSpan(frames.Offset, frames.Count + (ushort)added);
     }
 
-    /// <summary>Gives the memory back.</summary>
     public void Release()
     {
         if (PushWriter.IsRented(frames))
@@ -59,8 +58,8 @@ internal sealed class Push(ArraySegment<byte> frames, int messages, int content)
 }
 
 /// <summary>
-/// Writes the frames that one thread pushes. Short ones stand one behind the other in memory that is never used again: they are let go of on other threads, where
-/// pools would keep those of all.
+/// Writes the frames that one thread pushes. Short frames are stored contiguously in slabs that are never reused. They are
+/// released on other threads, whose pools would otherwise collect the buffers of all threads.
 /// </summary>
 internal sealed class PushWriter
 {

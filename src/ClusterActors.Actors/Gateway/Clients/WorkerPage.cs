@@ -5,9 +5,9 @@ using ClusterActors.Protocol.Handshake;
 
 namespace ClusterActors.Actors.Gateway.Clients;
 
-/// <summary>A page and the script it uses, as a worker's business port serves them (PROTOCOL.md section 7).</summary>
+/// <summary>The page and script that a worker's client port serves (PROTOCOL.md section 7).</summary>
 /// <param name="page">The page, in UTF-8; <c>{managers}</c> in it becomes <paramref name="managers"/>.</param>
-/// <param name="managers">Whom the page asks for another worker.</param>
+/// <param name="managers">The managers that the page asks for another worker.</param>
 internal sealed class WorkerPage(byte[] page, IReadOnlyList<HostAndPort> managers)
 {
     private readonly byte[] _page = Encoding.UTF8.GetBytes(
@@ -29,8 +29,7 @@ internal sealed class WorkerPage(byte[] page, IReadOnlyList<HostAndPort> manager
         return $"http{forClients["ws".Length..]}";
     }
 
-    /// <summary>Writes what is at the path that is asked for; nothing is where there is none.</summary>
-    /// <returns>Whether there is something.</returns>
+    /// <summary>Writes the file at the requested path. Returns false if there is none.</summary>
     public bool TryWrite(PlainRequest request, IBufferWriter<byte> output)
     {
         if (request.Path == "/")

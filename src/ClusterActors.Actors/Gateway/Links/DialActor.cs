@@ -8,16 +8,16 @@ using ClusterActors.Transport.Dialing;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// One attempt to open a link to another server, and the watch over that link. The parent hears <see cref="LinkEvents.Opened"/> when the link opens, and
-/// <see cref="LinkEvents.Ended"/> once, when it could not be opened or is over. States: Dialing (left with a socket or a failure) and Following (ends with
-/// the connection, or when no loop has taken the socket).
+/// Makes one attempt to open a link, and then watches the link. The parent receives <see cref="LinkEvents.Opened"/> on
+/// success, and always <see cref="LinkEvents.Ended"/> once. States: Dialing (until a socket or a failure) and Following
+/// (until the connection closes, or no event loop has adopted the socket in time).
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "A token source without a timer holds nothing.")]
 internal sealed class DialActor : UntypedActor, IWithTimers
 {
     private sealed record Connected(Socket Socket) : INoSerializationVerificationNeeded;
 
-    /// <summary>No loop has taken the socket: the far end was gone before one could.</summary>
+    /// <summary>The peer disconnected before an event loop adopted the socket.</summary>
     private sealed record NotTaken : INoSerializationVerificationNeeded
     {
         public static NotTaken Instance { get; } = new();
@@ -50,9 +50,9 @@ internal sealed class DialActor : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <param name="address">Where to dial.</param>
-    /// <param name="link">Props of the connection's actor, a <see cref="DialedActor"/>, for the actor that dials.</param>
-    /// <param name="plan">The gateway.</param>
-    /// <param name="isForReserved">Whether the reserved loop is to serve the link.</param>
+    /// <param name="link">Creates the props of the connection's <see cref="DialedActor"/>, given the dialer.</param>
+    /// <param name="plan">The gateway's settings and dependencies.</param>
+    /// <param name="isForReserved">Whether the link belongs on the reserved event loop.</param>
     /// <param name="firstAddress">Index of the address to try first, if the name has several.</param>
     public static Props Props(
         HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayPlan plan, bool isForReserved = false, int firstAddress = 0) =>
@@ -92,7 +92,7 @@ internal sealed class DialActor : UntypedActor, IWithTimers
             case LinkEvents.Started started:
                 Timers.Cancel(nameof(NotTaken));
 
-                // One that fails while it starts is stopped without a word.
+                // An actor that fails during startup is stopped without sending Ended.
                 Context.WatchWith(started.Link, Failure("the connection failed"));
                 break;
             case LinkEvents.Opened:
@@ -102,7 +102,7 @@ internal sealed class DialActor : UntypedActor, IWithTimers
                 End(ended);
                 break;
             case NotTaken:
-                End(Failure("the connection was gone at once"));
+                End(Failure("the connection closed immediately"));
                 break;
             default:
                 Unhandled(message);
@@ -143,10 +143,10 @@ internal sealed class DialActor : UntypedActor, IWithTimers
     };
 }
 
-/// <summary>Dials other workers for those who keep business data, or exchange it: one child for each link, from the attempt to its end.</summary>
+/// <summary>Dials other workers for replication or exchange. Each link has one child actor for its lifetime.</summary>
 internal sealed class PeerLinksActor : UntypedActor
 {
-    // A worker has a few copies, and copies of a few others; who asks for more has lost count. It exchanges data with as many as it can know.
+    // Replication needs only a few links, so more indicate a leak. The exchange may link to every known worker.
     private const int MostLinks = 256;
 
     private readonly GatewayPlan _plan;
@@ -156,10 +156,10 @@ internal sealed class PeerLinksActor : UntypedActor
 
     public PeerLinksActor(GatewayPlan plan) => _plan = plan;
 
-    /// <param name="plan">The gateway, with the cluster port that others are told.</param>
+    /// <param name="plan">The gateway's settings, with the cluster port that was actually bound.</param>
     public static Props Props(GatewayPlan plan) => Akka.Actor.Props.Create(() => new PeerLinksActor(plan));
 
-    // An attempt is answered once: whoever wants another one asks for it.
+    // Each attempt gets one reply. Retrying is up to the caller.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
     protected override void PostStop()
@@ -204,7 +204,7 @@ internal sealed class PeerLinksActor : UntypedActor
     private void Dial(HostAndPort address, Func<Connection, IActorRef, Props> link, Action<string> fail, int maxLinks, bool isForReserved = false)
     {
         if (_links.Count >= maxLinks)
-            fail($"this server has dialed {maxLinks} links to other workers already, the most it may have");
+            fail($"this server has dialed {maxLinks} links to other workers already, which is the limit");
         else
             _links.Add(Context.ActorOf(DialActor.Props(address, link, _plan, isForReserved)), fail);
     }

@@ -9,8 +9,8 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// A link this node dialed to another worker to hand business data to it (PROTOCOL.md section 4.11): shakes hands, then belongs to its owner, whose
-/// requests it sends and to whom it brings the answers.
+/// A link that this node dialed to exchange data with another worker (PROTOCOL.md section 4.11). After the handshake, it
+/// sends the requests of the actor that owns it and returns the replies.
 /// </summary>
 internal sealed class ExchangeLinkActor : DialedActor
 {
@@ -22,21 +22,19 @@ internal sealed class ExchangeLinkActor : DialedActor
     private int _owed;
 
     public ExchangeLinkActor(Connection connection, GatewaySettings settings, string to, IActorRef owner, IActorRef dialer)
-        : base(connection, settings with { IdleTimeout = settings.LinkTimeout }, settings.ToPeer(), "the far end", dialer)
+        : base(connection, settings with { IdleTimeout = settings.LinkTimeout }, settings.ToPeer(), "the peer", dialer)
     {
         _to = to;
         _owner = owner;
     }
 
-    /// <param name="connection">The connection.</param>
-    /// <param name="settings">Limits and times.</param>
-    /// <param name="to">How the owner calls the far end.</param>
-    /// <param name="owner">Hears <see cref="ExchangeLinkEvents"/> once the link is open.</param>
-    /// <param name="dialer">Hears <see cref="LinkEvents"/>.</param>
+    /// <remarks>
+    /// <paramref name="owner"/> receives <see cref="ExchangeLinkEvents"/>, with <paramref name="to"/> as the peer's name.
+    /// </remarks>
     public static Props Props(Connection connection, GatewaySettings settings, string to, IActorRef owner, IActorRef dialer) =>
         Akka.Actor.Props.Create(() => new ExchangeLinkActor(connection, settings, to, owner, dialer));
 
-    // Answers that are still to come are waited for when this server leaves.
+    // Shutdown waits for pending replies.
     protected override bool IsBusy => _owed > 0 && !_farEndIsGone;
 
     protected override bool ReadsWhileBusy => true;
@@ -61,7 +59,7 @@ internal sealed class ExchangeLinkActor : DialedActor
     {
         if (response.IsCshBBrain)
         {
-            Refused("it is an existing CshBBrain (Java) server, which gives no answer to an exchange");
+            Refused("it is an existing CshBBrain (Java) server, which does not reply to an exchange");
             return;
         }
 
@@ -69,7 +67,7 @@ internal sealed class ExchangeLinkActor : DialedActor
             return;
         Connection.Settings = ExchangeRequestHandler.Bounds(Connection.Settings, ExchangeLinkCommands.Window, Settings.MaxMessageBytes);
         _belongs = true;
-        Context.WatchWith(_owner, new SayGoodbye(CloseCode.GoingAway, "nobody is left here whom this link is for", TimeSpan.Zero));
+        Context.WatchWith(_owner, new SayGoodbye(CloseCode.GoingAway, "this server no longer uses the link", TimeSpan.Zero));
         TellOpened(isCshBBrain: false, hasOwner: true);
         _owner.Tell(new ExchangeLinkEvents.Opened(_to, Self));
     }
@@ -80,7 +78,7 @@ internal sealed class ExchangeLinkActor : DialedActor
             ? ExchangeCodec.TryReadBinary(payload, out var message, out _)
             : MessageReader.TryRead(payload, out message, out _);
         if (!isRead || message is not (Reply or ExchangeAnswer))
-            CloseWith(CloseCode.ProtocolError, "only answers are expected on this link");
+            CloseWith(CloseCode.ProtocolError, "only replies are expected on this link");
         else if (long.TryParse(message.Seq, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
             HandleAnswer(number, message);
     }
@@ -95,7 +93,7 @@ internal sealed class ExchangeLinkActor : DialedActor
                 Send(send);
                 break;
             case ExchangeLinkCommands.Close:
-                CloseWith(CloseCode.Normal, "nothing more is to be exchanged for now");
+                CloseWith(CloseCode.Normal, "the link is no longer needed");
                 break;
             default:
                 base.OnMessage(message);
@@ -138,7 +136,7 @@ internal sealed class ExchangeLinkActor : DialedActor
         }
 
         Answer(
-            send, FailureCode.OutOfRange, $"the message would have {size} bytes; it has at most {Settings.MaxMessageBytes} (connection.maxMessageBytes)");
+            send, FailureCode.OutOfRange, $"the message would have {size} bytes; the limit is {Settings.MaxMessageBytes} (connection.maxMessageBytes)");
     }
 
     private void Answer(ExchangeLinkCommands.Send send, string code, string reason) =>

@@ -9,8 +9,8 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// Carries the content that other servers hand over on an accepted link (PROTOCOL.md section 4.11) to the business code of this node, and the answers back
-/// as they come. The link is read meanwhile.
+/// Passes the exchange requests of an accepted link to this node's handler (PROTOCOL.md section 4.11), and writes the
+/// replies as they complete. Reading continues meanwhile.
 /// </summary>
 internal sealed class ExchangeRequestHandler(RequestContext context, Connection connection)
 {
@@ -18,19 +18,14 @@ internal sealed class ExchangeRequestHandler(RequestContext context, Connection 
 
     private int _open;
 
-    /// <summary>Whether answers are owed.</summary>
+    /// <summary>Whether replies are pending.</summary>
     public bool IsWaiting => _open > 0;
 
-    /// <summary>Bounds of a connection on which so many answers may come at once.</summary>
-    /// <param name="usual">Those of every connection.</param>
-    /// <param name="messages">How many.</param>
-    /// <param name="maxBytes">Most bytes of each.</param>
+    /// <summary>Raises a connection's output limit so that it holds this many messages of the maximum size.</summary>
     public static ConnectionSettings Bounds(ConnectionSettings usual, int messages, int maxBytes) =>
         usual with { OutputLimit = (int)Math.Min(int.MaxValue, Math.Max(usual.OutputLimit, (long)messages * maxBytes)) };
 
-    /// <summary>Takes a request; one that is not for here is answered at once.</summary>
-    /// <param name="request">It.</param>
-    /// <param name="self">The link's actor.</param>
+    /// <summary>Forwards a request, or refuses it immediately.</summary>
     public void Ask(ExchangeRequest request, IActorRef self)
     {
         if (WhyNot() is { } refusal)
@@ -46,7 +41,7 @@ internal sealed class ExchangeRequestHandler(RequestContext context, Connection 
         context.Exchange!.Tell(new ExchangeLinkEvents.Came(self, request.Node ?? connection.Remote.ToString(), request), self);
     }
 
-    /// <summary>Writes an answer, unless the link is ending.</summary>
+    /// <summary>Writes a reply, unless the link is closing.</summary>
     public void Answer(ExchangeLinkCommands.Answer answer)
     {
         _open--;
@@ -62,13 +57,13 @@ internal sealed class ExchangeRequestHandler(RequestContext context, Connection 
         var limit = context.Settings.MaxMessageBytes;
         var size = connection.Output.WriteExchange(new ExchangeAnswer(content.Kind == MessageKind.Text, content.Payload) { Seq = seq }, limit);
         if (size > limit)
-            connection.Output.WriteMessage(Reply.Failed(FailureCode.OutOfRange, $"the answer would have {size} bytes; a message has at most {limit}") with { Seq = seq });
+            connection.Output.WriteMessage(Reply.Failed(FailureCode.OutOfRange, $"the reply would have {size} bytes; the limit is {limit}") with { Seq = seq });
     }
 
     private Reply? WhyNot() => context switch
     {
-        { Exchange: null } => Reply.Failed(FailureCode.UnknownAction, "this server does no business work; send it to a worker"),
-        _ when _open >= MostOpen => Reply.Failed(FailureCode.NoCapacity, $"{MostOpen} requests of this link wait for an answer already; wait for these first"),
+        { Exchange: null } => Reply.Failed(FailureCode.UnknownAction, "this server runs no handler; send the request to a worker"),
+        _ when _open >= MostOpen => Reply.Failed(FailureCode.NoCapacity, $"{MostOpen} requests of this link are already pending; wait for their replies"),
         _ => null,
     };
 }

@@ -8,8 +8,8 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// Keeps one link to one manager. States: Dialing (left when the link is open or could not be opened), Linked (left when the link ends), Waiting (left when
-/// the pause is over), Leaving (ends with the actor, once the link is closed). It never gives up.
+/// Maintains the link to one manager and never gives up. States: Dialing (until the link opens or fails), Linked (until it
+/// closes), Waiting (until the pause is over) and Leaving (stops the actor once the link is closed).
 /// </summary>
 internal sealed class ManagerDialActor : UntypedActor, IWithTimers
 {
@@ -47,13 +47,11 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <param name="address">Where to dial.</param>
-    /// <param name="reports">Whether it is a manager that this server reports to.</param>
-    /// <param name="plan">The gateway.</param>
+    /// <remarks><paramref name="reports"/> is true if the peer is a manager that this server reports to.</remarks>
     public static Props Props(HostAndPort address, bool reports, GatewayPlan plan) =>
         Akka.Actor.Props.Create(() => new ManagerDialActor(address, reports, plan));
 
-    // An attempt that fails is followed by another one after a pause, as any that leads to no link.
+    // A crashed attempt is retried after a pause, like any other failed attempt.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
     protected override void PreStart() => Dial();
@@ -130,7 +128,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
             Context.Stop(Self);
     }
 
-    /// <summary>What may come in every state and matters in few.</summary>
+    /// <summary>Handles the messages that can arrive in any state.</summary>
     private void OnStray(object message)
     {
         switch (message)
@@ -192,7 +190,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
         _backoff = _backoff.Lost(_plan.Time.GetElapsedTime(_linkedAt));
         Context.Parent.Tell(new GatewayEvents.ManagerLost(_address));
 
-        // A manager that refuses this server each time it dials is news once a minute.
+        // If a manager refuses this server on every attempt, warn only once per minute.
         _isRepeating = reason == _lossLogged && _plan.Time.GetElapsedTime(_lossLoggedAt) < RepeatEvery;
         if (!_isRepeating)
         {
@@ -206,7 +204,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
 
     private void Wait(string reason)
     {
-        // The same failure every few seconds is news only once.
+        // Warn only once about a repeating failure.
         if (reason == _lastFailure)
             _log.Debug("The manager at {Manager} still cannot be reached: {Reason}", _address, reason);
         else
@@ -220,9 +218,8 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
 }
 
 /// <summary>
-/// How long to wait before a manager is dialed again: doubles from the smallest to the largest pause, with jitter, for ever.
-/// A link that did not live as long as the pause before it is no success: a manager that takes links and ends them at once is
-/// not dialed any faster than one that cannot be reached.
+/// Exponential backoff with jitter for redialing a manager. A link that lasted less than the pause before it counts as a
+/// failure, so a manager that closes links immediately is not dialed faster than an unreachable one.
 /// </summary>
 /// <param name="Min">First pause.</param>
 /// <param name="Max">Longest pause.</param>
@@ -232,7 +229,7 @@ internal sealed record RedialBackoff(TimeSpan Min, TimeSpan Max, int Attempt = 0
     private const int MostDoublings = 20;
 
     /// <summary>The pause before the next attempt, and the state after it.</summary>
-    /// <param name="random">From 0 (included) to 1; spreads a fleet that lost its manager at one moment over half of the pause.</param>
+    /// <param name="random">In [0, 1). Spreads the redials of a fleet over half of the pause.</param>
     public (TimeSpan Pause, RedialBackoff Next) Fail(double random)
     {
         var pause = Full(Attempt) * (0.5 + (random / 2));
@@ -250,19 +247,19 @@ internal sealed record RedialBackoff(TimeSpan Min, TimeSpan Max, int Attempt = 0
 }
 
 /// <summary>
-/// Decides when a link's reports go to the manager: with at most one in flight, and no more often than the manager can use. Of
-/// reports that come faster the newest is kept, with the leases and events of all, so that a flood costs the manager nothing.
+/// Paces a link's reports to the manager: at most one in flight, and no faster than the manager can use them. Faster
+/// reports are merged into the newest one, with all their leases and events, so a flood does not load the manager.
 /// </summary>
 internal sealed class ReportRelay(TimeProvider time)
 {
     private const int MostLeases = 10_000;
 
-    /// <summary>Time from one report that is handed on to the next.</summary>
+    /// <summary>The minimum time between two forwarded reports.</summary>
     public static readonly TimeSpan Spacing = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// A manager that failed at a report sends no receipt; after this time the next report is handed on without it, so that the
-    /// server is not late for ever.
+    /// The timeout of a receipt. A manager that failed on a report sends none, and without a timeout the server would stay
+    /// late forever.
     /// </summary>
     public static readonly TimeSpan ReceiptLimit = TimeSpan.FromSeconds(5);
 
@@ -271,10 +268,10 @@ internal sealed class ReportRelay(TimeProvider time)
     private bool _waits;
     private long _handedOn;
 
-    /// <summary>Whether the manager has ever heard of this link.</summary>
+    /// <summary>Whether a report of this link has ever been forwarded.</summary>
     public bool HasReported { get; private set; }
 
-    /// <summary>Keeps a report that has arrived.</summary>
+    /// <summary>Stores a received report.</summary>
     public void Add(ServerReport report)
     {
         if (_waiting is { Leases.Count: > 0 } earlier)
@@ -284,8 +281,8 @@ internal sealed class ReportRelay(TimeProvider time)
         _waiting = report;
     }
 
-    /// <summary>The report to hand on now, if there is one and its time has come.</summary>
-    /// <param name="wait">How long to wait before <see cref="IsDue"/> is to be called; not told again until then.</param>
+    /// <summary>Returns the report to forward now, if one is due.</summary>
+    /// <param name="wait">The delay after which to call <see cref="IsDue"/>. It is returned only once per wait.</param>
     public ServerReport? Next(out TimeSpan? wait)
     {
         wait = null;
@@ -304,15 +301,13 @@ internal sealed class ReportRelay(TimeProvider time)
         return HandOn(report);
     }
 
-    /// <summary>
-    /// The report that waits, if there is one, whether or not its time has come: for what the link says next, which must not overtake it.
-    /// </summary>
+    /// <summary>Returns the waiting report even if it is not due, so that the link's next message cannot overtake it.</summary>
     public ServerReport? Hurry() => _waiting is { } report ? HandOn(report) : null;
 
-    /// <summary>The manager has taken or refused the report in flight.</summary>
+    /// <summary>Notes that the manager has accepted or refused the report in flight.</summary>
     public void Receipt() => _inFlight = false;
 
-    /// <summary>The time asked for has come.</summary>
+    /// <summary>Notes that the delay from <see cref="Next"/> has elapsed.</summary>
     public void IsDue() => _waits = false;
 
     private ServerReport HandOn(ServerReport report)

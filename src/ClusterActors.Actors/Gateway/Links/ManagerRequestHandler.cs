@@ -10,26 +10,24 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// Carries a connection's requests to the manager of this node, its authority or its backups, and the answers back, one at a time so that replies keep the
-/// order of the requests (PROTOCOL.md section 3).
+/// Passes a connection's requests to this node's manager, leadership or backup actor, and writes the replies. It handles
+/// one request at a time, so that replies keep their order (PROTOCOL.md section 3).
 /// </summary>
-/// <param name="context">Who is asked, and how to answer.</param>
-/// <param name="connection">Whose requests they are.</param>
 internal sealed class ManagerRequestHandler(RequestContext context, Connection connection)
 {
     private Message? _open;
     private string? _from;
 
-    /// <summary>Whether a request waits for its answer.</summary>
+    /// <summary>Whether a request is pending.</summary>
     public bool IsWaiting => _open is not null;
 
-    /// <summary>The request that waits.</summary>
+    /// <summary>The pending request.</summary>
     public Message? Open => _open;
 
-    // Known once the connection has said where it comes from, which it does with its opening.
+    // The client's address is final only after the handshake.
     private string From => _from ??= connection.Remote.Address.ToString();
 
-    /// <summary>Takes a request; writes the answer at once where no manager is needed or there is none.</summary>
+    /// <summary>Forwards a request, or replies immediately if it is unknown or this node has no manager.</summary>
     public void Ask(Message request, IActorRef self, IBufferWriter<byte> output)
     {
         var (duty, question) = Question(request, self);
@@ -49,10 +47,10 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
     }
 
     /// <summary>
-    /// The manager of this node does not hold authority. A client of a business port, a browser above all, cannot follow to the cluster port of the holder: it is
-    /// asked for him.
+    /// Forwards an allocation request from a client port when this node is not the leader. Such a client, especially a
+    /// browser, cannot follow a redirect to the leader's cluster port.
     /// </summary>
-    /// <returns>Whether it is; otherwise the client is to be answered.</returns>
+    /// <returns>False if the request was not forwarded and still needs a reply.</returns>
     public bool AsksHolder(IActorRef self)
     {
         if (context.IsClusterPort || _open is not AllocateRequest allocate)
@@ -62,7 +60,7 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
     }
 
     /// <summary>Writes the manager's answer as a reply.</summary>
-    /// <returns>Whether <paramref name="answer"/> was one that was waited for.</returns>
+    /// <returns>Whether <paramref name="answer"/> completed the pending request.</returns>
     public bool TryAnswer(object answer, IBufferWriter<byte> output)
     {
         if (_open is not { } request)
@@ -80,15 +78,15 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
         return true;
     }
 
-    /// <summary>Answers the request that waits: nobody did. An answer that comes after all must not reach the next request.</summary>
+    /// <summary>Fails the pending request with a timeout. A late reply must not be applied to the next request.</summary>
     public void GiveUp(IBufferWriter<byte> output)
     {
-        var asked = _open is BackupStreamRequest ? "what keeps the copies here" : "the manager";
+        var asked = _open is BackupStreamRequest ? "the backup service" : "the manager";
         output.WriteMessage(Reply.Failed(FailureCode.Timeout, $"{asked} did not answer in time") with { Seq = _open!.Seq });
         _open = null;
     }
 
-    /// <summary>Where the client is sent, for the answer in the form of old servers; null for any other answer.</summary>
+    /// <summary>Returns the allocated address for a CshBBrain reply; null for any other reply.</summary>
     private (string Ip, int Port)? AddressIn(object answer) => answer switch
     {
         ManagerQueries.AllocationGranted granted when context.Gate.MayAct(granted.Epoch) => (granted.Ip, granted.Port),
@@ -113,20 +111,20 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
         return context.Settings.OtherManager is { } other
             ? Reply.Failed(
                 FailureCode.NotAuthority,
-                $"this server is no manager; ask {other}",
+                $"this server is not a manager; ask {other}",
                 new Parameter("ip", other.Host),
                 new Parameter("port", other.Port.ToString(CultureInfo.InvariantCulture)),
                 new Parameter("epoch", "0"))
-            : Reply.Failed(FailureCode.NotAuthority, "this server is no manager and knows none");
+            : Reply.Failed(FailureCode.NotAuthority, "this server is not a manager and knows none");
     }
 }
 
-/// <summary>What the manager of this node is asked for a request, and its answers as replies (PROTOCOL.md sections 3 and 4).</summary>
+/// <summary>Converts requests to manager queries, and their results to replies (PROTOCOL.md sections 3 and 4).</summary>
 internal static class ManagerReplies
 {
-    /// <summary>The question; <see langword="null"/> for a request that is not for the manager.</summary>
-    /// <param name="request">What was asked.</param>
-    /// <param name="from">Address of the asker, without its port.</param>
+    /// <summary>
+    /// Returns the query, or null if it is not for the manager. <paramref name="from"/> is the caller's IP address.
+    /// </summary>
     public static object? Question(Message request, string from) => request switch
     {
         AllocateRequest allocate => new ManagerQueries.Allocate(allocate.Key, allocate.Explain) { Origin = allocate.Origin, Avoid = allocate.Avoid?.Keys ?? [], IsSecure = allocate.Secure, From = from },
@@ -136,10 +134,8 @@ internal static class ManagerReplies
         _ => null,
     };
 
-    /// <summary>The reply, with the mark of its request; <see langword="null"/> for what is no answer.</summary>
-    /// <param name="answer">What the manager, or who was asked in its place, said.</param>
-    /// <param name="request">What was asked.</param>
-    /// <param name="gate">Takes the last look before it leaves: this process may have slept since it was decided.</param>
+    /// <summary>Returns the reply with the <c>seq</c> of its request; null if the message is not a result.</summary>
+    /// <remarks>It checks leadership again, because the process may have been paused since the decision.</remarks>
     public static Reply? Of(object answer, Message request, LeadershipGate gate)
     {
         var reply = answer switch
@@ -176,7 +172,7 @@ internal static class ManagerReplies
             : Reply.Failed(refused.Code, refused.Message)) with
         { Seq = request.Seq };
 
-    /// <summary>The answer to action 9, which may be too large to be put into a <see cref="Reply"/> first.</summary>
+    /// <summary>Returns the reply to action 9, which may be too large to build as a <see cref="Reply"/>.</summary>
     public static ViewReply Of(ManagerQueries.FleetView view) =>
         new(view.Servers.Length, view.Authority, view.Epoch, view.Manager, view.Servers)
         {

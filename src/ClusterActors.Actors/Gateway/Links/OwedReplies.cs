@@ -8,8 +8,8 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// The replies that a link owes: those to requests without <c>seq</c> go out in the order of the requests, others as they come
-/// (PROTOCOL.md section 3).
+/// The pending replies of a link. Replies to requests without <c>seq</c> are sent in request order, and the others as
+/// they complete (PROTOCOL.md section 3).
 /// </summary>
 internal sealed class OwedReplies
 {
@@ -23,10 +23,8 @@ internal sealed class OwedReplies
     private readonly Queue<Debt> _inOrder = new();
     private int _withSeq;
 
-    /// <summary>Requests that are not answered.</summary>
     public int Count => _inOrder.Count + _withSeq;
 
-    /// <summary>A request has come.</summary>
     public void Add(Message request)
     {
         if (request.Seq is null)
@@ -35,10 +33,8 @@ internal sealed class OwedReplies
             _withSeq++;
     }
 
-    /// <summary>A request has its reply.</summary>
-    /// <param name="request">The same object that was added.</param>
-    /// <param name="reply">Its reply.</param>
-    /// <returns>The replies that can go out now, in their order.</returns>
+    /// <summary>Completes a request, which must be the object that was added.</summary>
+    /// <returns>The replies that can be sent now, in order.</returns>
     public IReadOnlyList<Reply> Complete(Message request, Reply reply)
     {
         if (request.Seq is not null)

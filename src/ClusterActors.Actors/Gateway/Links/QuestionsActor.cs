@@ -5,20 +5,15 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Gateway.Links;
 
-/// <summary>
-/// What this node asks other servers over its links to them. A question to the leader is answered once, at the latest when its time is over. The actor is in
-/// one state for all its life.
-/// </summary>
+/// <summary>Sends this node's requests to other servers. A request to the leader gets exactly one reply or a timeout.</summary>
 internal sealed class QuestionsActor : UntypedActor, IWithTimers
 {
-    /// <summary>A question to the leader.</summary>
-    /// <param name="Question">It.</param>
-    /// <param name="Dial">Keeps the link to the leader; <see langword="null"/> when none is known or linked.</param>
+    /// <summary>A request to the leader. <c>Dial</c> maintains the link; it is null if no leader is known or linked.</summary>
     public sealed record AskLeader(GatewayCommands.ILeaderQuestion Question, IActorRef? Dial) : INoSerializationVerificationNeeded;
 
-    /// <summary>Which Akka.Cluster lives (PROTOCOL.md section 4.7)? Answers to the question before are no news any more.</summary>
-    /// <param name="Known">Living members of the cluster this node is in.</param>
-    /// <param name="Dials">Keep the links to the managers that are asked.</param>
+    /// <summary>Queries the live Akka.Cluster (PROTOCOL.md section 4.7). Replies to earlier queries are then ignored.</summary>
+    /// <param name="Known">The live members of this node's cluster.</param>
+    /// <param name="Dials">The actors that maintain the links to the managers.</param>
     public sealed record AskCluster(IReadOnlyList<string> Known, IReadOnlyDictionary<HostAndPort, IActorRef> Dials) : INoSerializationVerificationNeeded;
 
     private sealed record Late : INoSerializationVerificationNeeded
@@ -28,10 +23,10 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
 
     private sealed record Question(Action<Reply?> Answer, Action<string> Fail);
 
-    /// <summary>How the marks of its requests begin.</summary>
+    /// <summary>The prefix of <c>seq</c> in this actor's requests.</summary>
     public const string SeqPrefix = "ask-";
 
-    /// <summary>How long a server has to answer.</summary>
+    /// <summary>The timeout of a request.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private const int MostOpen = 1024;
@@ -54,8 +49,6 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
 
     private TimeSpan Now => _time.GetElapsedTime(_start);
 
-    /// <param name="time">Clock.</param>
-    /// <param name="patience">How long a server has to answer.</param>
     public static Props Props(TimeProvider time, TimeSpan patience) => Akka.Actor.Props.Create(() => new QuestionsActor(time, patience));
 
     protected override void OnReceive(object message)
@@ -64,7 +57,7 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
         switch (message)
         {
             case AskLeader { Dial: null } ask:
-                Fail(asker, ask.Question, "no holder of management authority is known, or there is no link to it");
+                Fail(asker, ask.Question, "no leader is known, or there is no link to it");
                 break;
             case AskLeader ask:
                 Send(Request(ask.Question), ask.Dial, new Question(reply => Answer(asker, ask.Question, reply), reason => Fail(asker, ask.Question, reason)));
@@ -91,7 +84,7 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
     {
         if (_pending.IsFull)
         {
-            question.Fail($"{MostOpen} questions wait for the holder of management authority already");
+            question.Fail($"{MostOpen} requests to the leader are already pending");
             return;
         }
 
@@ -107,12 +100,12 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
         var now = Now;
         (_pending, var late) = _pending.Expire(now);
         foreach (var question in late)
-            question.Fail($"the holder of management authority did not answer within {_patience.TotalSeconds:0.#} s");
+            question.Fail($"the leader did not answer within {_patience.TotalSeconds:0.#} s");
         if (!_pending.IsEmpty)
             Timers.StartSingleTimer(nameof(Late), Late.Instance, _pending.NextDue - now);
     }
 
-    /// <summary>A manager that cannot be asked, or whose answer is late or cannot be read, tells nobody anything.</summary>
+    /// <summary>Forwards a manager's reply. A missing, late or malformed reply is dropped.</summary>
     private static void Answer(IActorRef asker, HostAndPort manager, Reply? reply)
     {
         if (reply?.Code == FailureCode.UnknownAction)
@@ -127,13 +120,13 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
         GatewayCommands.AskRegister { Query: var read } => new RegisterRequest(read.Name),
         GatewayCommands.AskWorkers workers => new WorkersRequest(workers.Origin),
         GatewayCommands.AskAllocation allocation => allocation.Request,
-        _ => throw new ArgumentException($"{question.GetType().Name} is no question to the holder.", nameof(question)),
+        _ => throw new ArgumentException($"{question.GetType().Name} is not a request to the leader.", nameof(question)),
     };
 
     private static void Answer(IActorRef asker, GatewayCommands.ILeaderQuestion question, Reply? reply)
     {
         if (reply is null)
-            Fail(asker, question, "the link to the holder of management authority is not open");
+            Fail(asker, question, "the link to the leader is not open");
         else if (question is GatewayCommands.AskRegister register && RegisterReply.TryRead(reply, out var said, out _))
             asker.Tell(new GatewayEvents.RegisterAnswered(register.Query.Ticket, Outcome(said!)));
         else if (question is GatewayCommands.AskWorkers asked && reply.IsDone && WorkerLists.Read(reply) is { } workers)
@@ -141,7 +134,7 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
         else if (question is GatewayCommands.AskAllocation)
             asker.Tell(new GatewayEvents.AllocationAnswered(reply));
         else
-            Fail(asker, question, reply.IsDone ? "the holder of management authority gave an answer that cannot be read" : $"{reply.Code}: {reply.Msg}");
+            Fail(asker, question, reply.IsDone ? "the leader sent a reply that cannot be read" : $"{reply.Code}: {reply.Msg}");
     }
 
     private static RegisterOutcome Outcome(RegisterReply said) =>

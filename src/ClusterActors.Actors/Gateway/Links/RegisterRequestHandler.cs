@@ -9,11 +9,9 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>
-/// Carries a link's requests for registers (PROTOCOL.md section 4.8) to the authority of this node, and the answers back as they come: the link is read
-/// meanwhile, since the voters' answers may come on it.
+/// Passes a link's register requests to this node's leadership actor (PROTOCOL.md section 4.8), and returns the replies
+/// as they complete. Reading continues meanwhile, because the voters' replies may arrive on the same link.
 /// </summary>
-/// <param name="authority">Has the registers.</param>
-/// <param name="gate">Says whether an answer may still leave.</param>
 internal sealed class RegisterRequestHandler(IActorRef? authority, LeadershipGate gate)
 {
     private const int MostOpen = 64;
@@ -21,14 +19,12 @@ internal sealed class RegisterRequestHandler(IActorRef? authority, LeadershipGat
     private int _open;
 
     /// <summary>
-    /// Whether another living server has the node id of this one and was here first. Registers say who owns which data, and go by node ids: the second would take the first one's.
+    /// Whether an earlier live server has the peer's node id. Registers name primaries by node id, so the peer would take
+    /// over that server's data.
     /// </summary>
     public bool IsSecond { get; set; }
 
-    /// <summary>Takes a request.</summary>
-    /// <param name="request">What is asked.</param>
-    /// <param name="self">The link's actor.</param>
-    /// <returns>The reply to one that is not for here; <see langword="null"/>: it comes later.</returns>
+    /// <summary>Forwards a request and returns null, or returns its refusal.</summary>
     public Reply? Ask(RegisterRequest request, IActorRef self)
     {
         if (WhyNot(request) is { } refusal)
@@ -38,7 +34,9 @@ internal sealed class RegisterRequestHandler(IActorRef? authority, LeadershipGat
         return null;
     }
 
-    /// <summary>The reply to a request. It takes the last look before it leaves: this process may have slept since it was decided.</summary>
+    /// <summary>
+    /// Returns the reply. Checks leadership again, because the process may have been paused since the decision.
+    /// </summary>
     public Reply Answer(LeadershipQueries.RegisterAnswer answer)
     {
         _open--;
@@ -48,21 +46,20 @@ internal sealed class RegisterRequestHandler(IActorRef? authority, LeadershipGat
     private Reply? WhyNot(RegisterRequest request) => request switch
     {
         { Seq: null } => Reply.Failed(FailureCode.BadRequest, "action 48 needs seq: its replies come in any order"),
-        { Value: not null } when IsSecond => Reply.Failed(FailureCode.DuplicateNode, "another server has this one's name (node) and was here first, so its data is not this one's to take over"),
-        _ when _open >= MostOpen => Reply.Failed(FailureCode.NoCapacity, $"{MostOpen} requests of this link wait for registers; wait for their answers first"),
+        { Value: not null } when IsSecond => Reply.Failed(FailureCode.DuplicateNode, "another server already uses this name (node), so this server cannot take over its data"),
+        _ when _open >= MostOpen => Reply.Failed(FailureCode.NoCapacity, $"{MostOpen} register requests of this link are already pending; wait for their replies"),
         _ => null,
     };
 }
 
-/// <summary>Answers a connection's questions which Akka.Cluster lives (PROTOCOL.md section 4.7), and hands on what they tell.</summary>
+/// <summary>Replies to queries for the live Akka.Cluster (PROTOCOL.md section 4.7), and forwards the members they list.</summary>
 internal sealed class ClusterRequestHandler(RequestContext context)
 {
-    // A question comes once a second. What comes faster is answered, and is no news.
+    // Queries normally arrive once per second. Faster ones get a reply but are not forwarded.
     private static readonly TimeSpan Spacing = TimeSpan.FromMilliseconds(500);
 
     private long? _toldAt;
 
-    /// <summary>Writes the answer, which is at hand.</summary>
     public void Answer(ClusterQuery query, LinkId link, IBufferWriter<byte> output)
     {
         output.WriteMessage((context.Cluster?.Current ?? ClusterAnswer.None).ToReply(query.Seq));

@@ -107,7 +107,7 @@ public sealed class PortCertificateSpecs : IDisposable
         var old = Bytes("-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\nAAAA\n-----END RSA PRIVATE KEY-----\n");
 
         Assert.Equal("key: the private key belongs to another certificate than chat.example.com", Mistake(Bytes(Own), Bytes(TestAuthority.KeyOf(other))));
-        Assert.Equal("key: the file of the certificate holds no private key; name the file that it is in", Mistake(Bytes(Own)));
+        Assert.Equal("key: the certificate file holds no private key; set the file that contains the key", Mistake(Bytes(Own)));
         Assert.Equal("key: it holds no private key; line 1 begins a block of type CERTIFICATE", Mistake(Bytes(Own), Bytes(Own)));
         Assert.Equal("certificate: it holds no certificate; line 1 begins a block of type PRIVATE KEY", Mistake(Bytes(Key), Bytes(Own)));
         Assert.Equal("certificate: it is empty", Mistake([]));
@@ -115,10 +115,10 @@ public sealed class PortCertificateSpecs : IDisposable
         Assert.StartsWith("certificate: it is neither a PEM file", Mistake(Bytes("hello")), StringComparison.Ordinal);
         Assert.StartsWith("certificate: line 1: it holds a request", Mistake(Bytes(new CertificateRequest("CN=x", _own.GetECDsaPrivateKey()!, HashAlgorithmName.SHA256).CreateSigningRequestPem())), StringComparison.Ordinal);
         Assert.StartsWith("certificate: it is a PKCS #7 file", Mistake(new X509Certificate2Collection(_own).Export(X509ContentType.Pkcs7)!), StringComparison.Ordinal);
-        Assert.Equal("passwordFile: line 1: its private key is encrypted; name the file that its password is in", Mistake(Bytes(Own), locked));
+        Assert.Equal("passwordFile: line 1: its private key is encrypted; set the file that contains its password", Mistake(Bytes(Own), locked));
         Assert.StartsWith("passwordFile: line 1: the password does not open it", Mistake(Bytes(Own), locked, "wrong"), StringComparison.Ordinal);
         Assert.Equal("passwordFile: the password does not open it, or the PFX file is damaged", Mistake(_own.Export(X509ContentType.Pkcs12, Password), password: "wrong"));
-        Assert.Equal("passwordFile: its private key is encrypted; name the file that its password is in", Mistake(_own.Export(X509ContentType.Pkcs12, Password)));
+        Assert.Equal("passwordFile: its private key is encrypted; set the file that contains its password", Mistake(_own.Export(X509ContentType.Pkcs12, Password)));
         Assert.StartsWith("key: line 1: the key is encrypted in a form that is no longer in use; 'openssl pkcs8 -topk8", Mistake(Bytes(Own), old), StringComparison.Ordinal);
     }
 

@@ -66,7 +66,7 @@ public abstract class BroadcastSpecs(string execution)
             Assert.Equal(message, await other.ReadTextAsync());
         }
 
-        await node.HasLoggedAsync("it does not take what is sent to it");
+        await node.HasLoggedAsync("it is not reading its messages");
         await sender.SendTextAsync("on we go");
         Assert.Equal("on we go", await other.ReadTextAsync());
         await Assert.ThrowsAnyAsync<Exception>(() => stuck.Tcp.ReadExactlyAsync(200 * message.Length));

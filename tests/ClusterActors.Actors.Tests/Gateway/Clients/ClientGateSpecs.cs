@@ -114,7 +114,7 @@ public class ClientGateSpecs
 
         var close = await client.ReadAsync();
 
-        Assert.Equal(Wire.ClosePayload(1008, "what proves who you are has expired; come back with a new one"), close.Payload);
+        Assert.Equal(Wire.ClosePayload(1008, "Credentials expired. Reconnect with a new token."), close.Payload);
     }
 
     private static Task<TestNode> StartAsync(Func<ClientRequest, ValueTask<ClientAdmission>> admit, bool neverBlocks = true) =>

@@ -94,7 +94,7 @@ public sealed class ClientLimitSpecs
         await using var node = await StartAsync("worker.limits.connectionsPerAddress = 2", handler);
         using var first = await FramePeer.OpenAsync(node.BusinessPort);
         var second = await FramePeer.UpgradeAsync(node.BusinessPort);
-        const string Reason = "this server takes 2 connections from one address, and yours has as many; close one or come back later";
+        const string Reason = "this server allows 2 connections from one address, and yours has reached that limit; close one or try again later";
 
         Assert.Equal($"CshBBrain\r\nError:{Reason}\r\n", await AnswerAsync(node, Wire.Request()));
         var refusal = await AnswerAsync(node, Wire.Upgrade());
@@ -147,7 +147,7 @@ public sealed class ClientLimitSpecs
         for (var i = 0; i < 5; i++)
         {
             Assert.Equal(
-                "CshBBrain\r\nError:this server takes 2 new connections a second, and more have come; come back later\r\n", await AnswerAsync(node, Wire.Request()));
+                "CshBBrain\r\nError:this server allows 2 new connections per second, and that limit is reached; try again later\r\n", await AnswerAsync(node, Wire.Request()));
         }
 
         _time.Advance(TimeSpan.FromSeconds(0.5));

@@ -221,7 +221,7 @@ public abstract class HandlerSpecs(string execution)
         await Eventually.HoldsAsync(() => !handle.Say(load), "the client is refused more");
 
         await Eventually.EqualsAsync(2, () => handler.Journal.Count, "calls");
-        await node.HasLoggedAsync("it does not take what is sent to it");
+        await node.HasLoggedAsync("it is not reading its messages");
     }
 
     private static async Task EndAsync(FramePeer client, int end)

@@ -16,8 +16,8 @@ public class OriginSpecs
 
         var refused = await UpgradeAsync(node, Foreign);
         Assert.StartsWith("HTTP/1.1 403 Forbidden\r\n", refused, StringComparison.Ordinal);
-        Assert.Contains("not for pages of 'https://evil.example'; security.allowedOrigins", refused, StringComparison.Ordinal);
-        await node.HasLoggedAsync("not for pages of 'https://evil.example'");
+        Assert.Contains("is local, and pages of 'https://evil.example' may not connect. Add the origin to security.allowedOrigins", refused, StringComparison.Ordinal);
+        await node.HasLoggedAsync("is local, and pages of 'https://evil.example' may not connect");
 
         Assert.StartsWith("HTTP/1.1 101 ", await UpgradeAsync(node, "null"), StringComparison.Ordinal); // docs/browser-client.html
         Assert.StartsWith("HTTP/1.1 101 ", await UpgradeAsync(node, "http://localhost:3000"), StringComparison.Ordinal);

@@ -81,7 +81,7 @@ public sealed class ProxySpecs : IDisposable
         {
             using var client = await FramePeer.ConnectAsync(node.BusinessPort);
             await client.Tcp.SendAsync((byte[])[.. header, .. Wire.Upgrade()]);
-            Assert.EndsWith("it begins with the PROXY protocol, which is taken only from addresses in security.trustedProxies\n", await client.ReadToEndAsync(), StringComparison.Ordinal);
+            Assert.EndsWith("it begins with the PROXY protocol, which is accepted only from addresses in security.trustedProxies\n", await client.ReadToEndAsync(), StringComparison.Ordinal);
         }
 
         await node.HasLoggedAsync("it begins with the PROXY protocol");

@@ -70,12 +70,12 @@ public sealed class TlsPortSpecs : IDisposable
         await browser.Tcp.SendAsync(Wire.Ascii("GET / HTTP/1.1\r\nHost: x\r\n\r\n"));
         var answer = await browser.ReadToEndAsync();
         Assert.StartsWith("HTTP/1.1 400 Bad Request\r\n", answer, StringComparison.Ordinal);
-        Assert.EndsWith("this port speaks TLS, use https:// or wss://\n", answer, StringComparison.Ordinal);
+        Assert.EndsWith("this port requires TLS; use https:// or wss://\n", answer, StringComparison.Ordinal);
 
         using var raw = await FramePeer.ConnectAsync(node.BusinessPort);
         await raw.Tcp.SendAsync(Wire.Request());
-        Assert.Equal("CshBBrain\r\nError:this port speaks TLS, connect with it\r\n", await raw.ReadToEndAsync());
-        await node.HasLoggedAsync("this port speaks TLS");
+        Assert.Equal("CshBBrain\r\nError:this port requires TLS; enable it in the client\r\n", await raw.ReadToEndAsync());
+        await node.HasLoggedAsync("this port requires TLS");
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class TlsPortSpecs : IDisposable
 
         await Assert.ThrowsAnyAsync<AuthenticationException>(() => ShakeAsync(node.BusinessPort));
 
-        await node.HasLoggedAsync("it begins with TLS (wss:// or https://), which this port does not speak");
+        await node.HasLoggedAsync("the client uses TLS (wss:// or https://), but this port does not");
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class TlsPortSpecs : IDisposable
 
         Assert.Equal(isServed, await IsServedAsync(node.BusinessPort, hasOne ? certificate : null));
         if (!isServed)
-            await node.HasLoggedAsync("no agreement on TLS");
+            await node.HasLoggedAsync("the TLS handshake failed");
     }
 
     [Theory]
@@ -161,7 +161,7 @@ public sealed class TlsPortSpecs : IDisposable
         File.Delete(link);
         File.CreateSymbolicLink(link, Path.Combine("archive", "2.pem"));
         time.Advance(CertificateActor.Interval);
-        await node.HasLoggedAsync("New clients are encrypted with the certificate of two, valid until 2119-12-31");
+        await node.HasLoggedAsync("New connections use the TLS certificate of two, valid until 2119-12-31");
 
         await using var second = await ShakeAsync(node.BusinessPort, host: "two");
         Assert.Equal("CN=two", second.RemoteCertificate!.Subject);
@@ -190,7 +190,7 @@ public sealed class TlsPortSpecs : IDisposable
 
         _files.Write("cert.pem", other.ExportCertificatePem());
         time.Advance(CertificateActor.Interval);
-        await node.HasLoggedAsync("New clients are encrypted");
+        await node.HasLoggedAsync("New connections use the TLS certificate");
         await using var stream = await ShakeAsync(node.BusinessPort);
         Assert.Equal(other.GetCertHashString(), stream.RemoteCertificate!.GetCertHashString());
     }
@@ -201,11 +201,11 @@ public sealed class TlsPortSpecs : IDisposable
         var now = DateTimeOffset.UnixEpoch.AddYears(56);
         var time = new FakeTimeProvider(now);
         await using var node = await TestNode.StartAsync($"tls.certificate = \"{_files.Write("short.pem", Whole("short", now.AddDays(20)))}\"", time: time);
-        await node.HasLoggedAsync("ends in 20 days; put a new one into ");
+        await node.HasLoggedAsync("expires in 20 days. Put a new one into ");
 
         time.Advance(TimeSpan.FromDays(21));
 
-        await node.HasLoggedAsync("has ended: clients refuse to connect");
+        await node.HasLoggedAsync("has expired, so clients refuse to connect");
     }
 
     /// <summary>A certificate and its key in one text.</summary>

@@ -39,7 +39,7 @@ public sealed class UnfinishedMessageSpecs
 
         await node.HasLoggedAsync("total buffered input exceeded connection.totalInputLimit (262144 bytes)");
         var closed = await Task.WhenAny(senders.Select(sender => sender.ReadCloseAsync()));
-        Assert.Equal((1013, "this server waits for the rest of too many messages; come back later"), ((await closed).CloseCode, (await closed).CloseReason));
+        Assert.Equal((1013, "this server is buffering too many incomplete messages; try again later"), ((await closed).CloseCode, (await closed).CloseReason));
         using var honest = await FramePeer.OpenAsync(node.BusinessPort);
         await honest.SendTextAsync("still here");
         Assert.Equal("still here", await honest.ReadTextAsync());

@@ -114,7 +114,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
         using var java = await FramePeer.ConnectAsync(manager.ClusterPort);
         await java.Tcp.SendAsync(Opening.AsMemory(0, 20));
 
-        await manager.HasLoggedAsync("the opening was not complete within 0.2 s. If it is an existing CshBBrain (Java) server, restart it");
+        await manager.HasLoggedAsync("the handshake was not complete within 0.2 s. If it is an existing CshBBrain (Java) server, restart it");
     }
 
     [Fact]

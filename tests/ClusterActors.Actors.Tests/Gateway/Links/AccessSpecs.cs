@@ -57,7 +57,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
         await stranger.SendAsync(Wire.Text($"action=9&filler={filler}")[..10]);
 
         var close = await stranger.ReadCloseAsync();
-        Assert.Equal((1009, "a message may have 16384 bytes before it is proven by a secret who sends it"), (close.CloseCode, close.CloseReason));
+        Assert.Equal((1009, "a message is limited to 16384 bytes until the sender authenticates with a secret"), (close.CloseCode, close.CloseReason));
 
         var (server, _) = await Guard.ProveAsync(Port, AccessScope.Viewer);
         using (server)

@@ -79,7 +79,7 @@ public sealed class BusyManagerSpecs : IAsyncLifetime
 
         var (closed, _) = await Host.Manager.NextAsync<ManagerEvents.LinkClosed>();
         Assert.Equal((reported.Server.Link, left), (closed.Link, closed.Left));
-        Assert.Equal(left ? "'off I go'" : "closed by the far end", closed.Reason);
+        Assert.Equal(left ? "'off I go'" : "closed by the peer", closed.Reason);
     }
 
     [Fact]

@@ -75,8 +75,8 @@ public sealed class HostilePeerSpecs : IAsyncLifetime
 
         var close = await _pair.Keeper.Time.UntilAsync(peer.ReadCloseAsync());
 
-        Assert.Equal((1001, "nothing heard for 10 s"), (close.CloseCode, close.CloseReason));
-        Assert.Equal("nothing heard for 10 s", await copy.EndAsync());
+        Assert.Equal((1001, "nothing received for 10 s"), (close.CloseCode, close.CloseReason));
+        Assert.Equal("nothing received for 10 s", await copy.EndAsync());
     }
 
     [Fact]

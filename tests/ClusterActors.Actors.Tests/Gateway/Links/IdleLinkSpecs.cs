@@ -37,7 +37,7 @@ public sealed class IdleLinkSpecs : IAsyncLifetime
 
         var close = await _time.UntilAsync(peer.ReadCloseAsync());
 
-        Assert.Equal((1001, "nothing heard for 120 s"), (close.CloseCode, close.CloseReason));
+        Assert.Equal((1001, "nothing received for 120 s"), (close.CloseCode, close.CloseReason));
     }
 
     [Fact]

@@ -122,7 +122,7 @@ public sealed class OpeningSpecs(ManagerFixture manager) : IClassFixture<Manager
 
         var answer = await time.UntilAsync(peer.ReadToEndAsync());
 
-        Assert.Equal("CshBBrain\r\nError:the opening was not complete within 5 s\r\n", answer);
+        Assert.Equal("CshBBrain\r\nError:the handshake was not complete within 5 s\r\n", answer);
     }
 
     [Fact]

@@ -48,7 +48,7 @@ public sealed class PeerDialSpecs : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(false, "the opening was not complete within 5 s")]
+    [InlineData(false, "the handshake was not complete within 5 s")]
     [InlineData(true, "the request for a backup stream was not answered within 5 s")]
     public async Task A_far_end_that_says_nothing_is_given_up(bool shakesHands, string reason)
     {

@@ -90,7 +90,7 @@ public sealed class PeerLinkSpecs : IAsyncLifetime
 
         _pair.Owner.System.Stop(owner.Actor.Ref);
 
-        Assert.Equal("'nobody is left here whom this link is for'", await copy.EndAsync());
+        Assert.Equal("'this server no longer uses the link'", await copy.EndAsync());
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class ProofSpecs : IDisposable
         await using var manager = await TestNode.StartManagerAsync();
         await using var worker = await TestNode.StartWorkerAsync([manager.ClusterPort], _guard.Settings);
 
-        await worker.HasLoggedAsync("it does not encrypt what it says");
+        await worker.HasLoggedAsync("the TLS handshake failed");
     }
 
     [Fact]

@@ -52,7 +52,7 @@ public sealed class QuestionsActorSpecs : IAsyncLifetime
     {
         Ask(Start(TimeSpan.FromHours(1)), Read, linked: false);
 
-        Assert.StartsWith("no holder of management authority is known", await ReasonAsync(), StringComparison.Ordinal);
+        Assert.StartsWith("no leader is known", await ReasonAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -61,12 +61,12 @@ public sealed class QuestionsActorSpecs : IAsyncLifetime
         var questions = Start(TimeSpan.FromMilliseconds(20));
         Ask(questions, Read);
         var (first, _) = await _dial.NextAsync<LinkEvents.Ask>();
-        Assert.Equal("the holder of management authority did not answer within 0 s", await ReasonAsync());
+        Assert.Equal("the leader did not answer within 0 s", await ReasonAsync());
 
         questions.Tell(new LinkEvents.Answered(first.Request.Seq!, new RegisterReply(1, "late").ToReply()));
         Ask(questions, Read, linked: false);
 
-        Assert.StartsWith("no holder", await ReasonAsync(), StringComparison.Ordinal);
+        Assert.StartsWith("no leader", await ReasonAsync(), StringComparison.Ordinal);
         Assert.Equal(0, _asker.Waiting);
     }
 
@@ -87,8 +87,8 @@ public sealed class QuestionsActorSpecs : IAsyncLifetime
         var questions = Start(TimeSpan.FromHours(1));
         foreach (var (reply, reason) in new (Reply?, string)[]
         {
-            (null, "the link to the holder of management authority is not open"),
-            (Reply.Done(), "the holder of management authority gave an answer that cannot be read"),
+            (null, "the link to the leader is not open"),
+            (Reply.Done(), "the leader sent a reply that cannot be read"),
             (Reply.Failed(FailureCode.NotAuthority, "ask m-2"), "not-authority: ask m-2"),
         })
         {
