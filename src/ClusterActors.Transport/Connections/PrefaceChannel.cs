@@ -4,17 +4,17 @@ using ClusterActors.Transport.Polling;
 
 namespace ClusterActors.Transport.Connections;
 
-/// <summary>Reads what a far end may send ahead of everything else, TLS included: what a load balancer says about whom it passes on.</summary>
+/// <summary>Reads a preface that a peer may send even before TLS, such as a load balancer's PROXY header.</summary>
 public interface IPreface
 {
-    /// <summary>Looks at the first bytes of a connection.</summary>
+    /// <summary>Examines the first bytes of a connection.</summary>
     /// <param name="bytes">Everything that has arrived.</param>
-    /// <returns>How many of them are the preface, 0 where there is none; <see langword="null"/> as long as that cannot be told.</returns>
+    /// <returns>The length of the preface; 0 if there is none; <see langword="null"/> if more bytes are needed.</returns>
     int? Read(ReadOnlySpan<byte> bytes);
 }
 
-/// <summary>Stands between the socket of a connection and everything else until its <see cref="IPreface"/> is read, and hands on what follows.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "Close gives everything back.")]
+/// <summary>Reads the <see cref="IPreface"/> from a socket, and then passes the remaining input through.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "Close releases all resources.")]
 internal sealed class PrefaceChannel(IPreface preface, IChannelHandler handler) : IChannel, IChannelHandler
 {
     private readonly InputBuffer _held = new();
@@ -28,7 +28,7 @@ internal sealed class PrefaceChannel(IPreface preface, IChannelHandler handler) 
 
     public bool WantsInput => _isRead && handler.WantsInput;
 
-    /// <summary>Goes to work on the channel of a socket.</summary>
+    /// <summary>Attaches to the channel of a socket.</summary>
     public void Begin(IChannel socket) => _socket = socket;
 
     public void OnReadable(bool ending)
@@ -52,7 +52,7 @@ internal sealed class PrefaceChannel(IPreface preface, IChannelHandler handler) 
         _held.Bytes[..count].CopyTo(buffer);
         _held.Keep(_held.Bytes[count..]);
 
-        // A short answer means that the socket is empty. An end or an error is told again to who asks again.
+        // A short read signals an empty socket. The socket reports the end of the stream or an error again on the next read.
         return new IoResult(count == buffer.Length ? count : count + _socket.Receive(buffer[count..]).Count, SocketError.Success);
     }
 

@@ -6,8 +6,8 @@ namespace ClusterActors.Transport.Dialing;
 
 /// <summary>Opens TCP connections to other servers.</summary>
 /// <remarks>
-/// It does without the asynchronous calls of .NET's sockets. After one of those the runtime watches the socket for as long as it is open, and wakes two threads of
-/// its own for every message, although a loop reads it.
+/// It avoids the asynchronous socket calls of .NET. After one of them, the runtime watches the socket until it closes
+/// and wakes two of its own threads for every message, although an event loop reads it.
 /// </remarks>
 public sealed class Dialer(ListenSettings settings, TimeProvider time)
 {
@@ -24,10 +24,10 @@ public sealed class Dialer(ListenSettings settings, TimeProvider time)
     /// </summary>
     /// <param name="host">Name or address.</param>
     /// <param name="port">Port.</param>
-    /// <param name="timeout">How long it may take.</param>
+    /// <param name="timeout">The timeout for resolving and connecting.</param>
     /// <param name="cancellation">Ends the attempt early.</param>
-    /// <exception cref="SocketException">Nobody listens there, or the name is unknown.</exception>
-    /// <exception cref="OperationCanceledException">The time is over, or the attempt was ended.</exception>
+    /// <exception cref="SocketException">The connection failed, or the name cannot be resolved.</exception>
+    /// <exception cref="OperationCanceledException">The attempt timed out or was cancelled.</exception>
     public async Task<Socket> ConnectAsync(string host, int port, TimeSpan timeout, CancellationToken cancellation = default)
     {
         using var limit = new CancellationTokenSource(timeout, time);
@@ -50,7 +50,7 @@ public sealed class Dialer(ListenSettings settings, TimeProvider time)
         }
         catch (SocketException failure) when (failure.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
         {
-            // The system goes on with it.
+            // The connect continues in the background.
         }
     }
 
@@ -62,13 +62,13 @@ public sealed class Dialer(ListenSettings settings, TimeProvider time)
         {
             Begin(socket, endpoint);
 
-            // By the clock of the system: the network does not wait for one that a test moves.
+            // Use the system clock, because the network does not follow a test's fake clock.
             for (var pause = 1; !socket.Poll(0, SelectMode.SelectWrite) && !socket.Poll(0, SelectMode.SelectError); pause = Math.Min(pause * 2, LongestPauseMilliseconds))
                 await Task.Delay(pause, cancellation).ConfigureAwait(false);
             if (socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is int error and not 0)
                 throw new SocketException(error);
 
-            // Asking is also how .NET learns that the socket is connected.
+            // Reading this property also makes .NET notice that the socket is connected.
             if (!socket.Connected)
                 throw new SocketException((int)SocketError.ConnectionReset);
             SocketOptions.Apply(socket, settings.KeepAlive);

@@ -6,16 +6,18 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Tls;
 
 /// <summary>
-/// What <see cref="System.Net.Security.SslStream"/> takes for its network: encrypted bytes that have arrived, and those that are to leave. It runs on one thread: what
-/// waits for bytes goes on inside <see cref="Feed"/>, and nothing waits to be written.
+/// The in-memory transport of an <see cref="System.Net.Security.SslStream"/>, which buffers encrypted input and output.
+/// It is single-threaded: a pending read completes inside <see cref="Feed"/>, and writes never wait.
 /// </summary>
-/// <remarks>It gives out one record after the other (RFC 8446 section 5.1): what TLS has taken of the next ones could not be seen from outside, and would lie there.</remarks>
+/// <remarks>
+/// It returns one record at a time (RFC 8446 section 5.1). Bytes read ahead would be hidden inside TLS and stall there.
+/// </remarks>
 internal sealed class CipherStream : Stream, IValueTaskSource<int>
 {
-    // Type, version, and the length of what follows.
+    // Type, version and length.
     private const int HeaderSize = 5;
 
-    // With all that a cipher may add (RFC 5246 section 6.2.3).
+    // Includes the maximum overhead of a cipher (RFC 5246 section 6.2.3).
     private const int LongestRecord = HeaderSize + (16 * 1024) + 2048;
 
     private ManualResetValueTaskSourceCore<int> _reading;
@@ -23,10 +25,10 @@ internal sealed class CipherStream : Stream, IValueTaskSource<int>
     private Memory<byte> _target;
     private bool _isReading;
 
-    /// <summary>Encrypted bytes that nobody has read yet.</summary>
+    /// <summary>Encrypted bytes that have not been read yet.</summary>
     public OutputBuffer Arrived { get; } = new();
 
-    /// <summary>How many of them can be read at once: at most the rest of a record.</summary>
+    /// <summary>The number of bytes that can be read now: at most the rest of a record.</summary>
     public int Available
     {
         get
@@ -67,7 +69,7 @@ internal sealed class CipherStream : Stream, IValueTaskSource<int>
     private int NextRecordLength =>
         Arrived.Length < HeaderSize ? 0 : HeaderSize + BinaryPrimitives.ReadUInt16BigEndian(Arrived.Pending[(HeaderSize - 2)..]);
 
-    /// <summary>Lets who waits go on with what has arrived, or with the end of it.</summary>
+    /// <summary>Completes a pending read with new input or the end of the stream.</summary>
     /// <param name="ended">Whether nothing more will arrive.</param>
     public void Feed(bool ended = false)
     {

@@ -7,18 +7,18 @@ using ClusterActors.Transport.Polling;
 
 namespace ClusterActors.Transport.Tls;
 
-/// <summary>Stands between a connection and the channel of its socket, and encrypts what passes; at a listener only if the far end begins so.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "Close gives everything back.")]
+/// <summary>Encrypts the traffic between a connection and its socket. A listener may also serve plaintext peers.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "Close releases all resources.")]
 internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChannel, IChannelHandler, ITlsOutcome
 {
-    // First byte of what begins with TLS (RFC 8446 section 5.1).
+    // The first byte of a TLS connection (RFC 8446 section 5.1).
     private const byte HandshakeRecord = 22;
 
-    // Taken from the socket in one turn. It may hold a thousand records and more, each of which takes time, whatever is in it.
+    // The limit for one turn. It may hold over a thousand records, and each takes time regardless of its content.
     private const int ReceiveSize = 32 * 1024;
     private const int SendSize = 64 * 1024;
 
-    // Hellos and certificates are a few KiB. Somebody who has proven nothing can make each byte a record.
+    // Hellos and certificates are a few KiB. An unauthenticated peer can send each byte as a separate record.
     private const int MostToAgree = 64 * 1024;
 
     private IChannel _socket = null!;
@@ -48,7 +48,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
 
     public string? Failure => _session?.Failure;
 
-    /// <summary>Goes to work on the channel of a socket.</summary>
+    /// <summary>Attaches to the channel of a socket.</summary>
     public void Begin(IChannel socket)
     {
         _socket = socket;
@@ -107,7 +107,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
             hasPulled = true;
         }
 
-        // The far end may have had a question of TLS itself.
+        // The peer may have sent a TLS message that needs a reply.
         Flush();
         if (total > 0 || !IsOver)
             return new IoResult(total, total > 0 ? SocketError.Success : SocketError.WouldBlock, HasMore: IsOver || !_isDrained);
@@ -131,7 +131,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         if (!_isOpen || !Flush())
             return Unsent;
 
-        // What was encrypted before is sent by now, and only now is it told: the bytes are the first of those that come again.
+        // Bytes are reported as sent only after their ciphertext has left. Until then, the caller passes the same bytes again.
         Prepare(bytes);
         return Flush() ? new IoResult(TakeOwed(), SocketError.Success) : Unsent;
     }
@@ -140,7 +140,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
 
     public void AwaitWritable(ReadOnlySpan<byte> pending)
     {
-        // Encrypted bytes are waited for by Flush.
+        // With TLS, Flush waits for the socket.
         if (_session is null)
             _socket.AwaitWritable(pending);
     }
@@ -166,7 +166,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
 
     private IoResult Unsent => new(0, _sendError == SocketError.Success ? SocketError.WouldBlock : _sendError);
 
-    /// <summary>Whether nothing comes behind what can be decrypted now.</summary>
+    /// <summary>Whether no input follows the bytes that can be decrypted now.</summary>
     private bool IsOver => _hasEnded || _session!.IsEnded || Failure is not null;
 
     private void Detect()
@@ -184,7 +184,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         }
         else
         {
-            // An end or an error is told again to who asks again.
+            // The socket reports the end of the stream or an error again on the next read.
             _isPlain = true;
             _first = result.Count == 1 ? first[0] : null;
         }
@@ -200,7 +200,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         while (!_session.IsOpen && Failure is null && _takenToAgree < MostToAgree && Pull());
 
         if (!_session.IsOpen && _takenToAgree >= MostToAgree)
-            _session.Fail($"more than {MostToAgree} bytes to agree");
+            _session.Fail($"the handshake has more than {MostToAgree} bytes");
         if (_session.IsOpen)
         {
             _isOpen = true;
@@ -214,14 +214,14 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         }
     }
 
-    /// <returns>Whether there is more to look at: bytes, or their end.</returns>
+    /// <returns>Whether new input or the end of the stream has arrived.</returns>
     [SkipLocalsInit]
     private bool Pull()
     {
         if (_hasEnded || _isDrained)
             return false;
 
-        // Copied from here, the first bytes of a record hold no more memory than they need while the rest is waited for.
+        // Read onto the stack and copy, so that an incomplete record holds no more memory than it needs.
         Span<byte> room = stackalloc byte[ReceiveSize];
         var result = Take(room);
         if (result.Count > 0)
@@ -259,7 +259,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         return owed;
     }
 
-    /// <returns>Whether everything encrypted has left; otherwise the channel is told when there is room.</returns>
+    /// <returns>Whether all encrypted output was sent. If not, the channel is notified when the socket is writable.</returns>
     private bool Flush()
     {
         var leaving = _session!.Leaving;

@@ -4,15 +4,15 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ClusterActors.Transport.Tls;
 
-/// <summary>Which side of TLS a connection takes (RFC 8446), and how.</summary>
+/// <summary>The TLS role and options of a connection (RFC 8446).</summary>
 public abstract record TlsRole
 {
-    /// <summary>Whether the far end decides by its first byte if anything is encrypted.</summary>
+    /// <summary>Whether the peer's first byte decides if the connection uses TLS.</summary>
     internal virtual bool CanBePlain => false;
 
-    /// <summary>The side that was dialed, with a certificate.</summary>
-    /// <param name="Certificate">Certificate and private key, and those between it and its authority.</param>
-    /// <param name="TakesPlain">Whether a far end that does not begin with TLS is served all the same, without.</param>
+    /// <summary>The server side of a connection between nodes.</summary>
+    /// <param name="Certificate">The certificate, its private key and the intermediate certificates.</param>
+    /// <param name="TakesPlain">Whether a peer that does not start with TLS is served in plaintext.</param>
     public sealed record Listener(SslStreamCertificateContext Certificate, bool TakesPlain) : TlsRole
     {
         internal override bool CanBePlain => TakesPlain;
@@ -23,15 +23,15 @@ public abstract record TlsRole
             CertificateChainPolicy = CertificateRules.Offline,
             EnabledSslProtocols = SslProtocols.None,
             AllowRenegotiation = false,
-            AllowTlsResume = false, // each side sees the other's certificate anew
+            AllowTlsResume = false, // every handshake must present the certificate
         };
     }
 
     /// <summary>
-    /// The side that everybody may dial, browsers among them. One that does not begin with TLS is served without, so that it can be told in its own words what is wrong.
+    /// The server side of a client port. A plaintext client is accepted, so that it can get an error in its own protocol.
     /// </summary>
-    /// <param name="Certificate">Certificate and private key, and those between it and its authority.</param>
-    /// <param name="Clients">Which certificates far ends may show; <see langword="null"/>: they are not asked for one.</param>
+    /// <param name="Certificate">The certificate, its private key and the intermediate certificates.</param>
+    /// <param name="Clients">The rule for client certificates; <see langword="null"/> to request none.</param>
     public sealed record Public(SslStreamCertificateContext Certificate, ClientCertificateRule? Clients = null) : TlsRole
     {
         internal override bool CanBePlain => true;
@@ -45,17 +45,17 @@ public abstract record TlsRole
             EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
             AllowRenegotiation = false,
 
-            // A session that is taken up again brings no certificates between that of the client and its authority, without which it is not known.
+            // A resumed session lacks the intermediate certificates that are needed to validate the client.
             AllowTlsResume = Clients is null,
         };
     }
 
     /// <summary>
-    /// The side that dials. It takes any certificate: whose it is has to be proven by what is said first, about <see cref="ITlsOutcome.Binding"/>.
+    /// The client side. It accepts any certificate, so the first messages must authenticate <see cref="ITlsOutcome.Binding"/>.
     /// </summary>
     public sealed record Dialer : TlsRole
     {
-        /// <summary>The only one there is.</summary>
+        /// <summary>The shared instance.</summary>
         public static Dialer Instance { get; } = new();
 
         internal static SslClientAuthenticationOptions Options => new()
@@ -63,32 +63,32 @@ public abstract record TlsRole
             TargetHost = "",
             EnabledSslProtocols = SslProtocols.None,
             AllowRenegotiation = false,
-            AllowTlsResume = false, // each side sees the other's certificate anew
+            AllowTlsResume = false, // every handshake must present the certificate
             CertificateChainPolicy = CertificateRules.Offline,
             RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
         };
     }
 }
 
-/// <summary>Which certificates clients may show.</summary>
-/// <param name="Authorities">Who must have issued them.</param>
-/// <param name="IsRequired">Whether a client without one is turned away.</param>
+/// <summary>Defines which client certificates are accepted.</summary>
+/// <param name="Authorities">The trusted issuers.</param>
+/// <param name="IsRequired">Whether a client without a certificate is refused.</param>
 public sealed record ClientCertificateRule(X509Certificate2Collection Authorities, bool IsRequired)
 {
     internal bool Accepts(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
         certificate is null ? !IsRequired : errors == SslPolicyErrors.None;
 }
 
-/// <summary>How .NET looks at the certificate of a far end, which it does even where the answer is not asked for.</summary>
+/// <summary>Chain policies for a peer's certificate. .NET builds the chain even if the result is not used.</summary>
 internal static class CertificateRules
 {
     /// <summary>
-    /// With what is at hand alone. Otherwise .NET fetches issuers and lists of revoked certificates from whatever addresses the certificate names, and the
-    /// thread of the handshake waits for them: 15 s for each that does not answer.
+    /// Validates with local data only. Otherwise .NET downloads issuers and revocation lists from any address in the
+    /// certificate, and each address that does not respond blocks the handshake's thread for 15 s.
     /// </summary>
     public static X509ChainPolicy Offline => new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck };
 
-    /// <summary>The same for certificates that these authorities have issued, and no others.</summary>
+    /// <summary>Returns an offline policy that trusts only these authorities.</summary>
     public static X509ChainPolicy IssuedBy(X509Certificate2Collection authorities)
     {
         var policy = Offline;

@@ -7,12 +7,12 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Tls;
 
 /// <summary>
-/// One side of TLS (RFC 8446) without a network: encrypted bytes are put in and taken out. .NET's own TLS does the work, and is never let wait: what it waits
-/// for it gets later, on the same thread.
+/// One side of a TLS connection (RFC 8446) that works on buffers instead of a socket. It uses <see cref="SslStream"/>
+/// without blocking: a pending operation continues on the same thread when its input arrives.
 /// </summary>
 internal sealed class TlsSession : IDisposable
 {
-    // The most that one record holds (RFC 8446 section 5.1).
+    // The maximum payload of a record (RFC 8446 section 5.1).
     private const int RecordSize = 16 * 1024;
 
     private readonly CipherStream _cipher = new();
@@ -23,8 +23,7 @@ internal sealed class TlsSession : IDisposable
     private int _end;
     private bool _isReading;
 
-    /// <summary>Begins; a side that dials has then something to send.</summary>
-    /// <param name="role">Which side.</param>
+    /// <summary>Starts the handshake. The client side then has output to send.</summary>
     public TlsSession(TlsRole role)
     {
         _tls = new SslStream(_cipher);
@@ -36,31 +35,31 @@ internal sealed class TlsSession : IDisposable
         });
     }
 
-    /// <summary>Where to put encrypted bytes that have arrived; <see cref="Advance"/> is to be called then.</summary>
+    /// <summary>The buffer for encrypted input. Call <see cref="Advance"/> after writing to it.</summary>
     public OutputBuffer Arrived => _cipher.Arrived;
 
-    /// <summary>Bytes that have arrived and were not taken: encrypted ones whose record is not complete, above all.</summary>
+    /// <summary>The number of buffered input bytes, mostly those of an incomplete record.</summary>
     public int Held => _cipher.Arrived.Length + (_end - _start);
 
     /// <summary>Encrypted bytes to send.</summary>
     public OutputBuffer Leaving => _cipher.Leaving;
 
-    /// <summary>Whether both sides have agreed and data can pass.</summary>
+    /// <summary>Whether the handshake has succeeded.</summary>
     public bool IsOpen => _handshake.IsCompletedSuccessfully;
 
-    /// <summary>Why nothing passes any more, in words.</summary>
+    /// <summary>Why the session failed; null if it has not.</summary>
     public string? Failure { get; private set; }
 
-    /// <summary>Whether the far end has said that it sends no more, or is gone.</summary>
+    /// <summary>Whether the peer has closed its side or disconnected.</summary>
     public bool IsEnded { get; private set; }
 
-    /// <summary>SHA-256 of the listener's certificate in base64, the same on both sides unless somebody is in between (RFC 5929 section 4).</summary>
+    /// <inheritdoc cref="ITlsOutcome.Binding"/>
     public string Binding => Convert.ToBase64String(SHA256.HashData((_tls.IsServer ? _tls.LocalCertificate : _tls.RemoteCertificate)!.GetRawCertData()));
 
-    /// <summary>The certificate that the far end has shown.</summary>
+    /// <summary>The certificate that the peer presented.</summary>
     public X509Certificate2? FarCertificate => _tls.RemoteCertificate as X509Certificate2;
 
-    /// <summary>Goes on with what has arrived.</summary>
+    /// <summary>Processes the buffered input.</summary>
     /// <param name="ended">Whether nothing more will arrive.</param>
     public void Advance(bool ended)
     {
@@ -70,11 +69,11 @@ internal sealed class TlsSession : IDisposable
             Failure ??= Explain(_handshake.Exception.InnerException!);
     }
 
-    /// <summary>Ends it for a reason that TLS does not know.</summary>
+    /// <summary>Fails the session for a reason outside TLS.</summary>
     public void Fail(string reason) => Failure ??= reason;
 
-    /// <summary>Takes decrypted bytes.</summary>
-    /// <returns>How many; 0 when more has to arrive first, or <see cref="IsEnded"/> or <see cref="Failure"/> has come to hold.</returns>
+    /// <summary>Reads decrypted bytes.</summary>
+    /// <returns>The count; 0 if more input is needed, or <see cref="IsEnded"/> or <see cref="Failure"/> is set.</returns>
     public int Decrypt(Span<byte> target)
     {
         if (_start == _end && !TryReadRecord())
@@ -95,15 +94,14 @@ internal sealed class TlsSession : IDisposable
         ArrayPool<byte>.Shared.Return(copy);
     }
 
-    /// <summary>Tells the far end in <see cref="Leaving"/> that nothing more comes.</summary>
+    /// <summary>Writes the TLS close notification to <see cref="Leaving"/>.</summary>
     public void SayGoodbye() => Finish(ShutdownAsync());
 
-    /// <summary>Ends it and gives its memory back.</summary>
     public void Dispose()
     {
         IsEnded = true;
 
-        // What still waits for bytes goes on with the end of them, and then holds nothing any more.
+        // Complete any pending read, so that it releases its buffers.
         _cipher.Feed(ended: true);
         _ = _handshake.Exception;
         _start = _end;
@@ -125,7 +123,7 @@ internal sealed class TlsSession : IDisposable
         return _end > 0;
     }
 
-    // Goes on inside Advance when it has to wait for more.
+    // Continues inside Advance if it has to wait for input.
     private async Task ReadRecordAsync()
     {
         _isReading = true;
@@ -144,10 +142,11 @@ internal sealed class TlsSession : IDisposable
         _isReading = false;
     }
 
-    // TLS throws at once when the far end is in the middle of a message of its own (RFC 8446 section 4.6.3), which must end this link and not its loop.
+    // SslStream throws synchronously in the middle of a post-handshake message from the peer (RFC 8446 section 4.6.3). The
+    // async wrapper makes that fail the link, not the event loop.
     private async Task ShutdownAsync() => await _tls.ShutdownAsync().ConfigureAwait(false);
 
-    // Nothing here waits: what is written goes into memory.
+    // The task is already complete, because writes go to memory.
     private void Finish(Task done)
     {
         if (done.IsFaulted)
@@ -164,21 +163,21 @@ internal sealed class TlsSession : IDisposable
     }
 }
 
-/// <summary>What the two sides of a connection have come to.</summary>
+/// <summary>The result of a TLS handshake.</summary>
 public interface ITlsOutcome
 {
-    /// <summary>Whether they have agreed, and what is said is encrypted.</summary>
+    /// <summary>Whether the handshake has succeeded and the connection is encrypted.</summary>
     bool IsEncrypted { get; }
 
-    /// <summary>The certificate of a client that was asked for one and has shown one that is accepted.</summary>
+    /// <summary>The client's certificate, if one was requested and accepted.</summary>
     X509Certificate2? ClientCertificate { get; }
 
     /// <summary>
-    /// By what both sides know the certificate of the one that was dialed, so that they can see that nobody is in between: its SHA-256 in base64 (RFC 5929 section 4).
-    /// <see langword="null"/> when nothing is encrypted.
+    /// The base64 SHA-256 of the server's certificate (RFC 5929 section 4). The two sides compare it to detect a man in the
+    /// middle. <see langword="null"/> if the connection is not encrypted.
     /// </summary>
     string? Binding { get; }
 
-    /// <summary>Why they could not agree, in words; <see langword="null"/> when they could, or did not have to.</summary>
+    /// <summary>Why TLS failed; <see langword="null"/> if it succeeded or was not used.</summary>
     string? Failure { get; }
 }
