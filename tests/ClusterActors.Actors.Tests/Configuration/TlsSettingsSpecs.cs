@@ -59,7 +59,7 @@ public sealed class TlsSettingsSpecs : IDisposable
     public void A_mistake_is_named_where_it_is_and_once()
     {
         Assert.Contains(
-            $"clusterActors.tls.key = \"\": the file of the certificate holds no private key; name the file that it is in (with certificate = {_certificate} from ",
+            $"clusterActors.tls.key = \"\": the certificate file holds no private key; set the file that contains the key (with certificate = {_certificate} from ",
             Mistake($$"""certificate = "{{_certificate}}", ports { 1 { }, 2 = off } """),
             StringComparison.Ordinal);
         Assert.Contains($"tls.key = {_key}: the private key belongs to another certificate than other; expected a file with the private key", Mistake($$"""certificate = "{{_whole}}", key = "{{_key}}" """), StringComparison.Ordinal);

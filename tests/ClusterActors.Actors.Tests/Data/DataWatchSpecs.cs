@@ -154,7 +154,7 @@ public sealed class DataWatchSpecs : IAsyncLifetime
             await WriteAsync($"op=put&key=k&value={value}");
 
         await Eventually.EqualsAsync(1, () => Table.Count, "watches");
-        await _node.Node.HasLoggedAsync("it does not take what is sent to it");
+        await _node.Node.HasLoggedAsync("it is not reading its messages");
         await WriteAsync("op=put&key=other&value=v");
         Assert.EndsWith("&value=v", await Watcher.ReadTextAsync(), StringComparison.Ordinal);
     }

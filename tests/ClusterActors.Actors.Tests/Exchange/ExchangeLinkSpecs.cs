@@ -97,7 +97,7 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
         var reply = await _time.UntilAsync(lost);
 
         Assert.Equal("timeout", reply.Code);
-        Assert.Contains("nothing heard for 10 s", reply.Reason, StringComparison.Ordinal);
+        Assert.Contains("nothing received for 10 s", reply.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -158,7 +158,7 @@ public abstract class GroupSpecs(string execution)
 
         for (var i = 0; i < 5; i++)
             Assert.True(groups.Add(own, $"g{i}"));
-        Assert.Contains("is in 5 groups, the most that it may be in (worker.groups.perClient)", Assert.Throws<InvalidOperationException>(() => groups.Add(own, "g5")).Message, StringComparison.Ordinal);
+        Assert.Contains("is in 5 groups, which is the limit (worker.groups.perClient)", Assert.Throws<InvalidOperationException>(() => groups.Add(own, "g5")).Message, StringComparison.Ordinal);
         for (var i = 0; i < 1000; i++)
         {
             Assert.True(groups.Add(own, "g0"));

@@ -64,7 +64,7 @@ public abstract class TlsUnderPressureSpecs(PollEngine engine) : TlsContract(eng
         await peer.SendAsync(hello.SelectMany(part => new byte[] { 22, 3, 1, 0, 1, part }).ToArray());
 
         Assert.Equal(ConnectionEnd.Broken, (await Journal.NextAsync<ConnectionEvents.Disconnected>()).End);
-        Assert.Equal("more than 65536 bytes to agree", server.Connection.TlsOutcome!.Failure);
+        Assert.Equal("the handshake has more than 65536 bytes", server.Connection.TlsOutcome!.Failure);
     }
 
     [Fact]
