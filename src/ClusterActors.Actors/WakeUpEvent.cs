@@ -37,7 +37,7 @@ internal sealed partial class WakeUpEvent
     private int _asleep;
 
     /// <summary>Wakes the thread if it sleeps. Call it after publishing the work.</summary>
-    public void Ring()
+    public void Signal()
     {
         if (Interlocked.Exchange(ref _asleep, 0) == 0)
             return;
@@ -47,20 +47,20 @@ internal sealed partial class WakeUpEvent
             _ = Write(_descriptor, 1, sizeof(ulong));
     }
 
-    /// <summary>Sleeps until signalled, unless a last check of <paramref name="isNothing"/> finds work.</summary>
-    public void Wait(Func<bool> isNothing)
+    /// <summary>Sleeps until signalled, unless a last check of <paramref name="isIdle"/> finds work.</summary>
+    public void Wait(Func<bool> isIdle)
     {
         // A signal after this line sees the flag and wakes the thread. Earlier work is found by the check below.
         Interlocked.Exchange(ref _asleep, 1);
-        if (isNothing() || Interlocked.Exchange(ref _asleep, 0) == 0)
+        if (isIdle() || Interlocked.Exchange(ref _asleep, 0) == 0)
             Sleep();
     }
 
     /// <summary>Like <see cref="Wait(Func{bool})"/>, with a timeout of less than a second.</summary>
-    public void Wait(Func<bool> isNothing, TimeSpan atMost)
+    public void Wait(Func<bool> isIdle, TimeSpan atMost)
     {
         Interlocked.Exchange(ref _asleep, 1);
-        if (isNothing())
+        if (isIdle())
             Sleep(atMost);
 
         // The thread that cleared the flag has signalled or is about to. Consume that signal, or it would end the next wait.

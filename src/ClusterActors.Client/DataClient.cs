@@ -15,7 +15,7 @@ public sealed class DataClient : IAsyncDisposable
     /// <summary>The maximum number of unread pushes. One more closes the connection.</summary>
     public const int MostPushes = 10_000;
 
-    private readonly DataTalk _talk;
+    private readonly DataPipeline _pipeline;
     private readonly ServerAddress _worker;
     private readonly string? _origin;
 
@@ -26,14 +26,14 @@ public sealed class DataClient : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(connection);
         _worker = connection.Allocation.Worker;
         _origin = connection.Allocation.Origin;
-        _talk = new DataTalk(connection, MostPushes);
+        _pipeline = new DataPipeline(connection, MostPushes);
     }
 
     /// <summary>
     /// The changes of watched keys, in version order. Keep reading while you watch a key. The channel completes with a
     /// <see cref="ConnectionLostException"/>.
     /// </summary>
-    public ChannelReader<DataPush> Pushes => _talk.Pushes;
+    public ChannelReader<DataPush> Pushes => _pipeline.Pushes;
 
     /// <summary>Creates or replaces an entry.</summary>
     /// <param name="key">1-1,024 bytes of UTF-8.</param>
@@ -71,7 +71,7 @@ public sealed class DataClient : IAsyncDisposable
     /// <exception cref="ConnectionLostException">The connection has ended.</exception>
     public async Task<StoredEntry?> GetAsync(string key, CancellationToken cancellation = default)
     {
-        var reply = await AskAsync((writer, seq) => DataRequestWriter.WriteGet(writer, seq, key, _origin), cancellation, orNot: DataCode.NotFound);
+        var reply = await AskAsync((writer, seq) => DataRequestWriter.WriteGet(writer, seq, key, _origin), cancellation, allowedCode: DataCode.NotFound);
         return reply.IsOk ? new StoredEntry(reply.Value, VersionOf(reply)) : null;
     }
 
@@ -86,7 +86,7 @@ public sealed class DataClient : IAsyncDisposable
     {
         var condition = version is { } wanted ? EntryCondition.Of(wanted) : EntryCondition.Any;
         var reply = await AskAsync(
-            (writer, seq) => DataRequestWriter.WriteRemove(writer, seq, key, condition, _origin), cancellation, orNot: DataCode.NotFound);
+            (writer, seq) => DataRequestWriter.WriteRemove(writer, seq, key, condition, _origin), cancellation, allowedCode: DataCode.NotFound);
         return reply.IsOk ? Written(reply) : null;
     }
 
@@ -121,7 +121,7 @@ public sealed class DataClient : IAsyncDisposable
         AskAsync((writer, seq) => DataRequestWriter.WriteUnwatch(writer, seq, null, isPrefix: false, _origin), cancellation);
 
     /// <summary>Closes the connection.</summary>
-    public ValueTask DisposeAsync() => _talk.DisposeAsync();
+    public ValueTask DisposeAsync() => _pipeline.DisposeAsync();
 
     private static int Seconds(TimeSpan? lifetime)
     {
@@ -133,10 +133,10 @@ public sealed class DataClient : IAsyncDisposable
     }
 
     private async Task<DataReply> AskAsync(
-        Action<IBufferWriter<byte>, string> write, CancellationToken cancellation, string? orNot = null)
+        Action<IBufferWriter<byte>, string> write, CancellationToken cancellation, string? allowedCode = null)
     {
-        var reply = await _talk.AskAsync(write, cancellation);
-        return reply.IsOk || (orNot is not null && reply.Code == orNot)
+        var reply = await _pipeline.AskAsync(write, cancellation);
+        return reply.IsOk || (allowedCode is not null && reply.Code == allowedCode)
             ? reply
             : throw new DataRefusedException(_worker, reply.Code ?? "internal", reply.Msg ?? "no reason was given", reply.Version);
     }

@@ -8,13 +8,13 @@ namespace ClusterActors.Client;
 public sealed class FleetClient
 {
     // The timeout for probing a silent worker. It is twice the usual one, so that a busy worker keeps its clients.
-    private static readonly TimeSpan TrialTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ManagerClient _managers;
     private readonly ClientSettings _settings;
     private readonly TimeProvider _time;
     private readonly LinkDialer _dialer;
-    private readonly LinkDialer _trialDialer;
+    private readonly LinkDialer _probeDialer;
     private UnreachableWorkers _unreachable = UnreachableWorkers.None;
 
     /// <summary>Creates a client.</summary>
@@ -30,7 +30,7 @@ public sealed class FleetClient
         _dialer = new LinkDialer(_settings, _settings.MaxMessageBytes, _time);
 
         // A refusal also proves that a worker is alive, so a trial must not depend on the application's token callback.
-        _trialDialer = _settings.Token is null ? _dialer : new LinkDialer(_settings with { Token = null }, _settings.MaxMessageBytes, _time);
+        _probeDialer = _settings.Token is null ? _dialer : new LinkDialer(_settings with { Token = null }, _settings.MaxMessageBytes, _time);
     }
 
     /// <summary>Creates a session, which reconnects whenever its connection is lost.</summary>
@@ -58,7 +58,7 @@ public sealed class FleetClient
         {
             var connection = await _dialer.DialWorkerAsync(allocation, allocation.Lease, _settings.Timeout, cancellation);
             _unreachable = _unreachable.Without(allocation.Node);
-            return new WorkerConnection(connection, allocation, new SilenceWatch(connection, end => LivesAsync(allocation, end), _time));
+            return new WorkerConnection(connection, allocation, new SilenceWatch(connection, end => IsAliveAsync(allocation, end), _time));
         }
         catch (LinkException failure)
         {
@@ -69,11 +69,11 @@ public sealed class FleetClient
         }
     }
 
-    private async Task<bool> LivesAsync(WorkerAllocation worker, CancellationToken cancellation)
+    private async Task<bool> IsAliveAsync(WorkerAllocation worker, CancellationToken cancellation)
     {
         try
         {
-            await using var connection = await _trialDialer.DialWorkerAsync(worker, lease: null, TrialTimeout, cancellation);
+            await using var connection = await _probeDialer.DialWorkerAsync(worker, lease: null, ProbeTimeout, cancellation);
             return true;
         }
         catch (LinkException failure)

@@ -16,7 +16,7 @@ internal static class FleetData
         .. view.Nodes
             .SelectMany(server => server.Report.Origins.Select(origin => AsKnown(origin, server)))
             .GroupBy(origin => origin.Origin, StringComparer.Ordinal)
-            .Select(told => Owned(told.OrderBy(origin => origin.State == OriginState.Elsewhere).ThenBy(origin => origin.State).First()))
+            .Select(reports => ExplainUnreported(reports.OrderBy(origin => origin.State == OriginState.Elsewhere).ThenBy(origin => origin.State).First()))
             .Where(origin => node is null || IsAbout(origin, node))
             .OrderBy(origin => origin.Origin, StringComparer.Ordinal),
     ];
@@ -44,7 +44,7 @@ internal static class FleetData
         origin with { State = state, Why = why, Acks = null, ProgressDone = null, ProgressAll = null };
 
     /// <summary>Explains a store that only its former primary reports.</summary>
-    private static OriginView Owned(OriginView origin) => origin.State == OriginState.Elsewhere
+    private static OriginView ExplainUnreported(OriginView origin) => origin.State == OriginState.Elsewhere
         ? origin with { Why = $"{origin.Owner ?? "another worker"} is the primary, but does not report this store to this manager" }
         : origin;
 

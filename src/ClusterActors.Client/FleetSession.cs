@@ -15,7 +15,7 @@ namespace ClusterActors.Client;
 public sealed class FleetSession
 {
     // A connection that lasted this long resets the count of failures.
-    private static readonly TimeSpan Good = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(5);
 
     private readonly Func<CancellationToken, Task<WorkerConnection>> _connect;
     private readonly TimeProvider _time;
@@ -56,7 +56,7 @@ public sealed class FleetSession
                     continue;
                 }
 
-                failures = wasConnected && _time.GetElapsedTime(since) >= Good ? 0 : failures + 1;
+                failures = wasConnected && _time.GetElapsedTime(since) >= StableAfter ? 0 : failures + 1;
                 var pause = ReconnectPause.Of(failures, _spread, Random.Shared.NextDouble());
                 yield return lost with { Pause = pause };
                 await Task.Delay(pause, _time, cancellation);
@@ -157,49 +157,49 @@ public abstract record SessionEvent
 internal sealed class SilenceWatch : IAsyncDisposable
 {
     // Count checks instead of time, so that a machine's sleep counts as only one.
-    private static readonly TimeSpan Look = TimeSpan.FromSeconds(5);
-    private const int LooksToPing = 4;
-    private const int LooksToTry = 5;
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
+    private const int ChecksBeforePing = 4;
+    private const int ChecksBeforeProbe = 5;
 
     private readonly FramedConnection _connection;
-    private readonly Func<CancellationToken, Task<bool>> _lives;
+    private readonly Func<CancellationToken, Task<bool>> _probe;
     private readonly CancellationTokenSource _end = new();
     private readonly ITimer _timer;
-    private bool _isOver;
+    private bool _isDisposed;
 
     /// <summary>
-    /// Starts watching. <paramref name="lives"/> opens a second connection and returns whether the peer replied at all.
+    /// Starts watching. <paramref name="isAlive"/> opens a second connection and returns whether the peer replied at all.
     /// </summary>
-    public SilenceWatch(FramedConnection connection, Func<CancellationToken, Task<bool>> lives, TimeProvider time)
+    public SilenceWatch(FramedConnection connection, Func<CancellationToken, Task<bool>> isAlive, TimeProvider time)
     {
-        (_connection, _lives) = (connection, lives);
-        _timer = time.CreateTimer(_ => _ = LookAsync(), null, Look, Look);
+        (_connection, _probe) = (connection, isAlive);
+        _timer = time.CreateTimer(_ => _ = CheckAsync(), null, CheckInterval, CheckInterval);
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (_isOver)
+        if (_isDisposed)
             return;
-        _isOver = true;
+        _isDisposed = true;
         await _timer.DisposeAsync();
         await _end.CancelAsync();
         _end.Dispose();
     }
 
-    private async Task LookAsync()
+    private async Task CheckAsync()
     {
-        var silent = _connection.LookForSilence();
+        var silent = _connection.CheckSilence();
         try
         {
             // CshBBrain servers cannot handle a ping (section 5).
-            if (silent == LooksToPing && !_connection.IsCshBBrain)
+            if (silent == ChecksBeforePing && !_connection.IsCshBBrain)
                 await _connection.SendAsync(Opcode.Ping, [], _end.Token);
-            if (silent != LooksToTry)
+            if (silent != ChecksBeforeProbe)
                 return;
-            var lives = await _lives(_end.Token);
-            if (lives)
-                _connection.SilentLooks = 0;
-            else if (_connection.SilentLooks >= LooksToTry)
+            var isAlive = await _probe(_end.Token);
+            if (isAlive)
+                _connection.SilentChecks = 0;
+            else if (_connection.SilentChecks >= ChecksBeforeProbe)
                 _connection.GiveUp("has stopped responding and accepts no new connection");
         }
         catch (Exception failure) when (failure is LinkException or OperationCanceledException or ObjectDisposedException)
@@ -216,7 +216,7 @@ internal sealed class SilenceWatch : IAsyncDisposable
 internal static class ReconnectPause
 {
     private static readonly TimeSpan First = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxWindow = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// Returns the delay for the failures since the last stable connection. <paramref name="random"/> is in [0, 1).
@@ -224,7 +224,7 @@ internal static class ReconnectPause
     public static TimeSpan Of(int failures, TimeSpan spread, double random)
     {
         var doubled = First * Math.Pow(2, Math.Min(failures, 10));
-        var most = doubled < Longest ? doubled : Longest;
-        return (spread > most ? spread : most) * random;
+        var window = doubled < MaxWindow ? doubled : MaxWindow;
+        return (spread > window ? spread : window) * random;
     }
 }

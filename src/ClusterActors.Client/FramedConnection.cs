@@ -61,8 +61,8 @@ internal sealed class FramedConnection : IAsyncDisposable
     /// </summary>
     public TimeSpan ReturnSpread { get; private set; }
 
-    /// <summary>Consecutive calls of <see cref="LookForSilence"/> that found no new data.</summary>
-    public int SilentLooks { get; set; }
+    /// <summary>Consecutive calls of <see cref="CheckSilence"/> that found no new data.</summary>
+    public int SilentChecks { get; set; }
 
     /// <summary>Bytes that arrived ahead of the first frame, for the handshake.</summary>
     public ReceiveBuffer Received => _received;
@@ -76,7 +76,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         try
         {
             socket.NoDelay = true;
-            NoticeGoneMachines(socket);
+            EnableKeepAlive(socket);
             return new FramedConnection(socket, rules, closeTimeout, time);
         }
         catch
@@ -149,7 +149,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         {
             var count = await _stream.ReadAsync(_received.Room(), cancellation);
             _received.Filled(count);
-            SilentLooks = 0;
+            SilentChecks = 0;
 
             // A locally disposed stream can look as if the peer had closed it.
             if (count == 0 && _givenUp is not null)
@@ -166,7 +166,7 @@ internal sealed class FramedConnection : IAsyncDisposable
     /// Returns the number of consecutive checks without new data. Counts only while a receive is pending, since nothing is
     /// read otherwise.
     /// </summary>
-    public int LookForSilence() => SilentLooks = _isAwaited ? SilentLooks + 1 : 0;
+    public int CheckSilence() => SilentChecks = _isAwaited ? SilentChecks + 1 : 0;
 
     /// <summary>Closes the connection and fails pending operations. Thread-safe.</summary>
     /// <param name="reason">The error, as text that follows the peer's address.</param>
@@ -226,7 +226,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         Abort();
     }
 
-    private static void NoticeGoneMachines(Socket socket)
+    private static void EnableKeepAlive(Socket socket)
     {
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, GoneAfterSeconds / 2);
@@ -283,7 +283,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         using var limit = new CancellationTokenSource(_closeTimeout, _time);
         try
         {
-            await SendAsync(Opcode.Close, code is { } told ? [(byte)(told >> 8), (byte)told] : [], limit.Token);
+            await SendAsync(Opcode.Close, code is { } closeCode ? [(byte)(closeCode >> 8), (byte)closeCode] : [], limit.Token);
         }
         catch (Exception failure) when (failure is LinkException or OperationCanceledException)
         {

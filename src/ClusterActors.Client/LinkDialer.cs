@@ -41,7 +41,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     }
 
     // Bounds the set of WebSocket-only addresses. A client normally sees far fewer.
-    private const int MostRemembered = 1000;
+    private const int MaxRemembered = 1000;
 
     // Long enough for a healthy manager to complete an encrypted handshake.
     private static readonly TimeSpan ManagerAttemptDelay = TimeSpan.FromSeconds(1);
@@ -72,7 +72,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         if (connection.IsWebSocket != isKnown)
         {
             _ = ImmutableInterlocked.Update(
-                ref _webSocketsOnly, known => isKnown ? known.Remove(address) : known.Count < MostRemembered ? known.Add(address) : [address]);
+                ref _webSocketsOnly, known => isKnown ? known.Remove(address) : known.Count < MaxRemembered ? known.Add(address) : [address]);
         }
 
         return connection;
@@ -126,7 +126,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         FramedConnection? found = null;
         try
         {
-            found = await DialInTurnAsync((form, told) => TryDialAsync(address, url, form, claim, told, end.Token), forms, progress, dials, end.Token);
+            found = await DialInTurnAsync((form, attempt) => TryDialAsync(address, url, form, claim, attempt, end.Token), forms, progress, dials, end.Token);
             return found ?? throw new LinkException("accepts connections but closes them without answering the handshake (is this its port?)");
         }
         finally
@@ -195,7 +195,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
             if (form == Form.WebSocket)
                 isOpen = await UpgradeAsync(connection, WebSocketTo(address, url, claim), cancellation);
             else if (key is null)
-                isOpen = await ShakeAsync(connection, Request(connection, form, claim), cancellation) is not null;
+                isOpen = await HandshakeAsync(connection, Request(connection, form, claim), cancellation) is not null;
             else
                 isOpen = await ProveAsync(connection, key, key.Ask(Request(connection, form, claim)), progress, cancellation);
             return isOpen ? connection : null;
@@ -207,7 +207,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         }
     }
 
-    private static async Task<HandshakeResponse?> ShakeAsync(
+    private static async Task<HandshakeResponse?> HandshakeAsync(
         FramedConnection connection, HandshakeRequest request, CancellationToken cancellation)
     {
         await connection.SendRequestAsync(request, cancellation);
@@ -259,7 +259,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         progress.Missing = "accepted the connection but did not complete the TLS handshake";
         await connection.EncryptAsync(cancellation);
         progress.Missing = "set up TLS but did not answer the handshake";
-        if (await ShakeAsync(connection, sent, cancellation) is not { } response)
+        if (await HandshakeAsync(connection, sent, cancellation) is not { } response)
             return false;
         if (response.Challenge is not { } challenge)
             throw new LinkException("cannot prove that it belongs to the fleet: it has no secret");

@@ -16,7 +16,7 @@ namespace ClusterActors.Client;
 public sealed class ManagerClient : IAsyncDisposable
 {
     private readonly ClientSettings _settings;
-    private readonly ManagerTalk _talk;
+    private readonly ManagerRequester _requester;
     private int _busy;
 
     /// <summary>Creates a client. It connects with the first request.</summary>
@@ -31,7 +31,7 @@ public sealed class ManagerClient : IAsyncDisposable
             throw new ArgumentException("Specify at least one manager.", nameof(managers));
         Managers = managers;
         _settings = settings ?? new ClientSettings();
-        _talk = new ManagerTalk(managers, _settings, time ?? TimeProvider.System);
+        _requester = new ManagerRequester(managers, _settings, time ?? TimeProvider.System);
     }
 
     /// <summary>The managers, in the order in which they are tried.</summary>
@@ -80,7 +80,7 @@ public sealed class ManagerClient : IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfNegative(events);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(events, FleetEvent.MaxEvents);
-        return AskAsync(new Question(new ViewRequest { Events = events }, _settings.Timeout), Replies.ReadView, cancellation);
+        return AskAsync(new ManagerCall(new ViewRequest { Events = events }, _settings.Timeout), Replies.ReadView, cancellation);
     }
 
     /// <summary>Sends a command to a running worker (actions 2-5, 7, 8, 10 and 11).</summary>
@@ -178,13 +178,13 @@ public sealed class ManagerClient : IAsyncDisposable
     {
         CheckName(node, nameof(node));
         CheckBy(by);
-        var question = new Question(new AuthorityMove { Node = node, By = by, Seq = CommandSeq.New() }, _settings.CommandTimeout)
+        var call = new ManagerCall(new AuthorityMove { Node = node, By = by, Seq = CommandSeq.New() }, _settings.CommandTimeout)
         {
-            Patience = _settings.AuthorityWait,
+            LeaderTimeout = _settings.AuthorityWait,
             IsRepeatable = true,
             Uncertain = cause => new AuthorityUncertainException($"{node} may have become the leader", cause),
         };
-        return AskAsync(question, Replies.ReadHandover, cancellation);
+        return AskAsync(call, Replies.ReadHandover, cancellation);
     }
 
     /// <summary>
@@ -208,7 +208,7 @@ public sealed class ManagerClient : IAsyncDisposable
             throw new ArgumentException($"Specify 1-{ForceAuthorityRequest.MaxVoters} distinct voters.", nameof(voters));
         CheckBy(by);
         var request = new ForceAuthorityRequest([.. voters.Select(voter => voter.ToString())]) { By = by, Seq = CommandSeq.New() };
-        return AskAsync(Alone(request, $"{Managers[0]} may have switched to these voters"), Replies.ReadAuthority, cancellation);
+        return AskAsync(ForFirstManager(request, $"{Managers[0]} may have switched to these voters"), Replies.ReadAuthority, cancellation);
     }
 
     /// <summary>Readmits the first manager in the list to elections, after it has lost its voter state (action 72).</summary>
@@ -225,11 +225,11 @@ public sealed class ManagerClient : IAsyncDisposable
     {
         CheckBy(by);
         var request = new ReadmitRequest { By = by, Seq = CommandSeq.New() };
-        return AskAsync(Alone(request, $"{Managers[0]} may have been readmitted"), Replies.ReadAuthority, cancellation);
+        return AskAsync(ForFirstManager(request, $"{Managers[0]} may have been readmitted"), Replies.ReadAuthority, cancellation);
     }
 
     /// <summary>Closes the connection.</summary>
-    public ValueTask DisposeAsync() => _talk.CloseAsync();
+    public ValueTask DisposeAsync() => _requester.CloseAsync();
 
     /// <summary>Requests a worker, preferably not one of those in <paramref name="avoid"/>.</summary>
     internal Task<WorkerAllocation> AllocateAnotherAsync(string? key, string? origin, KeyList? avoid, CancellationToken cancellation)
@@ -267,42 +267,42 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <summary>
     /// Creates a request that is sent once, and only to the first manager. Repeating or redirecting it would do harm.
     /// </summary>
-    private Question Alone(Message request, string what) => new(request, _settings.CommandTimeout)
+    private ManagerCall ForFirstManager(Message request, string what) => new(request, _settings.CommandTimeout)
     {
         StaysWithFirst = true,
         Uncertain = cause => new AuthorityUncertainException(what, cause),
     };
 
     private Task<T> CommandAsync<T>(
-        string node, ServerCommand command, string? seq, string? by, Func<ManagerAnswer, CommandRequest, T> read, CancellationToken cancellation)
+        string node, ServerCommand command, string? seq, string? by, Func<ManagerReply, CommandRequest, T> read, CancellationToken cancellation)
     {
         CheckName(node, nameof(node));
         CheckBy(by);
         if (seq is { Length: 0 or > Message.MaxSeqLength })
             throw new ArgumentException($"A seq must have 1-{Message.MaxSeqLength} characters, not {seq.Length}.", nameof(seq));
         var request = new CommandRequest(command) { Node = node, By = by, Seq = seq ?? CommandSeq.New() };
-        var question = new Question(request, _settings.CommandTimeout)
+        var call = new ManagerCall(request, _settings.CommandTimeout)
         {
-            Patience = _settings.AuthorityWait,
+            LeaderTimeout = _settings.AuthorityWait,
             IsRepeatable = true,
             Uncertain = cause => new CommandUncertainException(node, request.Seq, cause),
         };
-        return AskAsync(question, answer => read(answer, request), cancellation);
+        return AskAsync(call, answer => read(answer, request), cancellation);
     }
 
     private Task<WorkerAllocation> AskForWorkerAsync(AllocateRequest request, CancellationToken cancellation)
     {
-        var question = new Question(request, _settings.Timeout) { Patience = _settings.AuthorityWait };
-        return AskAsync(question, answer => Replies.ReadAllocation(answer) with { Origin = request.Origin }, cancellation);
+        var call = new ManagerCall(request, _settings.Timeout) { LeaderTimeout = _settings.AuthorityWait };
+        return AskAsync(call, answer => Replies.ReadAllocation(answer) with { Origin = request.Origin }, cancellation);
     }
 
-    private async Task<T> AskAsync<T>(Question question, Func<ManagerAnswer, T> read, CancellationToken cancellation)
+    private async Task<T> AskAsync<T>(ManagerCall call, Func<ManagerReply, T> read, CancellationToken cancellation)
     {
         if (Interlocked.Exchange(ref _busy, 1) == 1)
             throw new InvalidOperationException("Another request is in flight. A ManagerClient handles one request at a time.");
         try
         {
-            return await _talk.AskAsync(question, read, cancellation);
+            return await _requester.AskAsync(call, read, cancellation);
         }
         finally
         {

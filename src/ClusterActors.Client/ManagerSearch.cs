@@ -12,7 +12,7 @@ internal sealed record ManagerSearch
     private ImmutableHashSet<ServerAddress> _tried = [];
     private ImmutableList<ManagerAttempt> _failures = [];
     private RequestRefusedException? _refusal;
-    private bool _isHolderNamed;
+    private bool _isLeaderNamed;
     private int _redirects;
 
     private ManagerSearch(IReadOnlyList<ServerAddress> managers, int maxRedirects)
@@ -25,13 +25,13 @@ internal sealed record ManagerSearch
     public ServerAddress? Next { get; private init; }
 
     /// <summary>Whether a manager replied that it is not the leader, so that another round may find one.</summary>
-    public bool MayFindHolder => _refusal is not null;
+    public bool MayFindLeader => _refusal is not null;
 
     /// <summary>
     /// Returns whether a request was not executed because it needs the leader: <c>not-authority</c>, or <c>stale-epoch</c> from a
     /// worker that knows a newer leader than the forwarding manager.
     /// </summary>
-    public static bool IsForHolder(Reply reply) => reply.Code is FailureCode.NotAuthority or FailureCode.StaleEpoch;
+    public static bool NeedsLeader(Reply reply) => reply.Code is FailureCode.NotAuthority or FailureCode.StaleEpoch;
 
     /// <summary>Starts with the connected manager, or else with the first in the list.</summary>
     public static ManagerSearch Start(IReadOnlyList<ServerAddress> managers, int maxRedirects, ServerAddress? kept = null) =>
@@ -44,7 +44,7 @@ internal sealed record ManagerSearch
     public ManagerSearch Later() => this with { Next = null };
 
     /// <summary>Returns the first manager that was not tried and is not being dialed.</summary>
-    public ServerAddress? Behind(IReadOnlyCollection<ServerAddress> dialed)
+    public ServerAddress? FirstUntried(IReadOnlyCollection<ServerAddress> dialed)
     {
         foreach (var manager in _managers)
         {
@@ -57,28 +57,28 @@ internal sealed record ManagerSearch
 
     /// <summary>Records that the manager did not reply.</summary>
     public ManagerSearch Failed(string reason) =>
-        this with { _failures = _failures.Add(new ManagerAttempt(Next!.Value, reason)), _tried = _tried.Add(Next.Value), Next = Behind([Next.Value]) };
+        this with { _failures = _failures.Add(new ManagerAttempt(Next!.Value, reason)), _tried = _tried.Add(Next.Value), Next = FirstUntried([Next.Value]) };
 
     /// <summary>
-    /// Records an <see cref="IsForHolder"/> reply, which may have the leader's address (PROTOCOL.md section 3).
+    /// Records an <see cref="NeedsLeader"/> reply, which may have the leader's address (PROTOCOL.md section 3).
     /// </summary>
-    public ManagerSearch Redirected(ManagerAnswer answer)
+    public ManagerSearch Redirected(ManagerReply answer)
     {
-        var holder = Replies.Address(answer.Reply);
-        var follow = holder is not null && _redirects < _maxRedirects && _failures.All(failure => failure.Manager != holder);
+        var leader = Replies.Address(answer.Reply);
+        var follow = leader is not null && _redirects < _maxRedirects && _failures.All(failure => failure.Manager != leader);
         return this with
         {
             _refusal = Replies.Refusal(answer),
-            _isHolderNamed = holder is not null,
+            _isLeaderNamed = leader is not null,
             _tried = _tried.Add(Next!.Value),
             _redirects = follow ? _redirects + 1 : _redirects,
-            Next = follow ? holder : Behind([Next.Value]),
+            Next = follow ? leader : FirstUntried([Next.Value]),
         };
     }
 
     /// <summary>Returns why the search failed: the named leader is unreachable, or there is no leader.</summary>
     public FleetException Outcome() =>
-        _refusal is not null && (_failures.IsEmpty || !_isHolderNamed) ? _refusal : new ManagerUnreachableException(_failures);
+        _refusal is not null && (_failures.IsEmpty || !_isLeaderNamed) ? _refusal : new ManagerUnreachableException(_failures);
 }
 
 /// <summary>
@@ -103,13 +103,13 @@ internal sealed class ManagerDials(LinkDialer dialer, TimeSpan headStart, TimeSp
     public async Task<(ManagerSearch Search, Dialed? Link)> ConnectAsync(ManagerSearch search, bool mayAskAgain)
     {
         var waiting = new Dictionary<Task, ServerAddress>();
-        for (var next = search.Next; next is not null || waiting.Count > 0; next = search.Behind(waiting.Values))
+        for (var next = search.Next; next is not null || waiting.Count > 0; next = search.FirstUntried(waiting.Values))
         {
             // Start the timer before the dial, so that it never starts after the reply.
             var pause = Task.Delay(headStart, time, _end.Token);
             if (next is { } manager)
                 waiting.Add(To(manager), manager);
-            var isLast = search.Behind(waiting.Values) is null;
+            var isLast = search.FirstUntried(waiting.Values) is null;
             var first = await Task.WhenAny(isLast && !mayAskAgain ? waiting.Keys : waiting.Keys.Append(pause));
             if (first == pause)
             {
@@ -176,13 +176,13 @@ internal sealed class ManagerDials(LinkDialer dialer, TimeSpan headStart, TimeSp
 public readonly record struct ManagerAttempt(ServerAddress Manager, string Reason);
 
 /// <summary>A reply and its sender. A reply in the CshBBrain format is translated and has <c>IsCshBBrain</c> set.</summary>
-internal sealed record ManagerAnswer(ServerAddress Manager, Reply Reply, bool IsCshBBrain);
+internal sealed record ManagerReply(ServerAddress Manager, Reply Reply, bool IsCshBBrain);
 
 /// <summary>Exponential backoff with jitter between rounds of searching for the leader.</summary>
-internal static class HolderPause
+internal static class LeaderBackoff
 {
     private static readonly TimeSpan First = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Returns the delay after a round, counted from 0. <paramref name="random"/> in [0, 1) spreads clients over half of it.
@@ -190,17 +190,17 @@ internal static class HolderPause
     public static TimeSpan Of(int round, double random)
     {
         var doubled = First * Math.Pow(2, Math.Min(round, 10));
-        return (doubled < Longest ? doubled : Longest) * (0.5 + (random / 2));
+        return (doubled < MaxDelay ? doubled : MaxDelay) * (0.5 + (random / 2));
     }
 }
 
 /// <summary>A request with its retry policy.</summary>
 /// <param name="Request">The message. Every attempt uses the same seq, if it has one.</param>
 /// <param name="Timeout">The time for one server to accept a connection, complete the handshake and reply.</param>
-internal sealed record Question(Message Request, TimeSpan Timeout)
+internal sealed record ManagerCall(Message Request, TimeSpan Timeout)
 {
     /// <summary>How long to retry while there is no leader.</summary>
-    public TimeSpan Patience { get; init; }
+    public TimeSpan LeaderTimeout { get; init; }
 
     /// <summary>Whether the request is idempotent, so that it is sent once more to a server that did not reply.</summary>
     public bool IsRepeatable { get; init; }

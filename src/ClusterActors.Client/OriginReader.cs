@@ -11,7 +11,7 @@ namespace ClusterActors.Client;
 public sealed class OriginReader : IAsyncDisposable
 {
     // The store is blocked while the worker collects a page.
-    private const int MostBytes = 1024 * 1024;
+    private const int MaxPageBytes = 1024 * 1024;
 
     private readonly BackupMessageWriter _writer = new();
     private readonly BackupMessageReader _reader = new();
@@ -68,9 +68,9 @@ public sealed class OriginReader : IAsyncDisposable
     public Task<BackupMessage.Fetched> ReadAsync(ReadOnlyMemory<byte> after, CancellationToken cancellation = default) =>
         WithinAsync(_worker, _timeout, _time, async limited =>
         {
-            var question = new ArrayBufferWriter<byte>();
-            _writer.Write(question, new BackupMessage.FetchEntries(after, MostBytes));
-            await _connection.SendFrameAsync(question.WrittenMemory, limited);
+            var request = new ArrayBufferWriter<byte>();
+            _writer.Write(request, new BackupMessage.FetchEntries(after, MaxPageBytes));
+            await _connection.SendFrameAsync(request.WrittenMemory, limited);
             var received = await _connection.ReceiveAsync(limited);
             var reason = "a text message";
             if (received.IsText || _reader.Read(received.Payload.Span, out var message, out reason) != ReadStatus.Done)

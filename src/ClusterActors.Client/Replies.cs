@@ -11,7 +11,7 @@ namespace ClusterActors.Client;
 internal static class Replies
 {
     /// <summary>Reads a reply to action 0.</summary>
-    public static WorkerAllocation ReadAllocation(ManagerAnswer answer)
+    public static WorkerAllocation ReadAllocation(ManagerReply answer)
     {
         ThrowIfRefused(answer);
         if (answer.IsCshBBrain)
@@ -32,14 +32,14 @@ internal static class Replies
     }
 
     /// <summary>Reads a reply to action 9.</summary>
-    public static ViewReply ReadView(ManagerAnswer answer)
+    public static ViewReply ReadView(ManagerReply answer)
     {
         ThrowIfRefused(answer);
         return ViewReply.TryRead(answer.Reply, out var view, out var reason) ? view! : throw Unreadable(reason);
     }
 
     /// <summary>Reads a reply to a command. Missing or malformed values are treated as unknown.</summary>
-    public static CommandOutcome ReadOutcome(ManagerAnswer answer, CommandRequest request)
+    public static CommandOutcome ReadOutcome(ManagerReply answer, CommandRequest request)
     {
         ThrowIfRefused(answer);
         var reply = answer.Reply;
@@ -65,14 +65,14 @@ internal static class Replies
     }
 
     /// <summary>Reads a reply to action 12.</summary>
-    public static ClientPage ReadClients(ManagerAnswer answer)
+    public static ClientPage ReadClients(ManagerReply answer)
     {
         ThrowIfRefused(answer);
         return ClientPage.TryRead(answer.Reply, out var page, out var reason) ? page! : throw Unreadable(reason);
     }
 
     /// <summary>Reads a reply to action 6, which must identify the new leader.</summary>
-    public static AuthorityOutcome ReadHandover(ManagerAnswer answer) => ReadAuthority(answer) switch
+    public static AuthorityOutcome ReadHandover(ManagerReply answer) => ReadAuthority(answer) switch
     {
         { Node: null } => throw Unreadable("the leader's id is missing"),
         { Address: null } => throw Unreadable("the leader's address is missing"),
@@ -81,7 +81,7 @@ internal static class Replies
     };
 
     /// <summary>Reads a reply to action 6, 71 or 72. Missing or malformed values are treated as unknown.</summary>
-    public static AuthorityOutcome ReadAuthority(ManagerAnswer answer)
+    public static AuthorityOutcome ReadAuthority(ManagerReply answer)
     {
         ThrowIfRefused(answer);
         var reply = answer.Reply;
@@ -100,7 +100,7 @@ internal static class Replies
             ? new ServerAddress(ip, port)
             : null;
 
-    public static RequestRefusedException Refusal(ManagerAnswer answer) =>
+    public static RequestRefusedException Refusal(ManagerReply answer) =>
         new(answer.Manager, answer.Reply.Code!, Explain(answer.Reply), AllocationReply.ReadExplanation(answer.Reply));
 
     // An unknown action number means nothing to a user, so add the likely cause.
@@ -109,7 +109,7 @@ internal static class Replies
             ? $"{msg}: the manager or the worker runs an older version that does not support this"
             : reply.Msg ?? "";
 
-    private static void ThrowIfRefused(ManagerAnswer answer)
+    private static void ThrowIfRefused(ManagerReply answer)
     {
         if (!answer.Reply.IsDone)
             throw Refusal(answer);

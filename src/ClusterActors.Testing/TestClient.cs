@@ -9,16 +9,16 @@ namespace ClusterActors.Testing;
 public sealed class TestClient : IAsyncDisposable
 {
     // Long enough that only a real failure reaches it.
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
 
     // How long to wait for the worker to log why it closed a client.
-    private static readonly TimeSpan LogLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LogTimeout = TimeSpan.FromSeconds(5);
 
-    private const int MostWaiting = 10_000;
+    private const int MaxQueuedMessages = 10_000;
 
     private readonly ClientWebSocket _socket;
     private readonly WorkerLog _log;
-    private readonly Channel<TestMessage> _received = Channel.CreateBounded<TestMessage>(MostWaiting);
+    private readonly Channel<TestMessage> _received = Channel.CreateBounded<TestMessage>(MaxQueuedMessages);
     private readonly CancellationTokenSource _end = new();
     private readonly Task _receiving;
 
@@ -47,7 +47,7 @@ public sealed class TestClient : IAsyncDisposable
     /// exception.</exception>
     public async Task<TestMessage> ReceiveMessageAsync(TimeSpan? within = null)
     {
-        var limit = within ?? Limit;
+        var limit = within ?? DefaultTimeout;
         using var over = new CancellationTokenSource(limit);
         try
         {
@@ -76,7 +76,7 @@ public sealed class TestClient : IAsyncDisposable
     {
         try
         {
-            _end.CancelAfter(LogLimit);
+            _end.CancelAfter(LogTimeout);
             if (_socket.State is WebSocketState.Open or WebSocketState.CloseReceived)
                 await _socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, _end.Token).ConfigureAwait(false);
         }
@@ -142,7 +142,7 @@ public sealed class TestClient : IAsyncDisposable
     {
         // 1011: the handler failed (RFC 6455 section 7.4.1).
         if (_socket.CloseStatus == WebSocketCloseStatus.InternalServerError)
-            await Task.WhenAny(_log.Failure, Task.Delay(LogLimit)).ConfigureAwait(false);
+            await Task.WhenAny(_log.Failure, Task.Delay(LogTimeout)).ConfigureAwait(false);
         var cause = _socket.CloseStatus == WebSocketCloseStatus.InternalServerError && _log.Failure.IsCompleted ? await _log.Failure.ConfigureAwait(false) : null;
         return new ClientClosedException((int?)_socket.CloseStatus, _socket.CloseStatusDescription, cause);
     }

@@ -26,9 +26,9 @@ namespace ClusterActors.Testing;
 /// </remarks>
 public sealed class TestWorker : IAsyncDisposable
 {
-    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
 
-    private static readonly string[] Basis =
+    private static readonly string[] DefaultSettings =
     [
         "host=127.0.0.1", "port=[0]", "clustersPort=0", "clustersServer=[]", "node=test-worker", "akkaMember=off", "akkaPort=0",
         "store.reserve=0", "backup.copies=0", "connection.closeTimeout=500ms",
@@ -94,7 +94,7 @@ public sealed class TestWorker : IAsyncDisposable
         try
         {
             var configuration = ConfigurationLoader.Load(
-                file: null, [.. Basis, $"dataDirectory=\"{folder.FullName.Replace('\\', '/')}\"", .. settings]);
+                file: null, [.. DefaultSettings, $"dataDirectory=\"{folder.FullName.Replace('\\', '/')}\"", .. settings]);
             if (configuration.Settings is not { RunsWorker: true, Ports.Count: > 0 })
                 throw new ArgumentException("A test worker needs a client port. Do not set port=[] or clustersRole=2.", nameof(settings));
             return await StartAsync(configuration, handler, clock, folder).ConfigureAwait(false);
@@ -116,7 +116,7 @@ public sealed class TestWorker : IAsyncDisposable
     /// <summary>Stops the worker, closes its connections and deletes its data.</summary>
     public async ValueTask DisposeAsync()
     {
-        await EndAsync(_host, _clock).ConfigureAwait(false);
+        await StopHostAsync(_host, _clock).ConfigureAwait(false);
         _folder.Delete(recursive: true);
     }
 
@@ -127,23 +127,23 @@ public sealed class TestWorker : IAsyncDisposable
         var log = new WorkerLog();
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddAkka("test", akka => akka
-            .WithActors((system, _) => log.Follow(system))
+            .WithActors((system, _) => log.Subscribe(system))
             .AddNode(settings, startup, handler, clock ?? TimeProvider.System, configuration.Akka)
             .AddHocon(Quiet, HoconAddMode.Prepend));
         var host = builder.Build();
         try
         {
             await host.StartAsync().ConfigureAwait(false);
-            return new TestWorker(host, await startup.Ready.WaitAsync(StartLimit).ConfigureAwait(false), clock, folder, log);
+            return new TestWorker(host, await startup.Ready.WaitAsync(StartTimeout).ConfigureAwait(false), clock, folder, log);
         }
         catch
         {
-            await EndAsync(host, clock).ConfigureAwait(false);
+            await StopHostAsync(host, clock).ConfigureAwait(false);
             throw;
         }
     }
 
-    private static async Task EndAsync(IHost host, FakeTimeProvider? clock)
+    private static async Task StopHostAsync(IHost host, FakeTimeProvider? clock)
     {
         var end = host.Services.GetRequiredService<ActorSystem>().Terminate();
         while (!end.IsCompleted)

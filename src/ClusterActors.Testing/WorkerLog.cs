@@ -7,7 +7,7 @@ namespace ClusterActors.Testing;
 /// <summary>Stores a worker's log lines and the first exception of its handler. Thread-safe.</summary>
 internal sealed class WorkerLog
 {
-    private const int MostLines = 10_000;
+    private const int MaxLines = 10_000;
 
     private readonly TaskCompletionSource<Exception> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ImmutableQueue<string> _lines = [];
@@ -20,23 +20,23 @@ internal sealed class WorkerLog
     public Task<Exception> Failure => _failure.Task;
 
     /// <summary>Subscribes to the log. A system actor outlives the worker's actors, so it sees their last lines.</summary>
-    public void Follow(ActorSystem system) =>
-        system.EventStream.Subscribe(((ExtendedActorSystem)system).SystemActorOf(LogKeeper.Props(this), "test-log"), typeof(LogEvent));
+    public void Subscribe(ActorSystem system) =>
+        system.EventStream.Subscribe(((ExtendedActorSystem)system).SystemActorOf(LogCollector.Props(this), "test-log"), typeof(LogEvent));
 
     /// <summary>Stores a line. Only the subscribing actor calls this.</summary>
     public void Add(LogEvent line)
     {
         var lines = _lines.Enqueue(line.ToString());
-        Volatile.Write(ref _lines, ++_count > MostLines ? lines.Dequeue() : lines);
+        Volatile.Write(ref _lines, ++_count > MaxLines ? lines.Dequeue() : lines);
         if (line is { Cause: { } cause } && line.LogLevel() == LogLevel.ErrorLevel)
             _failure.TrySetResult(cause);
     }
 }
 
 /// <summary>Receives an actor system's log events.</summary>
-internal sealed class LogKeeper(WorkerLog log) : UntypedActor
+internal sealed class LogCollector(WorkerLog log) : UntypedActor
 {
-    public static Props Props(WorkerLog log) => Akka.Actor.Props.Create(() => new LogKeeper(log));
+    public static Props Props(WorkerLog log) => Akka.Actor.Props.Create(() => new LogCollector(log));
 
     protected override void OnReceive(object message)
     {

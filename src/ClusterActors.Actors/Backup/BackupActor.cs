@@ -18,7 +18,7 @@ namespace ClusterActors.Actors.Backup;
 /// <summary>
 /// Supervises the stores on this worker: its local store, adopted stores, and replicas. It tracks the other workers and
 /// routes incoming links to their store. An unexpected failure of the local store stops the node, because acknowledged
-/// writes are no longer guaranteed. It stashes messages until the gateway is available, then becomes <see cref="Keeping"/>.
+/// writes are no longer guaranteed. It stashes messages until the gateway is available, then becomes <see cref="Running"/>.
 /// </summary>
 internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedStash
 {
@@ -26,30 +26,30 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     private sealed record ReplicaEnded(string Origin) : INoSerializationVerificationNeeded;
 
-    private sealed record AskBackupPeers : INoSerializationVerificationNeeded
+    private sealed record RefreshPeers : INoSerializationVerificationNeeded
     {
-        public static AskBackupPeers Instance { get; } = new();
+        public static RefreshPeers Instance { get; } = new();
     }
 
     private const string AdoptedFolder = "adopted";
-    private const string CopiesFolder = "copies";
+    private const string ReplicasFolder = "copies";
     private const string Failed = "the local store has failed; see the log";
 
     // Replicas serve no reads, so they need less memory.
-    private const int CopyMemoryShare = 4;
+    private const int ReplicaMemoryShare = 4;
     private const long MinMemory = 8 << 20;
 
-    private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PeerRefreshInterval = TimeSpan.FromSeconds(2);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private readonly BackupPlan _plan;
+    private readonly BackupActorOptions _options;
     private readonly BackupPeersFile _file;
-    private readonly Dictionary<string, IActorRef> _origins = [];
-    private readonly Dictionary<string, IActorRef> _copies = [];
+    private readonly Dictionary<string, IActorRef> _primaries = [];
+    private readonly Dictionary<string, IActorRef> _replicas = [];
     private readonly HashSet<string> _released = [];
 
     // Origins whose primary store is open here.
-    private readonly HashSet<string> _owned = [];
+    private readonly HashSet<string> _openPrimaries = [];
 
     // Origins whose primary here is fenced or replaced, so that this worker may hold a replica for the next primary.
     private readonly HashSet<string> _demoted = [];
@@ -62,32 +62,32 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private IActorRef? _watchdog;
     private long _ticket;
 
-    public BackupActor(BackupPlan plan)
+    public BackupActor(BackupActorOptions options)
     {
-        _plan = plan;
-        _isReady = plan.Loop is null;
-        _file = new BackupPeersFile(plan.Directory);
+        _options = options;
+        _isReady = options.Loop is null;
+        _file = new BackupPeersFile(options.Directory);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     public IStash Stash { get; set; } = null!;
 
-    public static Props Props(BackupPlan plan) => Akka.Actor.Props.Create(() => new BackupActor(plan));
+    public static Props Props(BackupActorOptions options) => Akka.Actor.Props.Create(() => new BackupActor(options));
 
     // A failed primary may have acknowledged writes that it lacks. A replica acknowledges only what is on its disk, and
     // reopens when its primary reconnects.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(failure =>
     {
         if (failure.GetBaseException() is NewerFormatException newer)
-            Leave(newer.Message);
+            StopNode(newer.Message);
         return Directive.Stop;
     });
 
     protected override void PreStart()
     {
-        if (_plan.Loop is { } loop)
-            loop.TellWhenReady(Self);
+        if (_options.Loop is { } loop)
+            loop.NotifyWhenReady(Self);
         else
             StartWhenReady();
     }
@@ -112,59 +112,59 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     private void StartWhenReady()
     {
-        if (!_isReady || (_gateway.IsNobody() && !_plan.Rules.IsAlone))
+        if (!_isReady || (_gateway.IsNobody() && !_options.Rules.IsStandalone))
             return;
         Start();
         Stash.UnstashAll();
     }
 
-    private void Keeping(object message)
+    private void Running(object message)
     {
         switch (message)
         {
             case PrimaryCommands.Subscribe:
-                _origins[_plan.Node].Forward(message);
+                _primaries[_options.Node].Forward(message);
                 _watchdog?.Forward(message);
                 break;
             case WorkerCommands.Execute { Command: ServerCommand.Backup order } execute:
                 Sender.Tell(new WorkerEvents.Executed(execute.Run, Execute(order)));
                 break;
             case PeerLinkEvents.ServeAlone:
-                _origins[_plan.Node].Tell(message);
+                _primaries[_options.Node].Tell(message);
                 break;
             case PeerLinkEvents.Offered offered:
                 HandleOffer(offered);
                 break;
-            case AskBackupPeers:
-                _gateway.Tell(new GatewayCommands.AskWorkers(++_ticket, _plan.Node));
+            case RefreshPeers:
+                _gateway.Tell(new GatewayCommands.AskWorkers(++_ticket, _options.Node));
                 break;
             case GatewayEvents.WorkersAnswered answered when answered.Ticket == _ticket:
                 HandleWorkers(answered);
                 break;
-            case PrimaryEvents.Owned owned:
+            case PrimaryEvents.Promoted owned:
                 // A primary does not also keep a replica of the same origin.
                 _demoted.Remove(owned.Origin);
-                _owned.Add(owned.Origin);
+                _openPrimaries.Add(owned.Origin);
                 Release(owned.Origin);
 
                 // The primary cannot serve before it has replicas, so do not let it wait for the next peer list.
-                _origins[owned.Origin].Tell(_known);
+                _primaries[owned.Origin].Tell(_known);
                 break;
             case PrimaryEvents.Fenced fenced:
                 _demoted.Add(fenced.Origin);
                 break;
             case PrimaryEvents.Closed closed:
-                _owned.Remove(closed.Origin);
+                _openPrimaries.Remove(closed.Origin);
                 break;
             case PrimaryEvents.SeedingEnded seeded:
                 EndSeeding(seeded.Origin);
                 break;
-            case PrimaryEvents.Lost lost when lost.Origin == _plan.Node:
+            case PrimaryEvents.Lost lost when lost.Origin == _options.Node:
                 _demoted.Add(lost.Origin);
                 break;
             case PrimaryEvents.Lost lost:
-                _plan.Stores.Remove(lost.Origin);
-                Context.Stop(_origins[lost.Origin]);
+                _options.Stores.Remove(lost.Origin);
+                Context.Stop(_primaries[lost.Origin]);
                 break;
             case ReplicaEvents.Released released:
                 Release(released.Origin);
@@ -175,13 +175,13 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             case ReplicaEnded ended:
                 Forget(ended.Origin);
                 break;
-            case PrimaryEnded ended when ended.Origin == _plan.Node:
+            case PrimaryEnded ended when ended.Origin == _options.Node:
                 _log.Error("The local store has failed. The server is stopping");
-                _plan.Startup.StoreBroken(Failed);
+                _options.Startup.StoreBroken(Failed);
                 CoordinatedShutdown.Get(Context.System).Run(new StoreBrokenReason(Failed));
                 break;
             case PrimaryEnded ended:
-                _origins.Remove(ended.Origin);
+                _primaries.Remove(ended.Origin);
                 _demoted.Remove(ended.Origin);
                 EndSeeding(ended.Origin);
                 break;
@@ -194,36 +194,36 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     }
 
     /// <summary>Stops the node because a newer version wrote a replica here. The files stay untouched for that version.</summary>
-    private void Leave(string reason)
+    private void StopNode(string reason)
     {
-        _plan.Startup.Failed(reason);
+        _options.Startup.Failed(reason);
         CoordinatedShutdown.Get(Context.System).Run(new StoreBrokenReason(reason));
     }
 
     private void Start()
     {
-        Become(Keeping);
-        if (_plan.StallTimeout is { } timeout)
+        Become(Running);
+        if (_options.StallTimeout is { } timeout)
         {
-            var probe = DiskProbeActor.Props(_plan.Directory, _plan.FreeBytes);
-            _watchdog = Context.ActorOf(DiskWatchdogActor.Props(new DiskWatchdogOptions(_plan.Node, _plan.Directory, timeout, _plan.Origins, probe)), "watchdog");
+            var probe = DiskProbeActor.Props(_options.Directory, _options.FreeBytes);
+            _watchdog = Context.ActorOf(DiskWatchdogActor.Props(new DiskWatchdogOptions(_options.Node, _options.Directory, timeout, _options.Origins, probe)), "watchdog");
         }
 
-        Own(_plan.Node, "origin", _plan.Stores.Own, _plan.Startup);
-        if (_plan.Rules.IsAlone)
+        StartPrimary(_options.Node, "origin", _options.Stores.Own, _options.Startup);
+        if (_options.Rules.IsStandalone)
             return;
         _known = new BackupEvents.BackupPeersKnown([.. _file.Load()], IsSettled: false);
         foreach (var origin in NamesIn(AdoptedFolder))
             Adopt(origin, null);
-        foreach (var origin in NamesIn(CopiesFolder))
-            Hold(origin);
-        Tell(_known);
-        Timers.StartPeriodicTimer(nameof(AskBackupPeers), AskBackupPeers.Instance, TimeSpan.Zero, AskEvery);
+        foreach (var origin in NamesIn(ReplicasFolder))
+            StartReplica(origin);
+        PublishPeers(_known);
+        Timers.StartPeriodicTimer(nameof(RefreshPeers), RefreshPeers.Instance, TimeSpan.Zero, PeerRefreshInterval);
     }
 
     private IEnumerable<string> NamesIn(string folder)
     {
-        var directory = Path.Combine(_plan.Directory, folder);
+        var directory = Path.Combine(_options.Directory, folder);
         if (!Directory.Exists(directory))
             return [];
 
@@ -231,90 +231,90 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         return Directory.GetDirectories(directory).Select(path => NodeFolder.NodeOf(Path.GetFileName(path))).Where(NodeFolder.IsNode).Order(StringComparer.Ordinal);
     }
 
-    private DiskPlan Disk(string folder, long memory) => new(Path.Combine(_plan.Directory, folder), _plan.SegmentBytes, Math.Max(MinMemory, memory));
+    private StoreDiskOptions Disk(string folder, long memory) => new(Path.Combine(_options.Directory, folder), _options.SegmentBytes, Math.Max(MinMemory, memory));
 
-    private DiskPlan ReplicaDisk(string origin) => Disk(Path.Combine(CopiesFolder, NodeFolder.NameOf(origin)), _plan.MemoryBytes / CopyMemoryShare);
+    private StoreDiskOptions ReplicaDisk(string origin) => Disk(Path.Combine(ReplicasFolder, NodeFolder.NameOf(origin)), _options.MemoryBytes / ReplicaMemoryShare);
 
-    private IActorRef Own(string origin, string folder, OriginStore store, Startup? startup, PrimaryCommands.TakeOver? order = null)
+    private IActorRef StartPrimary(string origin, string folder, OriginStore store, Startup? startup, PrimaryCommands.TakeOver? order = null)
     {
         var syncs = NodeMetrics.Of(Context.System).SyncDuration;
-        var loop = store == _plan.Stores.Own ? _plan.Loop : null;
-        var owner = Context.ActorOf(
-            PrimaryActor.Props(new PrimaryPlan
+        var loop = store == _options.Stores.Own ? _options.Loop : null;
+        var primary = Context.ActorOf(
+            PrimaryActor.Props(new PrimaryOptions
             {
                 Origin = origin,
-                Node = _plan.Node,
-                Host = _plan.Host,
-                Disk = Disk(folder, _plan.MemoryBytes),
-                ReserveBytes = _plan.ReserveBytes,
-                KeepBytes = _plan.KeepBytes,
-                ScrubEvery = _plan.ScrubEvery,
-                Rules = _plan.Rules,
+                Node = _options.Node,
+                Host = _options.Host,
+                Disk = Disk(folder, _options.MemoryBytes),
+                ReserveBytes = _options.ReserveBytes,
+                KeepBytes = _options.KeepBytes,
+                ScrubInterval = _options.ScrubInterval,
+                Rules = _options.Rules,
                 Gateway = _gateway,
                 Store = store,
                 Startup = startup,
-                Origins = _plan.Origins,
+                Origins = _options.Origins,
                 Order = order,
                 Loop = loop,
-                FreeBytes = _plan.FreeBytes,
+                FreeBytes = _options.FreeBytes,
                 Synced = duration => syncs.Record(duration.TotalSeconds),
-                Time = _plan.Time,
-                Clock = _plan.Clock,
+                Time = _options.Time,
+                Clock = _options.Clock,
             }).WithDispatcher(loop?.Dispatcher ?? PrimaryActor.Dispatcher),
             "origin-" + NodeFolder.NameOf(origin));
-        store.Bind(owner);
-        _origins[origin] = Context.WatchWith(owner, new PrimaryEnded(origin));
-        return owner;
+        store.Bind(primary);
+        _primaries[origin] = Context.WatchWith(primary, new PrimaryEnded(origin));
+        return primary;
     }
 
     private IActorRef Adopt(string origin, PrimaryCommands.TakeOver? order) =>
-        Own(origin, Path.Combine(AdoptedFolder, NodeFolder.NameOf(origin)), _plan.Stores.Adopt(origin), null, order);
+        StartPrimary(origin, Path.Combine(AdoptedFolder, NodeFolder.NameOf(origin)), _options.Stores.Adopt(origin), null, order);
 
-    private IActorRef Hold(string origin)
+    private IActorRef StartReplica(string origin)
     {
-        var copy = Context.ActorOf(
-            ReplicaActor.Props(new ReplicaPlan
+        var replica = Context.ActorOf(
+            ReplicaActor.Props(new ReplicaOptions
             {
                 Origin = origin,
-                Node = _plan.Node,
+                Node = _options.Node,
                 Gateway = _gateway,
-                AdoptAfter = _plan.AdoptAfter,
+                AdoptAfter = _options.AdoptAfter,
                 Disk = ReplicaDisk(origin),
-                Rules = _plan.Rules,
-                ReserveBytes = _plan.ReserveBytes,
-                FreeBytes = _plan.FreeBytes,
-                Clock = _plan.Clock,
+                Rules = _options.Rules,
+                ReserveBytes = _options.ReserveBytes,
+                FreeBytes = _options.FreeBytes,
+                Clock = _options.Clock,
             }),
             "copy-" + NodeFolder.NameOf(origin));
-        return _copies[origin] = Context.WatchWith(copy, new ReplicaEnded(origin));
+        return _replicas[origin] = Context.WatchWith(replica, new ReplicaEnded(origin));
     }
 
     /// <summary>Routes a link to its store. A replication link creates the replica if there is none.</summary>
     private void HandleOffer(PeerLinkEvents.Offered offered, bool maySeed = true)
     {
-        var owner = _origins.GetValueOrDefault(offered.Origin);
-        var copy = _copies.GetValueOrDefault(offered.Origin);
+        var primary = _primaries.GetValueOrDefault(offered.Origin);
+        var replica = _replicas.GetValueOrDefault(offered.Origin);
         if (!NodeFolder.IsNode(offered.Origin))
             Refuse(FailureCode.BadRequest, $"origin must be a node id: {NodeFolder.Allowed}");
         else if (_released.Contains(offered.Origin))
             Refuse(FailureCode.Unreachable, "the previous replica is being deleted; try again in a moment");
-        else if (offered.Use == StreamUse.Read && (_owned.Contains(offered.Origin) ? owner : copy) is { } store)
-            offered.Link.Tell(new PeerLinkCommands.Accept(store, _plan.Node));
+        else if (offered.Use == StreamUse.Read && (_openPrimaries.Contains(offered.Origin) ? primary : replica) is { } store)
+            offered.Link.Tell(new PeerLinkCommands.Accept(store, _options.Node));
         else if (offered.Use == StreamUse.Read)
-            Refuse(FailureCode.UnknownNode, $"{_plan.Node} has no data of {offered.Origin}");
-        else if (owner is not null && !_demoted.Contains(offered.Origin))
-            Refuse(FailureCode.Unreachable, $"{_plan.Node} is the primary of {offered.Origin}, or was until now");
+            Refuse(FailureCode.UnknownNode, $"{_options.Node} has no data of {offered.Origin}");
+        else if (primary is not null && !_demoted.Contains(offered.Origin))
+            Refuse(FailureCode.Unreachable, $"{_options.Node} is the primary of {offered.Origin}, or was until now");
         else if (_seeding.ContainsKey(offered.Origin))
             Refuse(FailureCode.Unreachable, "the replica is being created; try again in a moment");
-        else if (maySeed && copy is null && owner is not null && _owned.Contains(offered.Origin))
-            BeginSeeding(owner, offered);
+        else if (maySeed && replica is null && primary is not null && _openPrimaries.Contains(offered.Origin))
+            BeginSeeding(primary, offered);
         else
-            Follow(copy ?? Hold(offered.Origin));
+            Follow(replica ?? StartReplica(offered.Origin));
 
         void Follow(IActorRef held)
         {
-            _plan.Stores.Follow(offered.Origin, offered.Node);
-            offered.Link.Tell(new PeerLinkCommands.Accept(held, _plan.Node));
+            _options.Stores.Follow(offered.Origin, offered.Node);
+            offered.Link.Tell(new PeerLinkCommands.Accept(held, _options.Node));
         }
 
         void Refuse(string code, string msg) => offered.Link.Tell(new PeerLinkCommands.Refuse(code, msg));
@@ -335,21 +335,21 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     /// <summary>Starts an operator's command. Its progress appears in the reports.</summary>
     private CommandOutcome Execute(ServerCommand.Backup order)
     {
-        var origin = order.Origin ?? _plan.Node;
-        var owner = _origins.GetValueOrDefault(origin);
-        var isServed = _plan.Origins.IsPrimary(_plan.Node, origin);
-        if (_plan.Rules.IsAlone)
+        var origin = order.Origin ?? _options.Node;
+        var primary = _primaries.GetValueOrDefault(origin);
+        var isServed = _options.Origins.IsPrimary(_options.Node, origin);
+        if (_options.Rules.IsStandalone)
             return new CommandOutcome.Refused(FailureCode.UnknownAction, "this server is standalone and has no replica to scrub, restore or adopt");
         if (!NodeFolder.IsNode(origin))
             return new CommandOutcome.Refused(FailureCode.BadRequest, $"origin must be a node id: {NodeFolder.Allowed}");
         if (order.What == BackupOrder.Scrub && !isServed)
-            return new CommandOutcome.Refused(FailureCode.BadRequest, $"{_plan.Node} is not the primary of {origin}; 'backup status' shows which worker is");
+            return new CommandOutcome.Refused(FailureCode.BadRequest, $"{_options.Node} is not the primary of {origin}; 'backup status' shows which worker is");
         if (order.What != BackupOrder.Scrub && isServed)
-            return new CommandOutcome.Refused(FailureCode.BadRequest, $"{_plan.Node} is already the primary of {origin}");
+            return new CommandOutcome.Refused(FailureCode.BadRequest, $"{_options.Node} is already the primary of {origin}");
         if (order.What == BackupOrder.Scrub)
-            owner.Tell(PrimaryCommands.Scrub.Instance);
-        else if (owner is not null)
-            owner.Tell(new PrimaryCommands.TakeOver(order.Force));
+            primary.Tell(PrimaryCommands.Scrub.Instance);
+        else if (primary is not null)
+            primary.Tell(new PrimaryCommands.TakeOver(order.Force));
         else
             Adopt(origin, new PrimaryCommands.TakeOver(order.Force)).Tell(_known);
         return new CommandOutcome.Done("", "begun");
@@ -361,9 +361,9 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     /// </summary>
     private void HandleOrphan(ReplicaEvents.Orphaned lost)
     {
-        if (!_known.IsSettled || _origins.ContainsKey(lost.Origin) || _known.Peers.Any(peer => peer.Node == lost.Owner))
+        if (!_known.IsSettled || _primaries.ContainsKey(lost.Origin) || _known.Peers.Any(peer => peer.Node == lost.PrimaryNode))
             return;
-        _log.Warning("{Owner} has been unreachable for {Time}. Adopting the data of {Origin} (backup.adoptAfter)", lost.Owner, _plan.AdoptAfter, lost.Origin);
+        _log.Warning("{Owner} has been unreachable for {Time}. Adopting the data of {Origin} (backup.adoptAfter)", lost.PrimaryNode, _options.AdoptAfter, lost.Origin);
         Adopt(lost.Origin, new PrimaryCommands.TakeOver(IsForced: false)).Tell(_known);
     }
 
@@ -377,7 +377,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         ];
         if (peers.Except(_known.Peers).Any())
             Save(peers);
-        Tell(new BackupEvents.BackupPeersKnown(peers, answered.Settled));
+        PublishPeers(new BackupEvents.BackupPeersKnown(peers, answered.Settled));
     }
 
     private void Save(ImmutableArray<BackupPeer> peers)
@@ -392,35 +392,35 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         }
     }
 
-    private void Tell(BackupEvents.BackupPeersKnown known)
+    private void PublishPeers(BackupEvents.BackupPeersKnown known)
     {
         _known = known;
-        foreach (var origin in _origins.Values)
+        foreach (var origin in _primaries.Values)
             origin.Tell(known);
     }
 
 
     private void Release(string origin)
     {
-        if (!_copies.TryGetValue(origin, out var copy))
+        if (!_replicas.TryGetValue(origin, out var replica))
             return;
         _released.Add(origin);
-        Context.Stop(copy);
+        Context.Stop(replica);
     }
 
     /// <summary>Handles a stopped replica, and deletes its files if it was released.</summary>
     private void Forget(string origin)
     {
-        _copies.Remove(origin);
-        _plan.Stores.Forget(origin);
+        _replicas.Remove(origin);
+        _options.Stores.Forget(origin);
         if (!_released.Remove(origin))
             return;
-        DirectoryMove.Remove(Path.Combine(_plan.Directory, CopiesFolder, NodeFolder.NameOf(origin)));
+        DirectoryMove.Remove(Path.Combine(_options.Directory, ReplicasFolder, NodeFolder.NameOf(origin)));
     }
 }
 
 /// <summary>Configures a <see cref="BackupActor"/>.</summary>
-internal sealed record BackupPlan
+internal sealed record BackupActorOptions
 {
     /// <summary>Node id of this worker.</summary>
     public required string Node { get; init; }
@@ -447,7 +447,7 @@ internal sealed record BackupPlan
     public required long KeepBytes { get; init; }
 
     /// <summary>Interval between scrubs; null to scrub only on command.</summary>
-    public required TimeSpan? ScrubEvery { get; init; }
+    public required TimeSpan? ScrubInterval { get; init; }
 
     public required BackupRules Rules { get; init; }
 

@@ -15,21 +15,21 @@ internal sealed class BackupPeersFile(string directory)
     private const string Name = "neighbours.json";
     private const int MaxBytes = 256 * 1024;
 
-    private sealed record Kept(IReadOnlyList<BackupPeer> Peers);
+    private sealed record PeerList(IReadOnlyList<BackupPeer> Peers);
 
     private readonly DurableFile _file = new(Path.Combine(directory, Name), MaxBytes);
 
     /// <summary>Returns no peers if the file is missing or damaged.</summary>
-    public IReadOnlyList<BackupPeer> Load() => SealedJson.Load(_file, Read, Write) is Stored<Kept>.Found found ? found.Value.Peers : [];
+    public IReadOnlyList<BackupPeer> Load() => SealedJson.Load(_file, Read, Write) is Stored<PeerList>.Found found ? found.Value.Peers : [];
 
     /// <exception cref="IOException">The write failed.</exception>
     /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
-    public void Save(IReadOnlyList<BackupPeer> peers) => _file.Write(Write(new Kept(peers)));
+    public void Save(IReadOnlyList<BackupPeer> peers) => _file.Write(Write(new PeerList(peers)));
 
-    private static byte[] Write(Kept kept) => SealedJson.Write(json =>
+    private static byte[] Write(PeerList list) => SealedJson.Write(json =>
     {
         json.WriteStartArray("workers");
-        foreach (var peer in kept.Peers)
+        foreach (var peer in list.Peers)
         {
             json.WriteStartObject();
             json.WriteString("node", peer.Node);
@@ -40,7 +40,7 @@ internal sealed class BackupPeersFile(string directory)
         json.WriteEndArray();
     });
 
-    private static Kept Read(JsonElement root) => new([.. root.List("workers").Select(worker => new BackupPeer(
+    private static PeerList Read(JsonElement root) => new([.. root.List("workers").Select(worker => new BackupPeer(
         worker.Text("node"),
         HostAndPort.TryParse(worker.Text("address"), out var address) ? address : throw new FormatException("address must be host:port")))]);
 }
@@ -60,15 +60,15 @@ internal static class BackupPeerOrder
     /// <param name="origin">The origin.</param>
     /// <param name="host">The host of its primary.</param>
     /// <param name="peers">The workers.</param>
-    /// <param name="holders">Workers that already have the data, best first. They come before other workers, but not before other machines.</param>
-    public static ImmutableArray<string> Of(string origin, string host, IEnumerable<BackupPeer> peers, ImmutableArray<string> holders)
+    /// <param name="preferred">Workers that already have the data, best first. They come before other workers, but not before other machines.</param>
+    public static ImmutableArray<string> Of(string origin, string host, IEnumerable<BackupPeer> peers, ImmutableArray<string> preferred)
     {
         var key = Rendezvous.Hash(origin);
         return
         [
             .. from peer in peers
-               let holderRank = holders.IndexOf(peer.Node)
-               orderby peer.Address.Host == host, holderRank < 0, holderRank, Rendezvous.Score(key, Rendezvous.Hash(peer.Node)) descending
+               let preferredRank = preferred.IndexOf(peer.Node)
+               orderby peer.Address.Host == host, preferredRank < 0, preferredRank, Rendezvous.Score(key, Rendezvous.Hash(peer.Node)) descending
                select peer.Node,
         ];
     }

@@ -14,27 +14,27 @@ namespace ClusterActors.Actors.Backup;
 /// a time on another thread. One thread commits, and blocks only if the backlog is large. Any thread can read without
 /// waiting for either.
 /// </summary>
-internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
+internal sealed class CommittedEntries(StoreDisk disk, ExpiryTracker expiryTracker)
 {
-    private const int ManyWrites = 1024;
-    private const int ManyBytes = 512 * 1024;
+    private const int ApplyThresholdWrites = 1024;
+    private const int ApplyThresholdBytes = 512 * 1024;
 
     // The backlog may grow to this multiple while earlier writes are being applied.
-    private const int MostTimes = 8;
+    private const int MaxBacklogFactor = 8;
 
     private readonly EntryApplier _applier = disk.Applier;
     private NewestWrites _newest = new();
     private NewestWrites _applying = new();
-    private List<RecordGroup> _groups = [];
+    private List<RecordGroup> _batches = [];
     private long _committed;
     private int _bytes;
 
-    public EntryLives Lives => lives;
+    public ExpiryTracker ExpiryTracker => expiryTracker;
 
     /// <summary>Makes a committed batch visible to readers.</summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
     /// <exception cref="LogDamagedException">A log record is corrupt.</exception>
-    public void Commit(WriteGroup writes, RecordGroup records)
+    public void Commit(WriteBatch writes, RecordGroup records)
     {
         // Earlier records that never passed through here, such as those found at startup, are now committed too.
         if (records.First.Sequence != _committed + 1)
@@ -44,18 +44,18 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
         }
 
         _newest.Add(writes);
-        _groups.Add(records);
+        _batches.Add(records);
         _committed = records.Last.Sequence;
         _bytes += records.Bytes.Length;
     }
 
     /// <summary>Starts to apply the committed writes if enough have accumulated.</summary>
     /// <inheritdoc cref="Apply"/>
-    public void ApplyMany()
+    public void ApplyIfDue()
     {
-        if (_newest.Count < ManyWrites && _bytes < ManyBytes)
+        if (_newest.Count < ApplyThresholdWrites && _bytes < ApplyThresholdBytes)
             return;
-        if (_newest.Count >= ManyWrites * MostTimes || _bytes >= ManyBytes * MostTimes)
+        if (_newest.Count >= ApplyThresholdWrites * MaxBacklogFactor || _bytes >= ApplyThresholdBytes * MaxBacklogFactor)
             _applier.Wait();
         if (!_applier.IsBusy)
             BeginToApply();
@@ -67,7 +67,7 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
     public void Apply()
     {
         _applier.Wait();
-        if (_groups.Count > 0)
+        if (_batches.Count > 0)
         {
             BeginToApply();
             _applier.Wait();
@@ -82,8 +82,8 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
         // In this order, a concurrent reader finds each write in one table or the other.
         Volatile.Write(ref _applying, _newest);
         Volatile.Write(ref _newest, _newest.Next());
-        _applier.Begin(_groups);
-        _groups = [];
+        _applier.Begin(_batches);
+        _batches = [];
         _bytes = 0;
     }
 
@@ -108,20 +108,20 @@ internal sealed class CommittedEntries(PrimaryDisk disk, EntryLives lives)
 
         // Read extra keys, because each of the newest writes may have removed one.
         var page = disk.Entries.List(
-            range.Prefix, range.After, range.Limit + newest.Count, range.MaxBytes + (newest.Count * DataLimits.MaxKeyBytes), (point, expiry) => now.IsOver(point.ToPeer(), expiry));
+            range.Prefix, range.After, range.Limit + newest.Count, range.MaxBytes + (newest.Count * DataLimits.MaxKeyBytes), (point, expiry) => now.IsExpired(point.ToPeer(), expiry));
         var stored = page.Names.Select(name => name.Key);
         if (newest.Count == 0)
             return new DataListing(null, [.. stored], page.HasMore);
-        var written = newest.Values.Where(change => change.LivesAt(now)).Select(change => change.Key);
+        var written = newest.Values.Where(change => change.IsLiveAt(now)).Select(change => change.Key);
         if (page.HasMore)
             written = written.Where(key => key.Span.SequenceCompareTo(page.Names[^1].Key.Span) <= 0);
         ReadOnlyMemory<byte>[] keys = [.. stored.Where(key => !newest.ContainsKey(key)), .. written];
         Array.Sort(keys, (one, other) => one.Span.SequenceCompareTo(other.Span));
-        var count = HowMany(keys, range.Limit, range.MaxBytes);
+        var count = CountWithin(keys, range.Limit, range.MaxBytes);
         return new DataListing(null, keys[..count], page.HasMore || count < keys.Length);
     }
 
-    private static int HowMany(ReadOnlyMemory<byte>[] keys, int limit, int maxBytes)
+    private static int CountWithin(ReadOnlyMemory<byte>[] keys, int limit, int maxBytes)
     {
         var (count, bytes) = (0, 0);
         while (count < Math.Min(limit, keys.Length) && (count == 0 || bytes + keys[count].Length <= maxBytes))
@@ -135,9 +135,9 @@ internal sealed class NewestWrites(int expected = 0)
 {
     private const int FirstCapacity = 64;
 
-    private readonly record struct Place(WriteGroup Group, int At)
+    private readonly record struct Slot(WriteBatch Batch, int At)
     {
-        public GroupChange Change => Group.Changes[At];
+        public BatchChange Change => Batch.Changes[At];
     }
 
     // Slots below Count never change. Hashes have their own array so that the search is vectorized.
@@ -147,7 +147,7 @@ internal sealed class NewestWrites(int expected = 0)
 
         public int[] Hashes { get; } = new int[capacity];
 
-        public Place[] Places { get; } = new Place[capacity];
+        public Slot[] Slots { get; } = new Slot[capacity];
 
         public int Count
         {
@@ -161,21 +161,21 @@ internal sealed class NewestWrites(int expected = 0)
     public int Count => Volatile.Read(ref _table).Count;
 
     /// <summary>Adds the writes of a batch. They are visible when this returns.</summary>
-    public void Add(WriteGroup group)
+    public void Add(WriteBatch batch)
     {
         var table = _table;
         var count = table.Count;
-        if (count + group.Changes.Count > table.Hashes.Length)
+        if (count + batch.Changes.Count > table.Hashes.Length)
         {
-            table = new Table(Math.Max(table.Hashes.Length * 2, count + group.Changes.Count));
+            table = new Table(Math.Max(table.Hashes.Length * 2, count + batch.Changes.Count));
             Array.Copy(_table.Hashes, table.Hashes, count);
-            Array.Copy(_table.Places, table.Places, count);
+            Array.Copy(_table.Slots, table.Slots, count);
         }
 
-        for (var i = 0; i < group.Changes.Count; i++, count++)
+        for (var i = 0; i < batch.Changes.Count; i++, count++)
         {
-            table.Hashes[count] = HashOf(group.Changes[i].Key.Span);
-            table.Places[count] = new Place(group, i);
+            table.Hashes[count] = HashOf(batch.Changes[i].Key.Span);
+            table.Slots[count] = new Slot(batch, i);
         }
 
         table.Count = count;
@@ -186,7 +186,7 @@ internal sealed class NewestWrites(int expected = 0)
     public NewestWrites Next() => new(Count);
 
     /// <summary>Returns the newest change to a key, or <see langword="null"/>.</summary>
-    public GroupChange? Find(ReadOnlySpan<byte> key)
+    public BatchChange? Find(ReadOnlySpan<byte> key)
     {
         var table = Volatile.Read(ref _table);
         var left = table.Hashes.AsSpan(0, table.Count);
@@ -194,7 +194,7 @@ internal sealed class NewestWrites(int expected = 0)
             return null;
         for (var hash = HashOf(key); left.LastIndexOf(hash) is >= 0 and var at; left = left[..at])
         {
-            if (table.Places[at].Change is var change && change.Key.Span.SequenceEqual(key))
+            if (table.Slots[at].Change is var change && change.Key.Span.SequenceEqual(key))
                 return change;
         }
 
@@ -202,13 +202,13 @@ internal sealed class NewestWrites(int expected = 0)
     }
 
     /// <summary>Returns the newest change to each key that has the prefix and sorts after <paramref name="after"/>.</summary>
-    public Dictionary<ReadOnlyMemory<byte>, GroupChange> Within(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after)
+    public Dictionary<ReadOnlyMemory<byte>, BatchChange> Within(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after)
     {
-        var found = new Dictionary<ReadOnlyMemory<byte>, GroupChange>(ByteKeys.Instance);
+        var found = new Dictionary<ReadOnlyMemory<byte>, BatchChange>(ByteKeys.Instance);
         var table = Volatile.Read(ref _table);
-        foreach (var place in table.Places.AsSpan(0, table.Count))
+        foreach (var slot in table.Slots.AsSpan(0, table.Count))
         {
-            var change = place.Change;
+            var change = slot.Change;
             if (change.Key.Span.StartsWith(prefix) && change.Key.Span.SequenceCompareTo(after) > 0)
                 found[change.Key] = change;
         }
@@ -248,18 +248,18 @@ internal sealed class ByteKeys : IEqualityComparer<ReadOnlyMemory<byte>>
 /// <summary>A point in time at which expiry is evaluated.</summary>
 internal readonly record struct ExpiryMoment(ExpiryClock Clock, ClockReading Now)
 {
-    /// <inheritdoc cref="ExpiryClock.IsOver"/>
-    public bool IsOver(EntryVersion version, long expiry) => expiry != 0 && Clock.IsOver(version, expiry, Now);
+    /// <inheritdoc cref="ExpiryClock.IsExpired"/>
+    public bool IsExpired(EntryVersion version, long expiry) => expiry != 0 && Clock.IsExpired(version, expiry, Now);
 
-    /// <inheritdoc cref="ExpiryClock.EndOf"/>
-    public long EndOf(TimeSpan? life) => life is { } time ? Clock.EndOf(time, Now) : 0;
+    /// <inheritdoc cref="ExpiryClock.ExpiryOf"/>
+    public long ExpiryOf(TimeSpan? life) => life is { } time ? Clock.ExpiryOf(time, Now) : 0;
 
     /// <summary>Returns an entry as a reader sees it now; <see langword="null"/> if it has expired.</summary>
-    public DataEntry? See(DataEntry? entry)
+    public DataEntry? AsVisible(DataEntry? entry)
     {
         if (entry is null or { ExpiresAt: 0 })
             return entry;
-        if (IsOver(entry.Version, entry.ExpiresAt))
+        if (IsExpired(entry.Version, entry.ExpiresAt))
             return null;
         var shown = Clock.Shown(entry.Version, entry.ExpiresAt, Now);
         return shown == entry.ExpiresAt ? entry : entry with { ExpiresAt = shown };
@@ -270,7 +270,7 @@ internal readonly record struct ExpiryMoment(ExpiryClock Clock, ClockReading Now
 /// <param name="time">The wall clock.</param>
 /// <param name="clock">The monotonic clock, which counts through suspend.</param>
 /// <param name="term">The primary's term.</param>
-internal sealed class EntryLives(TimeProvider time, TimeProvider clock, LogTerm term)
+internal sealed class ExpiryTracker(TimeProvider time, TimeProvider clock, LogTerm term)
 {
     private ExpiryClock _state = ExpiryClock.Begin(term, Read(time, clock));
 

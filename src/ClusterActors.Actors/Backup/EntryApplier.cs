@@ -15,13 +15,13 @@ internal sealed class EntryApplier(EntryStore entries) : IDisposable
     private Action? _work;
     private Exception? _failure;
     private Thread? _thread;
-    private volatile bool _isOver;
+    private volatile bool _isDisposed;
 
     public bool IsBusy => Volatile.Read(ref _work) is not null;
 
     /// <summary>Starts to apply the next batches. The applier must be idle.</summary>
     /// <exception cref="IOException">Earlier work failed.</exception>
-    public void Begin(List<RecordGroup> groups) => Begin(() => entries.Apply(groups));
+    public void Begin(List<RecordGroup> batches) => Begin(() => entries.Apply(batches));
 
     /// <summary>Starts to flush the entries to disk. The applier must be idle.</summary>
     /// <exception cref="IOException">Earlier work failed.</exception>
@@ -39,8 +39,8 @@ internal sealed class EntryApplier(EntryStore entries) : IDisposable
     public void Dispose()
     {
         WaitUntilDone();
-        _isOver = true;
-        _begun.Ring();
+        _isDisposed = true;
+        _begun.Signal();
     }
 
     private void Begin(Action work)
@@ -53,16 +53,16 @@ internal sealed class EntryApplier(EntryStore entries) : IDisposable
         }
 
         Volatile.Write(ref _work, work);
-        _begun.Ring();
+        _begun.Signal();
     }
 
     private void Run()
     {
-        while (!_isOver || IsBusy)
+        while (!_isDisposed || IsBusy)
         {
             if (Volatile.Read(ref _work) is not { } work)
             {
-                _begun.Wait(() => !IsBusy && !_isOver);
+                _begun.Wait(() => !IsBusy && !_isDisposed);
                 continue;
             }
 
@@ -76,7 +76,7 @@ internal sealed class EntryApplier(EntryStore entries) : IDisposable
             }
 
             Volatile.Write(ref _work, null);
-            _done.Ring();
+            _done.Signal();
         }
     }
 

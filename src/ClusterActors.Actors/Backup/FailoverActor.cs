@@ -23,47 +23,47 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         public static Tick Instance { get; } = new();
     }
 
-    private sealed record AskFence(IActorRef Link) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    private sealed record RetryFence(IActorRef Link) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private const int FetchBytes = 4 * 1024 * 1024;
-    private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private readonly PrimaryPlan _plan;
-    private readonly PrimaryQuestions _register;
-    private readonly Dictionary<string, ReplicaConnection> _lines = [];
+    private readonly PrimaryOptions _options;
+    private readonly RegisterClient _register;
+    private readonly Dictionary<string, ReplicaConnection> _connections = [];
     private ImmutableDictionary<string, BackupPeer> _peers;
     private FailoverState _state;
     private ReplicaId _from;
     private IncomingStore? _incoming;
     private long _entries;
-    private TimeSpan _askedAt;
+    private TimeSpan _requestedAt;
 
-    public FailoverActor(PrimaryPlan plan, FailoverState state, ImmutableDictionary<string, BackupPeer> peers)
+    public FailoverActor(PrimaryOptions options, FailoverState state, ImmutableDictionary<string, BackupPeer> peers)
     {
-        _plan = plan;
+        _options = options;
         _state = state;
         _peers = peers;
-        _register = new PrimaryQuestions(plan.Gateway, plan.Origin, Self);
+        _register = new RegisterClient(options.Gateway, options.Origin, Self);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private TimeSpan Now => _plan.Clock.GetElapsedTime(0);
+    private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
-    public static Props Props(PrimaryPlan plan, FailoverState state, ImmutableDictionary<string, BackupPeer> peers) =>
-        Akka.Actor.Props.Create(() => new FailoverActor(plan, state, peers)).WithDispatcher("cluster-actors.store-dispatcher");
+    public static Props Props(PrimaryOptions options, FailoverState state, ImmutableDictionary<string, BackupPeer> peers) =>
+        Akka.Actor.Props.Create(() => new FailoverActor(options, state, peers)).WithDispatcher("cluster-actors.store-dispatcher");
 
     protected override void PreStart()
     {
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickEvery);
-        Carry(FailoverRules.Start(_state, Now));
+        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);
+        Execute(FailoverRules.Start(_state, Now));
     }
 
     protected override void PostStop()
     {
-        foreach (var line in _lines.Values)
-            line.Link.Tell(new PeerLinkCommands.Close("the takeover has ended"));
+        foreach (var connection in _connections.Values)
+            connection.Link.Tell(new PeerLinkCommands.Close("the takeover has ended"));
         _incoming?.Dispose();
     }
 
@@ -72,54 +72,54 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Tick:
-                Give(FailoverInput.Tick.Instance);
+                Step(FailoverInput.Tick.Instance);
                 CheckFetchTimeout();
-                foreach (var (node, line) in _lines)
-                    Dial(node, line);
+                foreach (var (node, connection) in _connections)
+                    Dial(node, connection);
                 break;
             case BackupEvents.BackupPeersKnown known:
                 _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
                 break;
-            case PeerLinkEvents.Opened opened when _lines.GetValueOrDefault(opened.Node) is { IsDialing: true } line:
-                (line.Link, line.IsDialing) = (opened.Link, false);
+            case PeerLinkEvents.Opened opened when _connections.GetValueOrDefault(opened.Node) is { IsDialing: true } connection:
+                (connection.Link, connection.IsDialing) = (opened.Link, false);
                 Fence(opened.Link);
                 if (_state.Phase == FailoverPhase.Preparing && opened.Node == _from.Node)
                     FetchEntries();
                 break;
-            case PeerLinkEvents.Failed failed when _lines.FirstOrDefault(line => line.Value.IsDialing && _peers[line.Key].Address == failed.Address) is { Key: { } node }:
-                Lose(node, failed.Reason);
+            case PeerLinkEvents.Failed failed when _connections.FirstOrDefault(connection => connection.Value.IsDialing && _peers[connection.Key].Address == failed.Address) is { Key: { } node }:
+                HandleLinkLost(node, failed.Reason);
                 break;
             case PeerLinkEvents.Ended ended when NodeOf(ended.Link) is { } node:
-                Lose(node, ended.Reason);
+                HandleLinkLost(node, ended.Reason);
                 break;
-            case PeerLinkEvents.Came came when NodeOf(came.Link) is { } node:
-                HandleMessage(node, came);
-                came.Taken();
+            case PeerLinkEvents.Came received when NodeOf(received.Link) is { } node:
+                HandleMessage(node, received);
+                received.Taken();
                 break;
-            case AskFence ask:
+            case RetryFence ask:
                 Fence(ask.Link);
                 break;
             default:
-                if (_register.AnswerIn(message) is { } answer)
-                    Give(new FailoverInput.RegisterAnswered(answer));
+                if (_register.ParseReply(message) is { } answer)
+                    Step(new FailoverInput.RegisterAnswered(answer));
                 else if (message is not GatewayEvents.RegisterAnswered)
                     Unhandled(message);
                 break;
         }
     }
 
-    private string? NodeOf(IActorRef link) => _lines.FirstOrDefault(line => line.Value.Link.Equals(link)).Key;
+    private string? NodeOf(IActorRef link) => _connections.FirstOrDefault(connection => connection.Value.Link.Equals(link)).Key;
 
-    private void Give(FailoverInput input) => Carry(FailoverRules.Step(_state, input, Now));
+    private void Step(FailoverInput input) => Execute(FailoverRules.Step(_state, input, Now));
 
-    private void Carry(FailoverStep step)
+    private void Execute(FailoverStep step)
     {
         _state = step.State;
         foreach (var effect in step.Effects)
-            Carry(effect);
+            Execute(effect);
     }
 
-    private void Carry(FailoverEffect effect)
+    private void Execute(FailoverEffect effect)
     {
         switch (effect)
         {
@@ -129,19 +129,19 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
                 break;
             case FailoverEffect.Read:
                 _register.Read();
-                Say("asking the managers for the primary", null);
+                ReportProgress("asking the managers for the primary", null);
                 break;
             case FailoverEffect.Change change:
                 _register.Change(change.Revision, change.Value);
                 break;
             case FailoverEffect.Fence fence:
-                Say($"waiting for {string.Join(", ", fence.Copies.Select(copy => copy.Node).Distinct())}", null);
-                foreach (var node in fence.Copies.Select(copy => copy.Node).Union(fence.AndOthers ? _peers.Keys : []))
+                ReportProgress($"waiting for {string.Join(", ", fence.Stores.Select(replica => replica.Node).Distinct())}", null);
+                foreach (var node in fence.Stores.Select(replica => replica.Node).Union(fence.AndOthers ? _peers.Keys : []))
                 {
-                    if (!_lines.TryGetValue(node, out var line))
-                        Dial(node, _lines[node] = new ReplicaConnection());
-                    else if (!line.Link.IsNobody())
-                        Fence(line.Link);
+                    if (!_connections.TryGetValue(node, out var connection))
+                        Dial(node, _connections[node] = new ReplicaConnection());
+                    else if (!connection.Link.IsNobody())
+                        Fence(connection.Link);
                 }
 
                 break;
@@ -151,13 +151,13 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             case FailoverEffect.Fetch fetch:
                 Fetch(fetch.From);
                 break;
-            case FailoverEffect.Own own:
+            case FailoverEffect.BecomePrimary own:
                 var fetched = _incoming;
                 _incoming = null;
-                End(new FailoverEvents.Taken(own.Ownership, own.Source, fetched, own.MayLack, FailoverRules.Holders(_state)));
+                End(new FailoverEvents.Succeeded(own.Ownership, own.Source, fetched, own.MayLack, FailoverRules.PreferredReplicas(_state)));
                 break;
             case FailoverEffect.GiveUp given:
-                End(new FailoverEvents.GivenUp(given.Reason, given.Owner));
+                End(new FailoverEvents.Failed(given.Reason, given.Primary));
                 break;
         }
     }
@@ -168,22 +168,22 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         Context.Stop(Self);
     }
 
-    private static void Say(string what, long? entries) => Context.Parent.Tell(new FailoverEvents.Progress(what, entries));
+    private static void ReportProgress(string what, long? entries) => Context.Parent.Tell(new FailoverEvents.Progress(what, entries));
 
-    private void Dial(string node, ReplicaConnection line)
+    private void Dial(string node, ReplicaConnection connection)
     {
-        if (!line.Link.IsNobody() || line.IsDialing || Now < line.DialAt || _peers.GetValueOrDefault(node) is not { } peer)
+        if (!connection.Link.IsNobody() || connection.IsDialing || Now < connection.DialAt || _peers.GetValueOrDefault(node) is not { } peer)
             return;
-        line.IsDialing = true;
-        _plan.Gateway.Tell(new PeerLinkCommands.Dial(peer.Address, _plan.Origin, StreamUse.Read, _plan.Node), Self);
+        connection.IsDialing = true;
+        _options.Gateway.Tell(new PeerLinkCommands.Dial(peer.Address, _options.Origin, StreamUse.Read, _options.Node), Self);
     }
 
-    private void Lose(string node, string reason)
+    private void HandleLinkLost(string node, string reason)
     {
-        var line = _lines[node];
-        line.Clear();
-        line.DialAt = Now + _plan.Rules.HeartbeatEvery;
-        _log.Debug("Cannot reach {Node} for the data of {Origin}: {Reason}", node, _plan.Origin, reason);
+        var connection = _connections[node];
+        connection.Clear();
+        connection.DialAt = Now + _options.Rules.HeartbeatInterval;
+        _log.Debug("Cannot reach {Node} for the data of {Origin}: {Reason}", node, _options.Origin, reason);
         if (node == _from.Node)
             Reject($"the link to {node} ended: {reason}");
     }
@@ -201,19 +201,19 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             link.Tell(new PeerLinkCommands.Send(new BackupMessage.Fence(ownership)));
     }
 
-    private void HandleMessage(string node, PeerLinkEvents.Came came)
+    private void HandleMessage(string node, PeerLinkEvents.Came received)
     {
-        switch (came.Message)
+        switch (received.Message)
         {
             case BackupMessage.Fenced { WaitMs: { } wait }:
-                Say($"waiting for the old primary's lease at {node} to expire", null);
-                Timers.StartSingleTimer(came.Link, new AskFence(came.Link), TimeSpan.FromMilliseconds(Math.Min(wait, _plan.Rules.Lease.TotalMilliseconds)));
+                ReportProgress($"waiting for the old primary's lease at {node} to expire", null);
+                Timers.StartSingleTimer(received.Link, new RetryFence(received.Link), TimeSpan.FromMilliseconds(Math.Min(wait, _options.Rules.Lease.TotalMilliseconds)));
                 break;
             case BackupMessage.Fenced { Refused: not null } refused:
-                Give(new FailoverInput.Outbid(refused.Promised.Ownership));
+                Step(new FailoverInput.Outbid(refused.Promised.Ownership));
                 break;
             case BackupMessage.Fenced fenced:
-                Give(new FailoverInput.LetIn(new ReplicaId(node, fenced.Store), fenced.Last.ToLog(), fenced.Promised.Ownership));
+                Step(new FailoverInput.Accepted(new ReplicaId(node, fenced.Store), fenced.Last.ToLog(), fenced.Promised.Ownership));
                 break;
             case BackupMessage.Fetched fetched when node == _from.Node:
                 HandleFetched(fetched);
@@ -223,10 +223,10 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 
     private void Prepare(ReplicaId from)
     {
-        (_from, _askedAt) = (from, Now);
-        var line = _lines[from.Node] = new ReplicaConnection();
-        Dial(from.Node, line);
-        if (!line.IsDialing)
+        (_from, _requestedAt) = (from, Now);
+        var connection = _connections[from.Node] = new ReplicaConnection();
+        Dial(from.Node, connection);
+        if (!connection.IsDialing)
             Reject($"the address of {from.Node} is unknown");
     }
 
@@ -246,26 +246,26 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 
     private void FetchEntries()
     {
-        _incoming = new IncomingStore(_plan.Disk);
-        _log.Info("Fetching the data of {Origin} from {Node}", _plan.Origin, _from.Node);
-        Ask(new BackupMessage.FetchEntries(default, FetchBytes));
+        _incoming = new IncomingStore(_options.Disk);
+        _log.Info("Fetching the data of {Origin} from {Node}", _options.Origin, _from.Node);
+        SendRequest(new BackupMessage.FetchEntries(default, FetchBytes));
     }
 
-    private void FetchLog(LogPoint last) => Ask(new BackupMessage.FetchLog(last.Sequence, FetchBytes));
+    private void FetchLog(LogPoint last) => SendRequest(new BackupMessage.FetchLog(last.Sequence, FetchBytes));
 
-    private void Ask(BackupMessage question)
+    private void SendRequest(BackupMessage request)
     {
-        _askedAt = Now;
-        _lines[_from.Node].Link.Tell(new PeerLinkCommands.Send(question));
+        _requestedAt = Now;
+        _connections[_from.Node].Link.Tell(new PeerLinkCommands.Send(request));
     }
 
     /// <summary>A worker with a stalled disk keeps its link open and never replies.</summary>
     private void CheckFetchTimeout()
     {
-        var timeout = _state.Phase == FailoverPhase.Preparing ? _plan.Rules.PrepareTimeout : _plan.Rules.FetchTimeout;
-        if (_state.Phase is not (FailoverPhase.Preparing or FailoverPhase.Fetching) || Now < _askedAt + timeout)
+        var timeout = _state.Phase == FailoverPhase.Preparing ? _options.Rules.PrepareTimeout : _options.Rules.FetchTimeout;
+        if (_state.Phase is not (FailoverPhase.Preparing or FailoverPhase.Fetching) || Now < _requestedAt + timeout)
             return;
-        _log.Warning("{Node} has not sent data of {Origin} for {Seconds} s. The takeover continues without that reply", _from.Node, _plan.Origin, timeout.TotalSeconds);
+        _log.Warning("{Node} has not sent data of {Origin} for {Seconds} s. The takeover continues without that reply", _from.Node, _options.Origin, timeout.TotalSeconds);
         Reject($"{_from.Node} does not reply");
     }
 
@@ -277,8 +277,8 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         {
             var (key, count) = _incoming!.Load(fetched.Records);
             _entries += count;
-            Say($"fetching entries from {_from.Node}", _entries);
-            Ask(new BackupMessage.FetchEntries(key, FetchBytes));
+            ReportProgress($"fetching entries from {_from.Node}", _entries);
+            SendRequest(new BackupMessage.FetchEntries(key, FetchBytes));
             return;
         }
 
@@ -290,16 +290,16 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         if (fetched.What == FetchKind.Entries || fetched.HasMore)
             FetchLog(last);
         else if (fetched.Point.ToLog() == last)
-            Give(FailoverInput.Fetched.Instance);
+            Step(FailoverInput.Fetched.Instance);
         else
             Reject($"the records from {_from.Node} end at {last} instead of {fetched.Point}");
     }
 
     private bool TryAppend(BackupMessage.Fetched fetched)
     {
-        if (RecordGroup.TryRead(fetched.Records, out var group, out var reason))
+        if (RecordGroup.TryRead(fetched.Records, out var batch, out var reason))
         {
-            _incoming!.Append(group!);
+            _incoming!.Append(batch!);
             return true;
         }
 
@@ -310,7 +310,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private void Reject(string reason)
     {
         Drop();
-        Give(new FailoverInput.NotFetched(reason));
+        Step(new FailoverInput.NotFetched(reason));
     }
 }
 
@@ -327,12 +327,12 @@ internal static class FailoverEvents
     /// <param name="Source">Where the data comes from.</param>
     /// <param name="Fetched">The fetched store, which the receiver completes; null if nothing was fetched.</param>
     /// <param name="MayLack">Whether acknowledged writes may be missing.</param>
-    /// <param name="Holders">Workers that already have the data, best first.</param>
-    public sealed record Taken(long Ownership, FailoverSource Source, IncomingStore? Fetched, bool MayLack, ImmutableArray<string> Holders)
+    /// <param name="PreferredReplicas">Workers that already have the data, best first.</param>
+    public sealed record Succeeded(long Ownership, FailoverSource Source, IncomingStore? Fetched, bool MayLack, ImmutableArray<string> PreferredReplicas)
         : INoSerializationVerificationNeeded;
 
     /// <summary>The takeover is not possible.</summary>
     /// <param name="Reason">A human-readable reason and remedy.</param>
-    /// <param name="Owner">The current primary; null if there is none.</param>
-    public sealed record GivenUp(string Reason, Ownership? Owner) : INoSerializationVerificationNeeded;
+    /// <param name="Primary">The current primary; null if there is none.</param>
+    public sealed record Failed(string Reason, Ownership? Primary) : INoSerializationVerificationNeeded;
 }

@@ -12,11 +12,11 @@ internal interface IStoreLoop
     string Dispatcher { get; }
 
     /// <summary>Sends <see cref="BackupCommands.StoreLoopReady"/> to an actor as soon as the loop can run actors.</summary>
-    void TellWhenReady(IActorRef actor);
+    void NotifyWhenReady(IActorRef actor);
 
     /// <summary>Calls back after the next round, which starts on input or after a timeout. Call it on the loop only.</summary>
     /// <returns>False if the loop is stopping and will not call back.</returns>
-    bool CallAfterNextRound(Action call, TimeSpan atMost);
+    bool CallAfterNextRound(Action call, TimeSpan timeout);
 
     /// <summary>Calls back once the pending output of the connections is sent. Call it on the loop only.</summary>
     /// <returns>False if the loop is stopping and will not call back.</returns>

@@ -16,7 +16,7 @@ namespace ClusterActors.Actors.Backup;
 /// </summary>
 internal sealed class IncomingStore : IDisposable
 {
-    private readonly DiskPlan _plan;
+    private readonly StoreDiskOptions _options;
     private readonly string _unfinished;
     private readonly EntryStore _entries;
     private OriginLog? _log;
@@ -24,12 +24,12 @@ internal sealed class IncomingStore : IDisposable
     /// <summary>Starts an empty store and deletes leftovers of an earlier attempt.</summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
     /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
-    public IncomingStore(DiskPlan plan)
+    public IncomingStore(StoreDiskOptions options)
     {
-        _plan = plan;
-        DirectoryMove.Discard(plan.Directory);
-        _unfinished = DirectoryMove.UnfinishedOf(plan.Directory);
-        _entries = EntryStore.Create(DiskPlan.EntriesIn(_unfinished), plan.Entries);
+        _options = options;
+        DirectoryMove.Discard(options.Directory);
+        _unfinished = DirectoryMove.UnfinishedOf(options.Directory);
+        _entries = EntryStore.Create(StoreDiskOptions.EntriesIn(_unfinished), options.Entries);
     }
 
     /// <summary>The last record received; null until the entries are complete.</summary>
@@ -64,23 +64,23 @@ internal sealed class IncomingStore : IDisposable
     {
         if (point != LogPoint.Beginning)
             _entries.FinishLoad(point);
-        _log = OriginLog.Create(DiskPlan.LogIn(_unfinished), _plan.Log, point);
+        _log = OriginLog.Create(StoreDiskOptions.LogIn(_unfinished), _options.Log, point);
     }
 
     /// <summary>Appends log records.</summary>
     /// <exception cref="ArgumentException">They do not follow the last record.</exception>
     /// <exception cref="IOException">A disk operation failed.</exception>
-    public void Append(RecordGroup group) => _log!.Append(group);
+    public void Append(RecordGroup batch) => _log!.Append(batch);
 
     /// <summary>Saves the metadata, moves the store into place over any existing one, and opens it.</summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
-    public PrimaryDisk Complete(PrimaryFile file)
+    public StoreDisk Complete(StoreMetadata file)
     {
         _log!.Sync();
         Dispose();
         StoreFile.Save(StoreFile.In(_unfinished), file);
-        DirectoryMove.Finish(_plan.Directory);
-        return PrimaryDisk.Reopen(_plan, file);
+        DirectoryMove.Finish(_options.Directory);
+        return StoreDisk.Reopen(_options, file);
     }
 
     /// <inheritdoc/>
@@ -92,7 +92,7 @@ internal sealed class IncomingStore : IDisposable
 }
 
 /// <summary>Sends a snapshot of all entries to a replica that is too far behind for the log. Not thread-safe.</summary>
-internal sealed class SnapshotSending(EntriesView view, LogTerm term) : IDisposable
+internal sealed class SnapshotSender(EntriesView view, LogTerm term) : IDisposable
 {
     private const int PartBytes = 1024 * 1024;
 
@@ -123,8 +123,8 @@ internal sealed class SnapshotSending(EntriesView view, LogTerm term) : IDisposa
     public void Dispose() => view.Dispose();
 }
 
-/// <summary>Builds a store from the parts that <see cref="SnapshotSending"/> sends. Not thread-safe.</summary>
-internal sealed class SnapshotTaking(DiskPlan plan) : IDisposable
+/// <summary>Builds a store from the parts that <see cref="SnapshotSender"/> sends. Not thread-safe.</summary>
+internal sealed class SnapshotReceiver(StoreDiskOptions options) : IDisposable
 {
     private IncomingStore? _store;
     private long _next;
@@ -134,7 +134,7 @@ internal sealed class SnapshotTaking(DiskPlan plan) : IDisposable
     public void Begin()
     {
         Dispose();
-        _store = new IncomingStore(plan);
+        _store = new IncomingStore(options);
     }
 
     /// <summary>Loads a part, unless its snapshot was not accepted.</summary>
@@ -174,31 +174,31 @@ internal static class StoreFile
     public static DurableFile In(string directory) => new(Path.Combine(directory, Name), MaxBytes);
 
     /// <summary>Creates the metadata of a new store.</summary>
-    public static PrimaryFile New() => new(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)), default, 0, null, null);
+    public static StoreMetadata New() => new(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)), default, 0, null, null);
 
-    public static Stored<PrimaryFile> Load(DurableFile file) => SealedJson.Load(file, Read, Write);
+    public static Stored<StoreMetadata> Load(DurableFile file) => SealedJson.Load(file, Read, Write);
 
     /// <summary>Writes the file durably.</summary>
     /// <exception cref="IOException">The write failed.</exception>
     /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
-    public static void Save(DurableFile file, PrimaryFile said) => file.Write(Write(said));
+    public static void Save(DurableFile file, StoreMetadata metadata) => file.Write(Write(metadata));
 
     // Unused members are omitted, so that the file of a standalone server keeps its original format.
-    private static byte[] Write(PrimaryFile said) => SealedJson.Write(json =>
+    private static byte[] Write(StoreMetadata metadata) => SealedJson.Write(json =>
     {
-        json.WriteString("store", said.Store);
-        json.WriteNumber("ownership", said.Term.Ownership);
-        json.WriteNumber("start", said.Term.Start);
-        if (said.Promised > 0)
-            json.WriteNumber("promised", said.Promised);
-        if (said.Set is not null || said.Next is not null)
+        json.WriteString("store", metadata.Store);
+        json.WriteNumber("ownership", metadata.Term.Ownership);
+        json.WriteNumber("start", metadata.Term.Start);
+        if (metadata.Promised > 0)
+            json.WriteNumber("promised", metadata.Promised);
+        if (metadata.Set is not null || metadata.Next is not null)
         {
-            json.WriteSet("set", said.Set);
-            json.WriteSet("next", said.Next);
+            json.WriteSet("set", metadata.Set);
+            json.WriteSet("next", metadata.Next);
         }
     });
 
-    private static PrimaryFile Read(JsonElement root) => new(
+    private static StoreMetadata Read(JsonElement root) => new(
         root.Text("store"),
         new LogTerm(root.Whole("ownership", 0, long.MaxValue), root.Whole("start", 0, long.MaxValue)),
         root.TryGetProperty("promised", out _) ? root.Whole("promised", 1, long.MaxValue) : 0,
@@ -213,7 +213,7 @@ internal static class StoreFile
 /// Serves a store to readers on links: first a consistent snapshot of the entries, however long that takes, then the records
 /// after it. Not thread-safe.
 /// </summary>
-internal sealed class StoreReading(PrimaryDisk disk) : IDisposable
+internal sealed class StoreReader(StoreDisk disk) : IDisposable
 {
     private readonly Dictionary<IActorRef, EntriesView> _views = [];
 
@@ -225,7 +225,7 @@ internal sealed class StoreReading(PrimaryDisk disk) : IDisposable
     /// <exception cref="IOException">A disk operation failed.</exception>
     /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     /// <exception cref="LogDamagedException">The log is corrupt.</exception>
-    public BackupMessage.Fetched? Answer(IActorRef link, BackupMessage question) => question switch
+    public BackupMessage.Fetched? Answer(IActorRef link, BackupMessage request) => request switch
     {
         BackupMessage.FetchEntries entries => Read(link, entries),
         BackupMessage.FetchLog log => Read(log),
@@ -233,9 +233,9 @@ internal sealed class StoreReading(PrimaryDisk disk) : IDisposable
     };
 
     /// <summary>Returns the snapshot that a link is reading, or opens a new one.</summary>
-    public EntriesView ViewOf(IActorRef link, bool anew)
+    public EntriesView ViewOf(IActorRef link, bool reopen)
     {
-        if (anew)
+        if (reopen)
             End(link);
         if (!_views.TryGetValue(link, out var view))
             _views[link] = view = disk.Entries.OpenView();
@@ -261,19 +261,19 @@ internal sealed class StoreReading(PrimaryDisk disk) : IDisposable
         _views.Clear();
     }
 
-    private BackupMessage.Fetched Read(IActorRef link, BackupMessage.FetchEntries question)
+    private BackupMessage.Fetched Read(IActorRef link, BackupMessage.FetchEntries request)
     {
-        var view = ViewOf(link, anew: question.After.IsEmpty);
-        var most = Math.Clamp(question.Most, 1, BackupMessage.MaxBodyBytes - RecordLimits.MaxRecordBytes);
-        var chunk = view.Read(question.After.Span, most);
+        var view = ViewOf(link, reopen: request.After.IsEmpty);
+        var maxBytes = Math.Clamp(request.Most, 1, BackupMessage.MaxBodyBytes - RecordLimits.MaxRecordBytes);
+        var chunk = view.Read(request.After.Span, maxBytes);
         return new BackupMessage.Fetched(FetchKind.Entries, view.Applied.ToPeer(), chunk.Count > 0, chunk.Records);
     }
 
-    private BackupMessage.Fetched Read(BackupMessage.FetchLog question)
+    private BackupMessage.Fetched Read(BackupMessage.FetchLog request)
     {
         var index = disk.Log.Index;
-        var most = Math.Clamp(question.Most, 1, BackupMessage.MaxBodyBytes - RecordLimits.MaxRecordBytes);
-        var group = question.After >= index.Base.Sequence && question.After < index.Last.Sequence ? disk.Log.ReadFrom(question.After + 1, most) : null;
-        return new BackupMessage.Fetched(FetchKind.Log, index.Last.ToPeer(), group is not null && group.Last.Sequence < index.Last.Sequence, group?.Bytes ?? default);
+        var maxBytes = Math.Clamp(request.Most, 1, BackupMessage.MaxBodyBytes - RecordLimits.MaxRecordBytes);
+        var batch = request.After >= index.Base.Sequence && request.After < index.Last.Sequence ? disk.Log.ReadFrom(request.After + 1, maxBytes) : null;
+        return new BackupMessage.Fetched(FetchKind.Log, index.Last.ToPeer(), batch is not null && batch.Last.Sequence < index.Last.Sequence, batch?.Bytes ?? default);
     }
 }

@@ -21,16 +21,16 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
 {
     private sealed record View(CommittedEntries? Entries, DataRefusal? Refusal);
 
-    private static readonly DataRefusal NotYet = DataRefusal.NotReady("this server has just started and is opening its store; try again in a moment");
-    private static readonly DataRefusal NoMore = DataRefusal.NotReady("this server is leaving; connect to another one");
+    private static readonly DataRefusal Starting = DataRefusal.NotReady("this server has just started and is opening its store; try again in a moment");
+    private static readonly DataRefusal Stopping = DataRefusal.NotReady("this server is leaving; connect to another one");
     private static readonly DataRefusal NoLease = DataRefusal.NotReady(
         "this server cannot confirm that it is still the primary because too few replicas respond; try again in a moment");
 
     private readonly ConcurrentQueue<PrimaryWrite> _writes = new();
-    private int _called;
-    private View _view = new(null, NotYet);
+    private int _wakeUpSent;
+    private View _view = new(null, Starting);
     private long _servesUntil = long.MinValue;
-    private IActorRef _origin = ActorRefs.Nobody;
+    private IActorRef _primary = ActorRefs.Nobody;
     private ImmutableList<IDataListener> _listeners = [];
 
     /// <inheritdoc/>
@@ -47,7 +47,7 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
         try
         {
             var entry = view.Entries!.Get(key);
-            return new DataRead(WhyNot(view), view.Entries.Lives.Now.See(entry));
+            return new DataRead(WhyNot(view), view.Entries.ExpiryTracker.Now.AsVisible(entry));
         }
         catch (Exception failure) when (Explain(failure) is { } reason)
         {
@@ -63,7 +63,7 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
             return new DataListing(refusal, [], false);
         try
         {
-            return view.Entries!.List(range, view.Entries.Lives.Now) with { Refusal = WhyNot(view) };
+            return view.Entries!.List(range, view.Entries.ExpiryTracker.Now) with { Refusal = WhyNot(view) };
         }
         catch (Exception failure) when (Explain(failure) is { } reason)
         {
@@ -89,17 +89,17 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     public void Submit()
     {
         // Wake the primary only once until it drains the queue, so that one message covers all queued writes.
-        if (!_writes.IsEmpty && Interlocked.Exchange(ref _called, 1) == 0)
-            Call();
+        if (!_writes.IsEmpty && Interlocked.Exchange(ref _wakeUpSent, 1) == 0)
+            WakePrimary();
         if (Volatile.Read(ref _view).Refusal is { } refusal)
             RefuseWrites(refusal);
     }
 
     /// <summary>Called before the primary drains the queue. The next submit wakes it again.</summary>
-    public void Answer() => Interlocked.Exchange(ref _called, 0);
+    public void ResetWakeUp() => Interlocked.Exchange(ref _wakeUpSent, 0);
 
     /// <summary>Wakes the primary to drain the queue.</summary>
-    public void Call() => _origin.Tell(PrimaryCommands.TakeWrites.Instance, ActorRefs.NoSender);
+    public void WakePrimary() => _primary.Tell(PrimaryCommands.WritesQueued.Instance, ActorRefs.NoSender);
 
     /// <summary>The number of queued writes.</summary>
     public int Waiting => _writes.Count;
@@ -110,7 +110,7 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     public void Listen(IDataListener listener) => ImmutableInterlocked.Update(ref _listeners, listeners => listeners.Add(listener));
 
     /// <summary>Sets the actor that handles writes. Call it before <see cref="Serve"/>.</summary>
-    public void Bind(IActorRef origin) => _origin = origin;
+    public void Bind(IActorRef origin) => _primary = origin;
 
     /// <summary>Starts to accept writes, and to serve reads within <see cref="ServeUntil"/>.</summary>
     public void Serve(CommittedEntries entries) => Volatile.Write(ref _view, new View(entries, null));
@@ -129,7 +129,7 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
             listener.Ended(refusal.Msg);
     }
 
-    public void Close() => Refuse(NoMore);
+    public void Close() => Refuse(Stopping);
 
     // Checked before and after a read, because the lease may expire during the read.
     private DataRefusal? WhyNot(View view) =>
@@ -138,7 +138,7 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     /// <summary>Completes all queued writes with a refusal.</summary>
     public void RefuseWrites(DataRefusal refusal)
     {
-        Answer();
+        ResetWakeUp();
         while (_writes.TryDequeue(out var left))
             left.Waiter.Told(DataOutcome.Refused(refusal));
     }
@@ -148,11 +148,11 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
         if (failure is EntriesDamagedException damage)
         {
             // Corrupt data is never served, and the whole store stops serving.
-            _origin.Tell(new PrimaryCommands.Break(damage.Message), ActorRefs.NoSender);
+            _primary.Tell(new PrimaryCommands.Break(damage.Message), ActorRefs.NoSender);
             return DataRefusal.NotReady($"the store of this server is broken: {damage.Message}");
         }
 
-        return failure is ObjectDisposedException ? NoMore : null;
+        return failure is ObjectDisposedException ? Stopping : null;
     }
 }
 
@@ -162,7 +162,7 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
 internal sealed class OriginStores(string node, TimeProvider clock) : IDataOrigins
 {
     private ImmutableDictionary<string, OriginStore> _adopted = ImmutableDictionary<string, OriginStore>.Empty;
-    private ImmutableDictionary<string, string> _owners = ImmutableDictionary<string, string>.Empty;
+    private ImmutableDictionary<string, string> _primaries = ImmutableDictionary<string, string>.Empty;
 
     public OriginStore Own { get; } = new(clock);
 
@@ -185,16 +185,16 @@ internal sealed class OriginStores(string node, TimeProvider clock) : IDataOrigi
     public void Remove(string origin) => ImmutableInterlocked.Update(ref _adopted, adopted => adopted.Remove(origin));
 
     /// <summary>Records the primary that replicates an origin to this worker.</summary>
-    public void Follow(string origin, string owner) => ImmutableInterlocked.Update(ref _owners, owners => owners.SetItem(origin, owner));
+    public void Follow(string origin, string primary) => ImmutableInterlocked.Update(ref _primaries, primaries => primaries.SetItem(origin, primary));
 
     /// <summary>Forgets the primary of a replica that has stopped.</summary>
-    public void Forget(string origin) => ImmutableInterlocked.Update(ref _owners, owners => owners.Remove(origin));
+    public void Forget(string origin) => ImmutableInterlocked.Update(ref _primaries, primaries => primaries.Remove(origin));
 
     private OriginStore Elsewhere(string origin)
     {
         var store = new OriginStore(clock);
-        store.Refuse(DataRefusal.NotOwner(Volatile.Read(ref _owners).TryGetValue(origin, out var owner)
-            ? $"the primary of {origin} is {owner}, as far as {node} knows; ask a manager for the current primary"
+        store.Refuse(DataRefusal.NotOwner(Volatile.Read(ref _primaries).TryGetValue(origin, out var primary)
+            ? $"the primary of {origin} is {primary}, as far as {node} knows; ask a manager for the current primary"
             : $"{node} is not the primary of {origin}; ask a manager for the current primary"));
         return store;
     }
@@ -203,19 +203,19 @@ internal sealed class OriginStores(string node, TimeProvider clock) : IDataOrigi
 /// <summary>A store that a primary has open for writing. Not thread-safe; every method blocks on the disk.</summary>
 internal sealed class OpenOrigin : IDisposable
 {
-    private const int MostExpected = 1000;
+    private const int MaxExpectedWrites = 1000;
 
     private readonly LogTerm _term;
     private (int Count, int Bytes) _last;
 
-    private OpenOrigin(PrimaryDisk disk, TimeProvider time, TimeProvider clock)
+    private OpenOrigin(StoreDisk disk, TimeProvider time, TimeProvider clock)
     {
         Disk = disk;
         _term = disk.File.Term;
-        Entries = new CommittedEntries(disk, new EntryLives(time, clock, _term));
+        Entries = new CommittedEntries(disk, new ExpiryTracker(time, clock, _term));
     }
 
-    public PrimaryDisk Disk { get; }
+    public StoreDisk Disk { get; }
 
     /// <summary>The committed entries, readable on any thread.</summary>
     public CommittedEntries Entries { get; }
@@ -229,11 +229,11 @@ internal sealed class OpenOrigin : IDisposable
     /// <param name="time">The wall clock.</param>
     /// <param name="clock">The monotonic clock.</param>
     /// <exception cref="IOException">A disk operation failed.</exception>
-    public static OpenOrigin Begin(PrimaryDisk disk, long? ownership, TimeProvider time, TimeProvider clock)
+    public static OpenOrigin Begin(StoreDisk disk, long? ownership, TimeProvider time, TimeProvider clock)
     {
         var file = disk.File;
         disk.Save(ownership is { } issued
-            ? new PrimaryFile(file.Store, new LogTerm(issued, 1), issued, null, null)
+            ? new StoreMetadata(file.Store, new LogTerm(issued, 1), issued, null, null)
             : file with { Term = file.Term with { Start = file.Term.Start + 1 } });
         var origin = new OpenOrigin(disk, time, clock);
         var term = new GroupWriter(origin._term, disk.Log.Index.Last.Sequence + 1);
@@ -248,11 +248,11 @@ internal sealed class OpenOrigin : IDisposable
         Entries.Get(key) is { } entry ? new PresentEntry(entry.Version, entry.ExpiresAt) : null;
 
     /// <summary>Creates the next write batch, sized like the previous one.</summary>
-    public WriteGroup NextGroup() => new(_term, Disk.Log.Index.Last.Sequence + 1, Math.Min(_last.Count, MostExpected), _last.Bytes);
+    public WriteBatch NextBatch() => new(_term, Disk.Log.Index.Last.Sequence + 1, Math.Min(_last.Count, MaxExpectedWrites), _last.Bytes);
 
     /// <summary>Reads the clocks before a write.</summary>
     /// <param name="gathered">The number of writes already in the batch.</param>
-    public ExpiryMoment Observe(int gathered) => Entries.Lives.Observe(Disk.Log.Index.Last.Sequence + 1 + gathered);
+    public ExpiryMoment Observe(int gathered) => Entries.ExpiryTracker.Observe(Disk.Log.Index.Last.Sequence + 1 + gathered);
 
     /// <summary>Whether a batch of this size needs a new log segment.</summary>
     public bool NeedsFile(int bytes) => Disk.Log.NeedsFile(bytes);
@@ -260,10 +260,10 @@ internal sealed class OpenOrigin : IDisposable
     /// <summary>Appends a batch to the log.</summary>
     /// <exception cref="LogNoRoomException">There is no space for a new segment. Nothing was written.</exception>
     /// <exception cref="IOException">The write failed. The batch may or may not be in the log.</exception>
-    public void Write(RecordGroup group)
+    public void Write(RecordGroup batch)
     {
-        Disk.Log.Append(group);
-        _last = (group.Count, group.Bytes.Length);
+        Disk.Log.Append(batch);
+        _last = (batch.Count, batch.Bytes.Length);
     }
 
     /// <exception cref="IOException">The sync failed. The state of the log on disk is unknown.</exception>
@@ -277,10 +277,10 @@ internal sealed class OpenOrigin : IDisposable
 /// The directory of an origin's store on this worker. Opens, replaces or clears the store in it. Not thread-safe; every
 /// method blocks on the disk.
 /// </summary>
-internal sealed class StoreDirectory(PrimaryPlan plan, ILoggingAdapter log)
+internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log)
 {
     /// <summary>The store; null if it is missing or damaged.</summary>
-    public PrimaryDisk? Disk { get; private set; }
+    public StoreDisk? Disk { get; private set; }
 
     /// <summary>Describes the damage; null if there is none.</summary>
     public string? Damage { get; private set; }
@@ -290,7 +290,7 @@ internal sealed class StoreDirectory(PrimaryPlan plan, ILoggingAdapter log)
     /// fenced, and lacks nothing that replicas may have.
     /// </summary>
     [MemberNotNullWhen(true, nameof(Disk))]
-    public bool IsOwned => Disk is { } disk && (plan.Rules.IsAlone || (disk.File is { Set: { } set, Promised: var promised, Term: var term }
+    public bool CanResume => Disk is { } disk && (options.Rules.IsStandalone || (disk.File is { Set: { } set, Promised: var promised, Term: var term }
         && promised <= term.Ownership
         && (!disk.IsTorn || set.Needed == 0)));
 
@@ -302,49 +302,49 @@ internal sealed class StoreDirectory(PrimaryPlan plan, ILoggingAdapter log)
     {
         try
         {
-            Disk = PrimaryDisk.Open(plan.Disk, log);
-            if (Disk is null && plan.Rules.IsAlone)
-                Disk = PrimaryDisk.Create(plan.Disk, StoreFile.New());
+            Disk = StoreDisk.Open(options.Disk, log);
+            if (Disk is null && options.Rules.IsStandalone)
+                Disk = StoreDisk.Create(options.Disk, StoreFile.New());
         }
-        catch (StoreBrokenException broken) when (!plan.Rules.IsAlone)
+        catch (StoreBrokenException broken) when (!options.Rules.IsStandalone)
         {
             // The replicas may have all the data.
             Damage = broken.Message;
-            log.Error("The store in {Directory} is damaged and will be restored from a replica if there is one: {Reason}", plan.Disk.Directory, broken.Message);
+            log.Error("The store in {Directory} is damaged and will be restored from a replica if there is one: {Reason}", options.Disk.Directory, broken.Message);
         }
     }
 
     /// <summary>Creates the initial state of a failover.</summary>
     /// <param name="order">The operator's command, if any.</param>
-    public FailoverState Taker(PrimaryCommands.TakeOver? order) => new()
+    public FailoverState CreateFailoverState(PrimaryCommands.TakeOver? order) => new()
     {
-        Rules = plan.Rules,
-        Node = plan.Node,
+        Rules = options.Rules,
+        Node = options.Node,
         Store = Disk?.File.Store,
         IsTorn = Disk is { IsTorn: true },
         IsOrdered = order is not null,
         IsForced = order is { IsForced: true },
-        YieldsUntil = order is null && Disk?.File is { } file && file.Promised > file.Term.Ownership ? plan.Clock.GetElapsedTime(0) + plan.Rules.TakerWithin : default,
+        YieldsUntil = order is null && Disk?.File is { } file && file.Promised > file.Term.Ownership ? options.Clock.GetElapsedTime(0) + options.Rules.TakeoverTimeout : default,
     };
 
     /// <summary>Moves the store that a failover produced into place.</summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
-    public PrimaryDisk Place(FailoverEvents.Taken taken)
+    public StoreDisk Place(FailoverEvents.Succeeded failover)
     {
-        if (taken.Source == FailoverSource.Kept)
+        if (failover.Source == FailoverSource.Kept)
             return Disk!;
         Clear();
         if (Damage is not null)
-            log.Warning("The damaged store was moved to {Aside}", DirectoryMove.SetAside(plan.Disk.Directory));
+            log.Warning("The damaged store was moved to {Aside}", DirectoryMove.SetAside(options.Disk.Directory));
         Damage = null;
-        return Disk = taken.Fetched is { } fetched ? fetched.Complete(StoreFile.New()) : PrimaryDisk.Create(plan.Disk, StoreFile.New());
+        return Disk = failover.Fetched is { } fetched ? fetched.Complete(StoreFile.New()) : StoreDisk.Create(options.Disk, StoreFile.New());
     }
 
     /// <summary>Deletes the store, because its data is now elsewhere.</summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
     public void Clear()
     {
-        Disk?.Remove(plan.Origin, log);
+        Disk?.Remove(options.Origin, log);
         Disk = null;
     }
 
@@ -356,7 +356,7 @@ internal sealed class StoreDirectory(PrimaryPlan plan, ILoggingAdapter log)
 /// <param name="Directory">The directory, used by this store only.</param>
 /// <param name="SegmentBytes">Size of each log segment.</param>
 /// <param name="MemoryBytes">Memory for entries.</param>
-internal sealed record DiskPlan(string Directory, long SegmentBytes, long MemoryBytes)
+internal sealed record StoreDiskOptions(string Directory, long SegmentBytes, long MemoryBytes)
 {
     private const string LogFolder = "log";
     private const string EntriesFolder = "entries";

@@ -19,47 +19,47 @@ namespace ClusterActors.Actors.Backup;
 [SuppressMessage("Design", "CA1001", Justification = "End disposes of them.")]
 internal sealed class Primary
 {
-    private readonly PrimaryPlan _plan;
+    private readonly PrimaryOptions _options;
     private readonly OpenOrigin _origin;
-    private readonly PrimaryReplicas _copies;
-    private readonly PrimaryWriting _writing;
-    private readonly StoreReading _reading;
+    private readonly PrimaryReplicas _replicas;
+    private readonly PrimaryWriter _writer;
+    private readonly StoreReader _storeReader;
     private readonly ILoggingAdapter _log;
     private readonly HashSet<IActorRef> _readers = [];
-    private TimeSpan? _shortSince;
+    private TimeSpan? _noQuorumSince;
     private ScrubRound? _scrub;
     private TimeSpan _scrubAt;
 
     /// <summary>
-    /// Starts a term. <paramref name="taken"/> is the result of the failover, or null if the store keeps its ownership
+    /// Starts a term. <paramref name="failover"/> is the result of the failover, or null if the store keeps its ownership
     /// number.
     /// </summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
     public Primary(
-        PrimaryPlan plan,
-        PrimaryDisk disk,
-        FailoverEvents.Taken? taken,
+        PrimaryOptions options,
+        StoreDisk disk,
+        FailoverEvents.Succeeded? failover,
         ImmutableDictionary<string, BackupPeer> peers,
         IActorRef self,
         ILoggingAdapter log)
     {
-        _plan = plan;
+        _options = options;
         _log = log;
-        _scrubAt = plan.ScrubEvery is { } every ? Now + every : TimeSpan.MaxValue;
-        _origin = OpenOrigin.Begin(disk, taken?.Ownership, plan.Time, plan.Clock);
-        _copies = new PrimaryReplicas(plan, disk, peers, self, log, taken is { MayLack: true }) { Holders = taken?.Holders ?? [] };
-        _writing = new PrimaryWriting(plan, _origin, _copies, log);
-        _reading = new StoreReading(disk);
-        _writing.LookForSpace();
-        Follow();
+        _scrubAt = options.ScrubInterval is { } every ? Now + every : TimeSpan.MaxValue;
+        _origin = OpenOrigin.Begin(disk, failover?.Ownership, options.Time, options.Clock);
+        _replicas = new PrimaryReplicas(options, disk, peers, self, log, failover is { MayLack: true }) { PreferredReplicas = failover?.PreferredReplicas ?? [] };
+        _writer = new PrimaryWriter(options, _origin, _replicas, log);
+        _storeReader = new StoreReader(disk);
+        _writer.CheckSpace();
+        AdvanceCommit();
     }
 
     /// <summary>
-    /// Why the term ended: <see cref="PrimaryEffect.End"/> or <see cref="PrimaryEffect.OwnAnew"/>; null until then.
+    /// Why the term ended: <see cref="PrimaryEffect.End"/> or <see cref="PrimaryEffect.RenewOwnership"/>; null until then.
     /// </summary>
-    public PrimaryEffect? Over => _copies.End;
+    public PrimaryEffect? EndReason => _replicas.End;
 
-    public PrimaryState State => _copies.State;
+    public PrimaryState State => _replicas.State;
 
     /// <summary>Whether entries can be read now.</summary>
     public bool Serves => Now < State.ServesUntil;
@@ -68,7 +68,7 @@ internal sealed class Primary
     public CommittedEntries Entries => _origin.Entries;
 
     /// <summary>Why writes are rejected; null while they are accepted.</summary>
-    public string? Refusal => _writing.Refusal;
+    public string? Refusal => _writer.Refusal;
 
     /// <summary>The result of the last scrub; null before the first.</summary>
     public ScrubResult? Scrubbed { get; private set; }
@@ -76,76 +76,76 @@ internal sealed class Primary
     /// <summary>Entries compared so far; null unless a scrub is running.</summary>
     public long? Scrubbing => _scrub?.Entries;
 
-    private TimeSpan Now => _plan.Clock.GetElapsedTime(0);
+    private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
     /// <summary>Handles a message. Returns false if it does not concern this primary.</summary>
-    public bool TryTake(object message)
+    public bool TryHandle(object message)
     {
-        _writing.Settle();
+        _writer.Settle();
         switch (message)
         {
-            case PrimaryCommands.TakeWrites:
-                _writing.TakeWrites();
+            case PrimaryCommands.WritesQueued:
+                _writer.TakeWrites();
                 return true;
             case PeerLinkEvents.Opened { IsDialed: false } opened:
                 _readers.Add(opened.Link);
                 return true;
-            case PeerLinkEvents.Came { Message: BackupMessage.Fence fence } came:
-                Fence(came.Link, fence.Ownership);
-                came.Taken();
+            case PeerLinkEvents.Came { Message: BackupMessage.Fence fence } received:
+                Fence(received.Link, fence.Ownership);
+                received.Taken();
                 return true;
-            case PeerLinkEvents.Came { Message: BackupMessage.Scrubbed scrubbed } came:
-                _scrub?.HandleAnswer(came.Link, scrubbed);
-                came.Taken();
+            case PeerLinkEvents.Came { Message: BackupMessage.Scrubbed scrubbed } received:
+                _scrub?.HandleAnswer(received.Link, scrubbed);
+                received.Taken();
                 EndScrub();
                 return true;
-            case PeerLinkEvents.Came came when Answer(came) is { } answer:
-                came.Link.Tell(new PeerLinkCommands.Send(answer));
-                came.Taken();
+            case PeerLinkEvents.Came received when Answer(received) is { } answer:
+                received.Link.Tell(new PeerLinkCommands.Send(answer));
+                received.Taken();
                 return true;
             default:
                 if (message is PeerLinkEvents.Ended ended)
                 {
                     _readers.Remove(ended.Link);
-                    _reading.End(ended.Link);
+                    _storeReader.End(ended.Link);
                     _scrub?.Lose(ended.Link);
                     EndScrub();
                 }
 
-                var isTaken = _copies.TryTake(message);
-                Follow();
-                return isTaken;
+                var isHandled = _replicas.TryHandle(message);
+                AdvanceCommit();
+                return isHandled;
         }
     }
 
     /// <summary>Drives replication and its timeouts.</summary>
     public void Tick()
     {
-        _writing.Settle();
-        _copies.Tick();
-        Follow();
-        _writing.Short = WhyShort();
-        _shortSince = _writing.Short is null ? null : _shortSince ?? Now;
-        if (Now > _shortSince + State.Rules.Lease)
-            _writing.Answer(PrimaryWriting.Unknown);
-        _writing.TakeHeld();
+        _writer.Settle();
+        _replicas.Tick();
+        AdvanceCommit();
+        _writer.QuorumRefusal = WhyNoQuorum();
+        _noQuorumSince = _writer.QuorumRefusal is null ? null : _noQuorumSince ?? Now;
+        if (Now > _noQuorumSince + State.Rules.Lease)
+            _writer.RefuseWaiters(PrimaryWriter.Unknown);
+        _writer.TakeHeld();
         _scrub?.Continue();
         EndScrub();
     }
 
     /// <summary>Runs periodic maintenance: free space, expiry, log trimming and scrubs.</summary>
-    public void Look()
+    public void RunMaintenance()
     {
-        _writing.Settle();
-        _writing.LookForSpace();
+        _writer.Settle();
+        _writer.CheckSpace();
         if (Serves)
-            _writing.Expire();
+            _writer.Expire();
         _origin.Entries.Apply();
-        if (_writing.IsFull)
-            _origin.Disk.ReclaimSpace(_plan.FreeBytes, _plan.ReserveBytes, _log);
-        var needed = Math.Min(_reading.NeededFrom, IsTooLong() ? long.MaxValue : _copies.NeededFrom);
-        _origin.Disk.DropBefore(needed, _plan.FreeBytes(_plan.Disk.Directory));
-        _copies.Synced();
+        if (_writer.IsFull)
+            _origin.Disk.ReclaimSpace(_options.FreeBytes, _options.ReserveBytes, _log);
+        var needed = Math.Min(_storeReader.NeededFrom, IsTooLong() ? long.MaxValue : _replicas.NeededFrom);
+        _origin.Disk.DropBefore(needed, _options.FreeBytes(_options.Disk.Directory));
+        _replicas.Synced();
         if (Now >= _scrubAt)
             Scrub();
     }
@@ -158,8 +158,8 @@ internal sealed class Primary
         var applied = _origin.Disk.Entries.Applied;
         if (_scrub is not null || !Serves || applied.Sequence != State.Committed)
             return;
-        _scrubAt = _plan.ScrubEvery is { } every ? Now + every : TimeSpan.MaxValue;
-        _scrub = new ScrubRound(_origin.Disk.Entries.OpenView(), State.Term, _copies.At(applied));
+        _scrubAt = _options.ScrubInterval is { } every ? Now + every : TimeSpan.MaxValue;
+        _scrub = new ScrubRound(_origin.Disk.Entries.OpenView(), State.Term, _replicas.At(applied));
         _scrub.Next();
         EndScrub();
     }
@@ -169,7 +169,7 @@ internal sealed class Primary
     /// This store stays unchanged. A failure is logged, and the replica then starts empty.
     /// </summary>
     /// <param name="replica">Where the replica is stored.</param>
-    public void SeedReplica(DiskPlan replica)
+    public void SeedReplica(StoreDiskOptions replica)
     {
         _origin.Entries.Apply();
         try
@@ -178,7 +178,7 @@ internal sealed class Primary
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _log.Warning("Cannot create the replica of {Origin} from the local store, so the new primary sends all entries: {Reason}", _plan.Origin, failure.Message);
+            _log.Warning("Cannot create the replica of {Origin} from the local store, so the new primary sends all entries: {Reason}", _options.Origin, failure.Message);
         }
     }
 
@@ -186,11 +186,11 @@ internal sealed class Primary
     /// <param name="refusal">The outcome for writes that are not in the log yet.</param>
     public void End(DataRefusal refusal)
     {
-        _writing.End(refusal);
+        _writer.End(refusal);
         TryApply();
         _scrub?.Dispose();
-        _reading.Dispose();
-        _copies.Dispose();
+        _storeReader.Dispose();
+        _replicas.Dispose();
 
         // A reader that dials again reaches the replica, if this worker holds one.
         foreach (var reader in _readers)
@@ -198,11 +198,11 @@ internal sealed class Primary
     }
 
     /// <summary>Applies the records found at startup once they are committed, then completes committed writes.</summary>
-    private void Follow()
+    private void AdvanceCommit()
     {
         _origin.Disk.ApplyThrough(Math.Min(State.Committed, State.TermSequence));
-        _writing.Follow();
-        _plan.Store.ServeUntil(State.ServesUntil);
+        _writer.CompleteCommitted();
+        _options.Store.ServeUntil(State.ServesUntil);
     }
 
     /// <summary>
@@ -217,40 +217,40 @@ internal sealed class Primary
         }
         catch (Exception failure) when (failure is IOException or EntriesDamagedException or LogDamagedException)
         {
-            _log.Warning("Cannot apply the newest entries of {Origin}. They will be applied at the next start: {Reason}", _plan.Origin, failure.Message);
+            _log.Warning("Cannot apply the newest entries of {Origin}. They will be applied at the next start: {Reason}", _options.Origin, failure.Message);
         }
     }
 
     private void EndScrub()
     {
-        if (_scrub is not { IsOver: true } scrub)
+        if (_scrub is not { IsComplete: true } scrub)
             return;
         Scrubbed = scrub.ResultAt(Now);
         scrub.Dispose();
         _scrub = null;
-        if (Scrubbed.Mended.IsEmpty)
-            _log.Info("Scrubbed all {Entries} entries of {Origin}. Matching replicas: {Copies}", Scrubbed.Entries, _plan.Origin, string.Join(", ", Scrubbed.Same));
+        if (Scrubbed.Repaired.IsEmpty)
+            _log.Info("Scrubbed all {Entries} entries of {Origin}. Matching replicas: {Copies}", Scrubbed.Entries, _options.Origin, string.Join(", ", Scrubbed.Same));
         else
-            _log.Error("The replicas of {Origin} at {Copies} were damaged and are being rebuilt", _plan.Origin, string.Join(", ", Scrubbed.Mended));
+            _log.Error("The replicas of {Origin} at {Copies} were damaged and are being rebuilt", _options.Origin, string.Join(", ", Scrubbed.Repaired));
     }
 
-    private BackupMessage.Fetched? Answer(PeerLinkEvents.Came question)
+    private BackupMessage.Fetched? Answer(PeerLinkEvents.Came request)
     {
-        if (question.Message is BackupMessage.FetchEntries { After.IsEmpty: true })
+        if (request.Message is BackupMessage.FetchEntries { After.IsEmpty: true })
             _origin.Entries.Apply();
-        return _reading.Answer(question.Link, question.Message);
+        return _storeReader.Answer(request.Link, request.Message);
     }
 
     private void Fence(IActorRef link, long ownership)
     {
-        _copies.Fence(ownership);
+        _replicas.Fence(ownership);
         var isIn = State.Promised == ownership;
         if (isIn)
         {
-            _plan.Store.ServeUntil(TimeSpan.MinValue);
-            _writing.Short = WhyShort();
-            _writing.End(PrimaryWriting.Unknown);
-            _copies.PassFenceOn();
+            _options.Store.ServeUntil(TimeSpan.MinValue);
+            _writer.QuorumRefusal = WhyNoQuorum();
+            _writer.End(PrimaryWriter.Unknown);
+            _replicas.ForwardFence();
         }
 
         link.Tell(new PeerLinkCommands.Send(new BackupMessage.Fenced(
@@ -260,9 +260,9 @@ internal sealed class Primary
         }));
     }
 
-    private bool IsTooLong() => _origin.Disk.Log.SegmentCount * _plan.Disk.SegmentBytes > _plan.KeepBytes;
+    private bool IsTooLong() => _origin.Disk.Log.SegmentCount * _options.Disk.SegmentBytes > _options.KeepBytes;
 
-    private string? WhyShort()
+    private string? WhyNoQuorum()
     {
         if (State.IsFenced)
             return "another server is taking over this data";
@@ -270,9 +270,9 @@ internal sealed class Primary
         {
             if (set is null || set.Needed == 0)
                 continue;
-            var there = set.Copies.Count(copy => State.IsThere(copy, State.Rules.Validity, Now));
-            if (there < set.Needed)
-                return $"{set.Needed} replicas must confirm each write, but {there} respond";
+            var responding = set.Replicas.Count(replica => State.IsResponding(replica, State.Rules.Validity, Now));
+            if (responding < set.Needed)
+                return $"{set.Needed} replicas must confirm each write, but {responding} respond";
         }
 
         return null;
@@ -282,8 +282,8 @@ internal sealed class Primary
 /// <summary>Queries the register of one origin. Only the reply to the latest query counts. Not thread-safe.</summary>
 /// <param name="gateway">Forwards queries to the leader.</param>
 /// <param name="origin">The origin.</param>
-/// <param name="asker">Receives the replies.</param>
-internal sealed class PrimaryQuestions(IActorRef gateway, string origin, IActorRef asker)
+/// <param name="replyTo">Receives the replies.</param>
+internal sealed class RegisterClient(IActorRef gateway, string origin, IActorRef replyTo)
 {
     private readonly string _name = OriginRegister.NameOf(origin);
     private long _ticket;
@@ -294,7 +294,7 @@ internal sealed class PrimaryQuestions(IActorRef gateway, string origin, IActorR
     public void Change(long revision, OriginRegister value) => Ask(new RegisterQuery.CompareAndSet(++_ticket, _name, revision, value.Write()));
 
     /// <summary>Parses the reply to the latest query; null for any other message.</summary>
-    public RegisterAnswer? AnswerIn(object message)
+    public RegisterAnswer? ParseReply(object message)
     {
         if (message is not GatewayEvents.RegisterAnswered answered || answered.Ticket != _ticket)
             return null;
@@ -314,40 +314,40 @@ internal sealed class PrimaryQuestions(IActorRef gateway, string origin, IActorR
         }
     }
 
-    private void Ask(RegisterQuery query) => gateway.Tell(new GatewayCommands.AskRegister(query), asker);
+    private void Ask(RegisterQuery query) => gateway.Tell(new GatewayCommands.AskRegister(query), replyTo);
 }
 
 /// <summary>Builds the status of a primary for reports. Not thread-safe.</summary>
-internal sealed class PrimaryViews(PrimaryPlan plan)
+internal sealed class PrimaryViews(PrimaryOptions options)
 {
     // When each replica was last fully caught up.
     private readonly Dictionary<string, TimeSpan> _complete = [];
 
-    private TimeSpan Now => plan.Clock.GetElapsedTime(0);
+    private TimeSpan Now => options.Clock.GetElapsedTime(0);
 
-    public OriginView Of(Primary owned)
+    public OriginView Of(Primary primary)
     {
-        var (state, now) = (owned.State, Now);
-        var isDegraded = !state.Rules.IsAlone && (state.Set is null || state.Set.Copies.Length < state.Rules.Copies || state.Set.Needed < state.Rules.Needed(state.Rules.Copies));
-        var (kind, why) = (owned.Refusal, owned.Serves, state.Set) switch
+        var (state, now) = (primary.State, Now);
+        var isDegraded = !state.Rules.IsStandalone && (state.Set is null || state.Set.Replicas.Length < state.Rules.Replicas || state.Set.Needed < state.Rules.Needed(state.Rules.Replicas));
+        var (kind, why) = (primary.Refusal, primary.Serves, state.Set) switch
         {
             ({ } refusal, _, _) => (OriginState.Waiting, refusal),
             (_, true, _) => (isDegraded ? OriginState.Degraded : OriginState.Serving, null),
             (_, _, null) => (OriginState.Restoring, "waiting for the replicas to catch up"),
             _ => (OriginState.Waiting, "too few replicas respond to confirm that this server is still the primary"),
         };
-        return new OriginView(plan.Origin, kind)
+        return new OriginView(options.Origin, kind)
         {
             Why = why,
-            Owner = plan.Node,
-            Acks = owned.Refusal is null ? state.Level : null,
-            Wanted = state.Rules.IsAlone ? 0 : state.Rules.Copies,
+            Owner = options.Node,
+            Acks = primary.Refusal is null ? state.Level : null,
+            Wanted = state.Rules.IsStandalone ? 0 : state.Rules.Replicas,
             Sequence = state.Log.Last.Sequence,
             Committed = state.Committed,
             Copies = [.. state.Streams.Values.Where(stream => stream.Store is not null).Select(stream => Of(state, stream, now))],
-            ScrubbedMs = owned.Scrubbed is { } scrubbed ? (long)(now - scrubbed.EndedAt).TotalMilliseconds : null,
-            Repaired = owned.Scrubbed?.Mended.Length,
-            ProgressDone = owned.Scrubbing,
+            ScrubbedMs = primary.Scrubbed is { } scrubbed ? (long)(now - scrubbed.EndedAt).TotalMilliseconds : null,
+            Repaired = primary.Scrubbed?.Repaired.Length,
+            ProgressDone = primary.Scrubbing,
         };
     }
 
@@ -359,7 +359,7 @@ internal sealed class PrimaryViews(PrimaryPlan plan)
         var since = _complete.TryGetValue(stream.Node, out var complete) ? complete : state.StartedAt;
         return new CopyView(
             stream.Node,
-            stream.Copy is { } copy && state.Set?.Has(copy) == true,
+            stream.Replica is { } replica && state.Set?.Has(replica) == true,
             behind,
             behind == 0 ? 0 : (long)(now - since).TotalMilliseconds,
             stream.AwayFor(now, state.Rules) is null);

@@ -26,45 +26,45 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         public static Tick Instance { get; } = new();
     }
 
-    private sealed record LookAround : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    private sealed record Maintain : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        public static LookAround Instance { get; } = new();
+        public static Maintain Instance { get; } = new();
     }
 
     /// <summary>The failover is slow, so log why this server has no clients.</summary>
-    private sealed record NoteDelay : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    private sealed record LogSlowStart : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        public static NoteDelay Instance { get; } = new();
+        public static LogSlowStart Instance { get; } = new();
     }
 
     /// <summary>The dispatcher that gives the actor its own thread.</summary>
     public const string Dispatcher = "cluster-actors.store-dispatcher";
 
-    private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan DelayNotedAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SlowStartThreshold = TimeSpan.FromSeconds(5);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private PrimaryPlan _plan;
+    private PrimaryOptions _options;
     private PrimaryViews _views;
     private readonly List<IActorRef> _subscribers = [];
-    private StoreDirectory _home;
+    private StoreDirectory _directory;
     private ImmutableDictionary<string, BackupPeer> _peers = ImmutableDictionary<string, BackupPeer>.Empty;
-    private Primary? _owned;
+    private Primary? _primary;
     private bool _hasReportedFence;
     private IActorRef _failover = ActorRefs.Nobody;
-    private PrimaryEvents.Standing _standing = new(false, "this server is opening its store");
+    private PrimaryEvents.Status _status = new(false, "this server is opening its store");
 
-    public PrimaryActor(PrimaryPlan plan)
+    public PrimaryActor(PrimaryOptions options)
     {
-        _plan = plan;
-        _views = new PrimaryViews(plan);
-        _home = new StoreDirectory(plan, _log);
+        _options = options;
+        _views = new PrimaryViews(options);
+        _directory = new StoreDirectory(options, _log);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(PrimaryPlan plan) => Akka.Actor.Props.Create(() => new PrimaryActor(plan)).WithDispatcher(Dispatcher);
+    public static Props Props(PrimaryOptions options) => Akka.Actor.Props.Create(() => new PrimaryActor(options)).WithDispatcher(Dispatcher);
 
     // A failed failover has written nothing that counts, so it can restart.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Restart));
@@ -73,10 +73,10 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 
     protected override void PostStop()
     {
-        _plan.Origins.Remove(_plan.Origin);
-        _plan.Store.Close();
-        _owned?.End(PrimaryWriting.Unknown);
-        _home.Close();
+        _options.Origins.Remove(_options.Origin);
+        _options.Store.Close();
+        _primary?.End(PrimaryWriter.Unknown);
+        _directory.Close();
     }
 
     protected override void OnReceive(object message)
@@ -84,7 +84,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         if (message is Open)
             OpenStore();
         else
-            TakeCommon(message);
+            HandleCommon(message);
     }
 
     private void FailingOver(object message)
@@ -93,27 +93,27 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         {
             case FailoverEvents.Progress progress:
                 Refuse(
-                    DataRefusal.NotReady($"this server is loading the data of {_plan.Origin}: {progress.What}"),
-                    new OriginView(_plan.Origin, OriginState.Restoring) { Why = progress.What, Wanted = _plan.Rules.Copies, ProgressDone = progress.Entries });
+                    DataRefusal.NotReady($"this server is loading the data of {_options.Origin}: {progress.What}"),
+                    new OriginView(_options.Origin, OriginState.Restoring) { Why = progress.What, Wanted = _options.Rules.Replicas, ProgressDone = progress.Entries });
                 break;
-            case NoteDelay:
-                _log.Warning("{Reason}; it accepts no clients until then", _standing.Refusal);
+            case LogSlowStart:
+                _log.Warning("{Reason}; it accepts no clients until then", _status.Refusal);
                 break;
             case PeerLinkEvents.ServeAlone:
                 Try(ServeAlone);
                 break;
-            case FailoverEvents.Taken taken:
+            case FailoverEvents.Succeeded succeeded:
                 _failover = ActorRefs.Nobody;
-                Try(() => Own(_home.Place(taken), taken));
+                Try(() => BecomePrimary(_directory.Place(succeeded), succeeded));
                 break;
-            case FailoverEvents.GivenUp given:
+            case FailoverEvents.Failed failed:
                 _failover = ActorRefs.Nobody;
-                GiveUp(given);
+                GiveUp(failed);
                 break;
             default:
                 if (message is BackupEvents.BackupPeersKnown)
                     _failover.Tell(message);
-                TakeCommon(message);
+                HandleCommon(message);
                 break;
         }
     }
@@ -125,19 +125,19 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             switch (message)
             {
                 case Tick:
-                    _owned!.Tick();
+                    _primary!.Tick();
                     break;
-                case LookAround:
-                    _owned!.Look();
-                    _plan.Origins.Publish(_views.Of(_owned));
+                case Maintain:
+                    _primary!.RunMaintenance();
+                    _options.Origins.Publish(_views.Of(_primary));
                     break;
                 case PrimaryCommands.Scrub:
-                    _owned!.Scrub();
-                    _plan.Origins.Publish(_views.Of(_owned));
+                    _primary!.Scrub();
+                    _options.Origins.Publish(_views.Of(_primary));
                     break;
                 case PrimaryCommands.SeedReplica seed:
-                    _owned!.SeedReplica(seed.Disk);
-                    TakeCommon(message);
+                    _primary!.SeedReplica(seed.Disk);
+                    HandleCommon(message);
                     break;
                 case PrimaryCommands.Break broken:
                     Break(broken.Reason);
@@ -146,12 +146,12 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
                     ServeAlone();
                     break;
                 default:
-                    if (!_owned!.TryTake(message) || message is BackupEvents.BackupPeersKnown)
-                        TakeCommon(message);
+                    if (!_primary!.TryHandle(message) || message is BackupEvents.BackupPeersKnown)
+                        HandleCommon(message);
                     break;
             }
 
-            Follow();
+            UpdateState();
         });
     }
 
@@ -160,32 +160,32 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         if (message is PrimaryCommands.TakeOver order)
             HandleTakeOver(order);
         else
-            TakeCommon(message);
+            HandleCommon(message);
     }
 
     /// <summary>Handles the messages common to all states. This is also the whole of the Broken state.</summary>
-    private void TakeCommon(object message)
+    private void HandleCommon(object message)
     {
         switch (message)
         {
-            case PrimaryCommands.TakeWrites:
+            case PrimaryCommands.WritesQueued:
                 // Writes that were queued during a state change.
-                _plan.Store.RefuseWrites(DataRefusal.Unavailable(_standing.Refusal ?? "this server is leaving"));
+                _options.Store.RefuseWrites(DataRefusal.Unavailable(_status.Refusal ?? "this server is leaving"));
                 break;
             case PrimaryCommands.Subscribe:
                 _subscribers.Add(Sender);
-                Sender.Tell(_standing);
+                Sender.Tell(_status);
                 break;
             case PrimaryCommands.SeedReplica:
-                Context.Parent.Tell(new PrimaryEvents.SeedingEnded(_plan.Origin));
+                Context.Parent.Tell(new PrimaryEvents.SeedingEnded(_options.Origin));
                 break;
             case BackupEvents.BackupPeersKnown known:
                 _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
                 break;
-            case PeerLinkEvents.ServeAlone or FailoverEvents.Taken or FailoverEvents.GivenUp:
+            case PeerLinkEvents.ServeAlone or FailoverEvents.Succeeded or FailoverEvents.Failed:
                 // Already serving, broken, or switched to standalone mode.
                 break;
-            case Tick or LookAround or NoteDelay or PrimaryCommands.Scrub or PrimaryCommands.Break or PrimaryCommands.TakeOver or FailoverEvents.Progress or PeerLinkEvents.Ended or PeerLinkEvents.Failed or Gateway.GatewayEvents.RegisterAnswered:
+            case Tick or Maintain or LogSlowStart or PrimaryCommands.Scrub or PrimaryCommands.Break or PrimaryCommands.TakeOver or FailoverEvents.Progress or PeerLinkEvents.Ended or PeerLinkEvents.Failed or Gateway.GatewayEvents.RegisterAnswered:
                 break;
             case PeerLinkEvents.Opened opened:
                 opened.Link.Tell(new PeerLinkCommands.Close("this server does not have the data open now"));
@@ -198,29 +198,29 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 
     private void OpenStore()
     {
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickEvery);
-        Timers.StartPeriodicTimer(nameof(LookAround), LookAround.Instance, LookEvery);
+        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);
+        Timers.StartPeriodicTimer(nameof(Maintain), Maintain.Instance, MaintenanceInterval);
         try
         {
-            _home.Open();
+            _directory.Open();
         }
         catch (StoreBrokenException broken)
         {
-            _plan.Startup?.StoreBroken(broken.Message);
+            _options.Startup?.StoreBroken(broken.Message);
             StayClosed(broken.Message);
             return;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _plan.Startup?.Failed($"the store directory {_plan.Disk.Directory} (dataDirectory) cannot be used: {failure.Message}");
+            _options.Startup?.Failed($"the store directory {_options.Disk.Directory} (dataDirectory) cannot be used: {failure.Message}");
             StayClosed(failure.Message);
             return;
         }
 
-        if (_home.IsOwned)
-            Try(() => Own(_home.Disk, null));
+        if (_directory.CanResume)
+            Try(() => BecomePrimary(_directory.Disk, null));
         else
-            HandleTakeOver(_plan.Order);
+            HandleTakeOver(_options.Order);
     }
 
     /// <summary>
@@ -228,9 +228,9 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     /// </summary>
     private void ServeAlone()
     {
-        if (_plan.Rules.IsAlone || _owned is { Serves: true })
+        if (_options.Rules.IsStandalone || _primary is { Serves: true })
             return;
-        if (_home.Disk?.File is { } file && (file.Promised > file.Term.Ownership || file.Set is { Copies.IsEmpty: false } || file.Next is { Copies.IsEmpty: false }))
+        if (_directory.Disk?.File is { } file && (file.Promised > file.Term.Ownership || file.Set is { Replicas.IsEmpty: false } || file.Next is { Replicas.IsEmpty: false }))
         {
             _log.Warning("The managers of this server are CshBBrain (Java) servers, which cannot confirm a primary. The local store has replicas on other workers, so it is not served until a ClusterActors manager is available (clustersServer)");
             return;
@@ -239,98 +239,98 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         _log.Info("The managers of this server are CshBBrain (Java) servers, so it serves its local store without replicas. Restart it once ClusterActors managers are available");
         Context.Stop(_failover);
         _failover = ActorRefs.Nobody;
-        _owned?.End(PrimaryWriting.Unknown);
-        _owned = null;
-        _home.Close();
-        _plan = _plan with { Rules = _plan.Rules with { IsAlone = true } };
-        (_views, _home) = (new PrimaryViews(_plan), new StoreDirectory(_plan, _log));
+        _primary?.End(PrimaryWriter.Unknown);
+        _primary = null;
+        _directory.Close();
+        _options = _options with { Rules = _options.Rules with { IsStandalone = true } };
+        (_views, _directory) = (new PrimaryViews(_options), new StoreDirectory(_options, _log));
         Become(OnReceive);
         OpenStore();
     }
 
     private void StayClosed(string reason)
     {
-        _log.Error("The store in {Directory} cannot be opened: {Reason}", _plan.Disk.Directory, reason);
-        Refuse(DataRefusal.NotReady($"the store of this server cannot be opened: {reason}"), new OriginView(_plan.Origin, OriginState.Broken) { Why = reason });
-        Become(TakeCommon);
+        _log.Error("The store in {Directory} cannot be opened: {Reason}", _options.Disk.Directory, reason);
+        Refuse(DataRefusal.NotReady($"the store of this server cannot be opened: {reason}"), new OriginView(_options.Origin, OriginState.Broken) { Why = reason });
+        Become(HandleCommon);
     }
 
     /// <summary>Starts a failover, which finds the primary and fetches the data if this worker is to take over.</summary>
     private void HandleTakeOver(PrimaryCommands.TakeOver? order)
     {
-        _failover = Context.ActorOf(FailoverActor.Props(_plan, _home.Taker(order), _peers));
-        Timers.StartSingleTimer(nameof(NoteDelay), NoteDelay.Instance, DelayNotedAfter);
+        _failover = Context.ActorOf(FailoverActor.Props(_options, _directory.CreateFailoverState(order), _peers));
+        Timers.StartSingleTimer(nameof(LogSlowStart), LogSlowStart.Instance, SlowStartThreshold);
         Become(FailingOver);
     }
 
-    private void Own(PrimaryDisk disk, FailoverEvents.Taken? taken)
+    private void BecomePrimary(StoreDisk disk, FailoverEvents.Succeeded? succeeded)
     {
-        _owned = new Primary(_plan, disk, taken, _peers, Self, _log);
+        _primary = new Primary(_options, disk, succeeded, _peers, Self, _log);
         _hasReportedFence = false;
-        _plan.Store.Serve(_owned.Entries);
-        Context.Parent.Tell(new PrimaryEvents.Owned(_plan.Origin));
+        _options.Store.Serve(_primary.Entries);
+        Context.Parent.Tell(new PrimaryEvents.Promoted(_options.Origin));
         Become(Serving);
-        Follow();
+        UpdateState();
     }
 
     /// <summary>Publishes the current status, and changes state if the term has ended.</summary>
-    private void Follow()
+    private void UpdateState()
     {
-        if (_owned is not { } owned)
+        if (_primary is not { } primary)
             return;
-        if (owned.State.IsFenced && !_hasReportedFence)
+        if (primary.State.IsFenced && !_hasReportedFence)
         {
             _hasReportedFence = true;
-            Context.Parent.Tell(new PrimaryEvents.Fenced(_plan.Origin));
+            Context.Parent.Tell(new PrimaryEvents.Fenced(_options.Origin));
         }
 
-        if (owned.Over is null)
+        if (primary.EndReason is null)
         {
-            if (Say(new PrimaryEvents.Standing(owned.Serves, owned.Refusal)))
-                _plan.Origins.Publish(_views.Of(owned));
+            if (PublishStatus(new PrimaryEvents.Status(primary.Serves, primary.Refusal)))
+                _options.Origins.Publish(_views.Of(primary));
             return;
         }
 
-        owned.End(PrimaryWriting.Unknown);
-        _owned = null;
-        Context.Parent.Tell(new PrimaryEvents.Closed(_plan.Origin));
-        if (owned.Over is PrimaryEffect.End ended)
-            LetGo(ended.Owner);
+        primary.End(PrimaryWriter.Unknown);
+        _primary = null;
+        Context.Parent.Tell(new PrimaryEvents.Closed(_options.Origin));
+        if (primary.EndReason is PrimaryEffect.End ended)
+            StepDown(ended.Primary);
         else
             HandleTakeOver(new PrimaryCommands.TakeOver(IsForced: false));
     }
 
     /// <summary>Another worker is the primary. Sets aside records that may be unacknowledged, and deletes the rest.</summary>
-    private void LetGo(Ownership owner)
+    private void StepDown(Ownership ownership)
     {
-        _home.Clear();
-        _log.Warning("The primary of {Origin} is now {Node}. Run 'backup restore {Origin}' to move the data back", _plan.Origin, owner.Owner.Node, _plan.Origin);
+        _directory.Clear();
+        _log.Warning("The primary of {Origin} is now {Node}. Run 'backup restore {Origin}' to move the data back", _options.Origin, ownership.Primary.Node, _options.Origin);
         Refuse(
-            DataRefusal.NotOwner($"the primary of {_plan.Origin} is now {owner.Owner.Node}"),
-            new OriginView(_plan.Origin, OriginState.Elsewhere) { Owner = owner.Owner.Node, Wanted = _plan.Rules.Copies },
+            DataRefusal.NotOwner($"the primary of {_options.Origin} is now {ownership.Primary.Node}"),
+            new OriginView(_options.Origin, OriginState.Elsewhere) { Owner = ownership.Primary.Node, Wanted = _options.Rules.Replicas },
             isSettled: true);
         Become(Idle);
-        Context.Parent.Tell(new PrimaryEvents.Lost(_plan.Origin));
+        Context.Parent.Tell(new PrimaryEvents.Lost(_options.Origin));
     }
 
-    private void GiveUp(FailoverEvents.GivenUp given)
+    private void GiveUp(FailoverEvents.Failed failed)
     {
-        if (_home.Damage is { } damage)
+        if (_directory.Damage is { } damage)
         {
-            Break($"{damage}. It cannot be restored: {given.Reason}");
+            Break($"{damage}. It cannot be restored: {failed.Reason}");
             return;
         }
 
-        _log.Warning("The data of {Origin} is not served here: {Reason}", _plan.Origin, given.Reason);
-        if (given.Owner is { } owner && owner.Owner.Node != _plan.Node)
+        _log.Warning("The data of {Origin} is not served here: {Reason}", _options.Origin, failed.Reason);
+        if (failed.Primary is { } ownership && ownership.Primary.Node != _options.Node)
         {
-            LetGo(owner);
+            StepDown(ownership);
             return;
         }
 
         Refuse(
-            DataRefusal.NotReady($"the data of {_plan.Origin} is not served: {given.Reason}"),
-            new OriginView(_plan.Origin, OriginState.Broken) { Why = given.Reason, Wanted = _plan.Rules.Copies },
+            DataRefusal.NotReady($"the data of {_options.Origin} is not served: {failed.Reason}"),
+            new OriginView(_options.Origin, OriginState.Broken) { Why = failed.Reason, Wanted = _options.Rules.Replicas },
             isSettled: true);
         Become(Idle);
     }
@@ -349,36 +349,36 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 
     private void Break(string reason)
     {
-        _log.Error("The store in {Directory} is broken, so this server is stopping: {Reason}", _plan.Disk.Directory, reason);
+        _log.Error("The store in {Directory} is broken, so this server is stopping: {Reason}", _options.Disk.Directory, reason);
         var refusal = DataRefusal.Unavailable($"the store of this server is broken: {reason}");
-        _owned?.End(refusal);
-        _owned = null;
-        Become(TakeCommon);
-        Refuse(refusal, new OriginView(_plan.Origin, OriginState.Broken) { Why = reason });
-        _plan.Startup?.StoreBroken(reason);
+        _primary?.End(refusal);
+        _primary = null;
+        Become(HandleCommon);
+        Refuse(refusal, new OriginView(_options.Origin, OriginState.Broken) { Why = reason });
+        _options.Startup?.StoreBroken(reason);
         CoordinatedShutdown.Get(Context.System).Run(new StoreBrokenReason(reason));
     }
 
     private void Refuse(DataRefusal refusal, OriginView view, bool isSettled = false)
     {
-        _plan.Store.Refuse(refusal);
-        _plan.Origins.Publish(view);
-        Say(new PrimaryEvents.Standing(false, refusal.Msg, isSettled));
+        _options.Store.Refuse(refusal);
+        _options.Origins.Publish(view);
+        PublishStatus(new PrimaryEvents.Status(false, refusal.Msg, isSettled));
     }
 
-    private bool Say(PrimaryEvents.Standing standing)
+    private bool PublishStatus(PrimaryEvents.Status status)
     {
-        if (standing == _standing)
+        if (status == _status)
             return false;
-        _standing = standing;
+        _status = status;
         foreach (var subscriber in _subscribers)
-            subscriber.Tell(standing);
+            subscriber.Tell(status);
         return true;
     }
 }
 
 /// <summary>Configures a <see cref="PrimaryActor"/>.</summary>
-internal sealed record PrimaryPlan
+internal sealed record PrimaryOptions
 {
     /// <summary>The origin: the node id of the worker that created the store.</summary>
     public required string Origin { get; init; }
@@ -389,7 +389,7 @@ internal sealed record PrimaryPlan
     /// <summary>The host that this worker advertises. Replicas on other hosts are preferred.</summary>
     public required string Host { get; init; }
 
-    public required DiskPlan Disk { get; init; }
+    public required StoreDiskOptions Disk { get; init; }
 
     /// <summary>Puts are rejected when fewer bytes are free on the disk.</summary>
     public required long ReserveBytes { get; init; }
@@ -398,7 +398,7 @@ internal sealed record PrimaryPlan
     public required long KeepBytes { get; init; }
 
     /// <summary>Interval between scrubs; null to scrub only on command.</summary>
-    public required TimeSpan? ScrubEvery { get; init; }
+    public required TimeSpan? ScrubInterval { get; init; }
 
     public required BackupRules Rules { get; init; }
 
@@ -437,9 +437,9 @@ internal sealed record PrimaryPlan
 internal static class PrimaryCommands
 {
     /// <summary>Writes are queued in the <see cref="OriginStore"/>.</summary>
-    public sealed record TakeWrites : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    public sealed record WritesQueued : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        public static TakeWrites Instance { get; } = new();
+        public static WritesQueued Instance { get; } = new();
     }
 
     /// <summary>A read found corrupt data.</summary>
@@ -457,9 +457,9 @@ internal static class PrimaryCommands
 
     /// <summary>Creates a replica from the store of a fenced primary. Always answered with <see cref="PrimaryEvents.SeedingEnded"/>.</summary>
     /// <param name="Disk">Where the replica is stored.</param>
-    public sealed record SeedReplica(DiskPlan Disk) : INoSerializationVerificationNeeded;
+    public sealed record SeedReplica(StoreDiskOptions Disk) : INoSerializationVerificationNeeded;
 
-    /// <summary>Sends the sender a <see cref="PrimaryEvents.Standing"/> now and after every change.</summary>
+    /// <summary>Sends the sender a <see cref="PrimaryEvents.Status"/> now and after every change.</summary>
     public sealed record Subscribe : INoSerializationVerificationNeeded
     {
         public static Subscribe Instance { get; } = new();
@@ -474,10 +474,10 @@ internal static class PrimaryEvents
     /// <param name="Refusal">Why writes are rejected; <see langword="null"/> while they are accepted.</param>
     /// <param name="IsSettled">Whether the store stays unavailable until an operator acts, for example because it has
     /// moved.</param>
-    public sealed record Standing(bool Serves, string? Refusal, bool IsSettled = false) : INoSerializationVerificationNeeded;
+    public sealed record Status(bool Serves, string? Refusal, bool IsSettled = false) : INoSerializationVerificationNeeded;
 
     /// <summary>This worker has become the primary of an origin.</summary>
-    public sealed record Owned(string Origin) : INoSerializationVerificationNeeded;
+    public sealed record Promoted(string Origin) : INoSerializationVerificationNeeded;
 
     /// <summary>Another worker is taking over. This primary commits nothing more in its term.</summary>
     public sealed record Fenced(string Origin) : INoSerializationVerificationNeeded;

@@ -16,62 +16,62 @@ namespace ClusterActors.Actors.Backup;
 /// </summary>
 internal sealed class PrimaryReplicas : IDisposable
 {
-    private const int MostAppendBytes = 1024 * 1024;
+    private const int MaxAppendBytes = 1024 * 1024;
     private static readonly TimeSpan RedialAfter = TimeSpan.FromMilliseconds(300);
 
-    private readonly PrimaryPlan _plan;
-    private readonly PrimaryDisk _disk;
+    private readonly PrimaryOptions _options;
+    private readonly StoreDisk _disk;
     private readonly IActorRef _self;
     private readonly ILoggingAdapter _log;
-    private readonly PrimaryQuestions _register;
-    private readonly Dictionary<string, ReplicaConnection> _lines = [];
+    private readonly RegisterClient _register;
+    private readonly Dictionary<string, ReplicaConnection> _connections = [];
     private ImmutableDictionary<string, BackupPeer> _peers;
     private RecordGroup? _newest;
 
     /// <summary>Starts replication in the store's current term. The term's first record must already be synced.</summary>
-    public PrimaryReplicas(PrimaryPlan plan, PrimaryDisk disk, ImmutableDictionary<string, BackupPeer> peers, IActorRef self, ILoggingAdapter log, bool mayLack)
+    public PrimaryReplicas(PrimaryOptions options, StoreDisk disk, ImmutableDictionary<string, BackupPeer> peers, IActorRef self, ILoggingAdapter log, bool mayLack)
     {
         _peers = peers;
-        _register = new PrimaryQuestions(plan.Gateway, plan.Origin, self);
-        _plan = plan;
+        _register = new RegisterClient(options.Gateway, options.Origin, self);
+        _options = options;
         _disk = disk;
         _self = self;
         _log = log;
-        Carry(PrimaryRules.Start(plan.Rules, plan.Node, disk.File, disk.Log.Index, Now, mayLack));
+        Execute(PrimaryRules.Start(options.Rules, options.Node, disk.File, disk.Log.Index, Now, mayLack));
     }
 
     public PrimaryState State { get; private set; } = null!;
 
     /// <summary>Workers that had the data when this primary took over. They are preferred as replicas.</summary>
-    public ImmutableArray<string> Holders { get; init; } = [];
+    public ImmutableArray<string> PreferredReplicas { get; init; } = [];
 
     /// <summary>Why the term ended; null until then.</summary>
     public PrimaryEffect? End { get; private set; }
 
-    private TimeSpan Now => _plan.Clock.GetElapsedTime(0);
+    private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
     /// <summary>The first log record that a replica still needs. Replicas that receive a snapshot are not counted.</summary>
     public long NeededFrom => State.Streams.Values.Where(stream => stream.Phase != StreamPhase.Snapshot && stream.Store is not null)
         .Select(stream => stream.Through + 1).DefaultIfEmpty(long.MaxValue).Min();
 
     /// <summary>Whether any replica is connected.</summary>
-    public bool HasLinks => _lines.Values.Any(line => !line.Link.IsNobody());
+    public bool HasLinks => _connections.Values.Any(connection => !connection.Link.IsNobody());
 
     /// <summary>Sends a batch to the replicas before the local sync, so that all disks write concurrently.</summary>
-    public void Wrote(RecordGroup group)
+    public void Wrote(RecordGroup batch)
     {
-        _newest = group;
-        Give(new PrimaryInput.Wrote(_disk.Log.Index));
+        _newest = batch;
+        Step(new PrimaryInput.Wrote(_disk.Log.Index));
     }
 
     /// <summary>Reports that the whole log is synced.</summary>
-    public void Synced() => Give(new PrimaryInput.Wrote(_disk.Log.Index));
+    public void Synced() => Step(new PrimaryInput.Wrote(_disk.Log.Index));
 
     public void Tick()
     {
-        Give(PrimaryInput.Tick.Instance);
-        foreach (var (node, line) in _lines)
-            Dial(node, line);
+        Step(PrimaryInput.Tick.Instance);
+        foreach (var (node, connection) in _connections)
+            Dial(node, connection);
     }
 
     /// <summary>
@@ -85,7 +85,7 @@ internal sealed class PrimaryReplicas : IDisposable
         {
             var at = Streaming.TimeOfNext(stream, Now);
             State = State.With(Streaming.Sent(stream, stream.Sent, 0, at));
-            var link = _lines[stream.Node].Link;
+            var link = _connections[stream.Node].Link;
             link.Tell(new PeerLinkCommands.Send(new BackupMessage.Append(State.Term.ToPeer(), stream.Sent.ToPeer(), point.Sequence, at.Ticks, default)));
             links[link] = stream.Node;
         }
@@ -94,46 +94,46 @@ internal sealed class PrimaryReplicas : IDisposable
     }
 
     /// <summary>Stops this primary because another worker is taking over.</summary>
-    public void Fence(long ownership) => Give(new PrimaryInput.Fenced(ownership));
+    public void Fence(long ownership) => Step(new PrimaryInput.Fenced(ownership));
 
     /// <summary>
     /// Tells the replicas that this primary has stopped serving, so that they need not wait for its lease to expire.
     /// </summary>
-    public void PassFenceOn()
+    public void ForwardFence()
     {
-        foreach (var line in _lines.Values)
-            line.Link.Tell(new PeerLinkCommands.Send(new BackupMessage.Fence(State.Promised) { By = State.Term.ToPeer() }));
+        foreach (var connection in _connections.Values)
+            connection.Link.Tell(new PeerLinkCommands.Send(new BackupMessage.Fence(State.Promised) { By = State.Term.ToPeer() }));
     }
 
     /// <summary>Handles a message about replicas or the register. Returns false for any other message.</summary>
-    public bool TryTake(object message)
+    public bool TryHandle(object message)
     {
         switch (message)
         {
-            case PeerLinkEvents.Came { Message: BackupMessage.Ack ack } came when NodeOf(came.Link) is { } node:
-                came.Taken();
+            case PeerLinkEvents.Came { Message: BackupMessage.Ack ack } received when NodeOf(received.Link) is { } node:
+                received.Taken();
                 HandleAck(node, ack);
                 return true;
-            case PeerLinkEvents.Came { Message: BackupMessage.Fenced } came:
-                came.Taken();
+            case PeerLinkEvents.Came { Message: BackupMessage.Fenced } received:
+                received.Taken();
                 return true;
-            case PeerLinkEvents.Opened { IsDialed: true } opened when _lines.GetValueOrDefault(opened.Node) is { IsDialing: true } line:
-                (line.Link, line.IsDialing) = (opened.Link, false);
-                Give(new PrimaryInput.Linked(opened.Node));
+            case PeerLinkEvents.Opened { IsDialed: true } opened when _connections.GetValueOrDefault(opened.Node) is { IsDialing: true } connection:
+                (connection.Link, connection.IsDialing) = (opened.Link, false);
+                Step(new PrimaryInput.Linked(opened.Node));
                 return true;
-            case PeerLinkEvents.Failed failed when _lines.FirstOrDefault(line => line.Value.IsDialing && AddressOf(line.Key) == failed.Address) is { Key: { } node }:
-                Lose(node);
+            case PeerLinkEvents.Failed failed when _connections.FirstOrDefault(connection => connection.Value.IsDialing && AddressOf(connection.Key) == failed.Address) is { Key: { } node }:
+                HandleLinkLost(node);
                 return true;
             case PeerLinkEvents.Ended ended when NodeOf(ended.Link) is { } node:
-                Lose(node);
+                HandleLinkLost(node);
                 return true;
             case BackupEvents.BackupPeersKnown known:
                 HandlePeers(known);
                 return true;
             default:
-                if (_register.AnswerIn(message) is not { } answer)
+                if (_register.ParseReply(message) is not { } answer)
                     return false;
-                Give(new PrimaryInput.RegisterAnswered(answer));
+                Step(new PrimaryInput.RegisterAnswered(answer));
                 return true;
         }
     }
@@ -141,16 +141,16 @@ internal sealed class PrimaryReplicas : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        foreach (var line in _lines.Values)
+        foreach (var connection in _connections.Values)
         {
-            line.Link.Tell(new PeerLinkCommands.Close("the primary is stopping"));
-            line.Clear();
+            connection.Link.Tell(new PeerLinkCommands.Close("the primary is stopping"));
+            connection.Clear();
         }
 
-        _lines.Clear();
+        _connections.Clear();
     }
 
-    private string? NodeOf(IActorRef link) => _lines.FirstOrDefault(line => line.Value.Link.Equals(link)).Key;
+    private string? NodeOf(IActorRef link) => _connections.FirstOrDefault(connection => connection.Value.Link.Equals(link)).Key;
 
     private Configuration.HostAndPort? AddressOf(string node) => _peers.GetValueOrDefault(node)?.Address;
 
@@ -158,15 +158,15 @@ internal sealed class PrimaryReplicas : IDisposable
     {
         // A worker that is no longer listed may still be connected, so keep its address.
         _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
-        var others = known.Peers.Where(peer => peer.Node != _plan.Node);
-        Give(new PrimaryInput.WorkersKnown(BackupPeerOrder.Of(_plan.Origin, _plan.Host, others, Holders), known.IsSettled));
+        var others = known.Peers.Where(peer => peer.Node != _options.Node);
+        Step(new PrimaryInput.WorkersKnown(BackupPeerOrder.Of(_options.Origin, _options.Host, others, PreferredReplicas), known.IsSettled));
     }
 
     private void HandleAck(string node, BackupMessage.Ack ack)
     {
         var verdict = ack.Refused switch
         {
-            null => ReplicaVerdict.Has,
+            null => ReplicaVerdict.Accepted,
             AckRefusal.Behind => ReplicaVerdict.Behind,
             AckRefusal.Fenced => ReplicaVerdict.Fenced,
             AckRefusal.Waits => ReplicaVerdict.Waits,
@@ -174,35 +174,35 @@ internal sealed class PrimaryReplicas : IDisposable
         };
         var sentAt = TimeSpan.FromTicks(ack.Sent);
         if (verdict == ReplicaVerdict.Broken)
-            _log.Warning("The replica of {Origin} at {Node} rejects writes: {Reason}", _plan.Origin, node, Wording.Quote(ack.Why ?? "", Wording.SentenceCharacters));
-        var line = _lines[node];
-        if (line.Snapshot is { EndedAt: { } endedAt } snapshot && sentAt >= endedAt && verdict == ReplicaVerdict.Has)
+            _log.Warning("The replica of {Origin} at {Node} rejects writes: {Reason}", _options.Origin, node, Wording.Quote(ack.Why ?? "", Wording.SentenceCharacters));
+        var connection = _connections[node];
+        if (connection.Snapshot is { EndedAt: { } endedAt } snapshot && sentAt >= endedAt && verdict == ReplicaVerdict.Accepted)
         {
-            Give(new PrimaryInput.Loaded(node, snapshot.Point));
+            Step(new PrimaryInput.Loaded(node, snapshot.Point));
             snapshot.Dispose();
-            line.Snapshot = null;
+            connection.Snapshot = null;
         }
 
-        Give(new PrimaryInput.Answered(node, new ReplicaAnswer(
+        Step(new PrimaryInput.Answered(node, new ReplicaAnswer(
             ack.Term.ToLog(), ack.Store, sentAt, verdict, ack.Through, ack.Last?.ToLog() ?? default, ack.Promised?.ToLog() ?? default)));
     }
 
-    private void Give(PrimaryInput input)
+    private void Step(PrimaryInput input)
     {
         if (End is null)
-            Carry(PrimaryRules.Step(State, input, Now));
+            Execute(PrimaryRules.Step(State, input, Now));
     }
 
-    private void Carry(PrimaryStep step)
+    private void Execute(PrimaryStep step)
     {
         State = step.State;
         foreach (var effect in step.Effects)
-            Carry(effect);
+            Execute(effect);
         foreach (var stream in State.Streams.Values)
             Send(stream.Node);
     }
 
-    private void Carry(PrimaryEffect effect)
+    private void Execute(PrimaryEffect effect)
     {
         switch (effect)
         {
@@ -216,15 +216,15 @@ internal sealed class PrimaryReplicas : IDisposable
                 _register.Change(change.Revision, change.Value);
                 break;
             case PrimaryEffect.Dial dial:
-                var line = new ReplicaConnection();
-                _lines[dial.Node] = line;
-                Dial(dial.Node, line);
+                var connection = new ReplicaConnection();
+                _connections[dial.Node] = connection;
+                Dial(dial.Node, connection);
                 break;
             case PrimaryEffect.Release release:
                 Release(release);
                 break;
             case PrimaryEffect.Changed changed:
-                Say(changed);
+                LogChange(changed);
                 break;
             default:
                 End = effect;
@@ -232,67 +232,67 @@ internal sealed class PrimaryReplicas : IDisposable
         }
     }
 
-    private void Say(PrimaryEffect.Changed changed)
+    private void LogChange(PrimaryEffect.Changed changed)
     {
-        var copies = string.Join(", ", changed.Now.Copies.Select(copy => copy.Node));
-        if (changed.Now.Copies.Length >= changed.Wanted)
-            _log.Info("The data of {Origin} has replicas at {Copies}; {Needed} of them must confirm each write", _plan.Origin, copies, changed.Now.Needed);
-        else if (changed.Now.Copies.Length > 0)
-            _log.Warning("The data of {Origin} has replicas only at {Copies}; {Wanted} are configured (backup.copies)", _plan.Origin, copies, changed.Wanted);
+        var replicas = string.Join(", ", changed.Now.Replicas.Select(replica => replica.Node));
+        if (changed.Now.Replicas.Length >= changed.Wanted)
+            _log.Info("The data of {Origin} has replicas at {Copies}; {Needed} of them must confirm each write", _options.Origin, replicas, changed.Now.Needed);
+        else if (changed.Now.Replicas.Length > 0)
+            _log.Warning("The data of {Origin} has replicas only at {Copies}; {Wanted} are configured (backup.copies)", _options.Origin, replicas, changed.Wanted);
         else if (changed.Before is null)
-            _log.Info("The data of {Origin} is only on this disk until another worker can hold a replica", _plan.Origin);
+            _log.Info("The data of {Origin} is only on this disk until another worker can hold a replica", _options.Origin);
         else
-            _log.Warning("The data of {Origin} is only on this disk: no other worker has a replica", _plan.Origin);
+            _log.Warning("The data of {Origin} is only on this disk: no other worker has a replica", _options.Origin);
     }
 
-    private void Dial(string node, ReplicaConnection line)
+    private void Dial(string node, ReplicaConnection connection)
     {
-        if (!line.Link.IsNobody() || line.IsDialing || Now < line.DialAt || AddressOf(node) is not { } address)
+        if (!connection.Link.IsNobody() || connection.IsDialing || Now < connection.DialAt || AddressOf(node) is not { } address)
             return;
-        line.IsDialing = true;
-        _plan.Gateway.Tell(new PeerLinkCommands.Dial(address, _plan.Origin, StreamUse.Copy, _plan.Node) { IsForReserved = _plan.Loop is not null }, _self);
+        connection.IsDialing = true;
+        _options.Gateway.Tell(new PeerLinkCommands.Dial(address, _options.Origin, StreamUse.Copy, _options.Node) { IsForReserved = _options.Loop is not null }, _self);
     }
 
-    private void Lose(string node)
+    private void HandleLinkLost(string node)
     {
-        var line = _lines[node];
-        line.Clear();
-        line.DialAt = Now + RedialAfter;
-        Give(new PrimaryInput.Lost(node));
+        var connection = _connections[node];
+        connection.Clear();
+        connection.DialAt = Now + RedialAfter;
+        Step(new PrimaryInput.Lost(node));
     }
 
     private void Release(PrimaryEffect.Release release)
     {
-        if (!_lines.Remove(release.Node, out var line))
+        if (!_connections.Remove(release.Node, out var connection))
             return;
-        if (release.Copy is { } copy)
-            line.Link.Tell(new PeerLinkCommands.Send(new BackupMessage.Release(State.Term.ToPeer(), copy.Store)));
-        line.Link.Tell(new PeerLinkCommands.Close("the replica is no longer needed"));
-        line.Clear();
+        if (release.Replica is { } replica)
+            connection.Link.Tell(new PeerLinkCommands.Send(new BackupMessage.Release(State.Term.ToPeer(), replica.Store)));
+        connection.Link.Tell(new PeerLinkCommands.Close("the replica is no longer needed"));
+        connection.Clear();
     }
 
     /// <summary>Sends a replica as much as its window allows.</summary>
     private void Send(string node)
     {
-        while (State.Streams.TryGetValue(node, out var stream) && _lines[node] is { } line && State.NextFor(node, Now) is { } next)
+        while (State.Streams.TryGetValue(node, out var stream) && _connections[node] is { } connection && State.NextFor(node, Now) is { } next)
         {
             var at = Streaming.TimeOfNext(stream, Now);
             if (next == StreamStep.Entries)
             {
-                line.Snapshot ??= new SnapshotSending(_disk.Entries.OpenView(), State.Term);
-                if (line.Snapshot.EndedAt is not null)
+                connection.Snapshot ??= new SnapshotSender(_disk.Entries.OpenView(), State.Term);
+                if (connection.Snapshot.EndedAt is not null)
                     return;
-                State = State.With(Streaming.Sent(stream, stream.Sent, line.Snapshot.SendNext(line.Link, at), at));
+                State = State.With(Streaming.Sent(stream, stream.Sent, connection.Snapshot.SendNext(connection.Link, at), at));
                 continue;
             }
 
-            var group = next == StreamStep.Records ? Behind(stream.Sent) : null;
-            var append = new BackupMessage.Append(State.Term.ToPeer(), stream.Sent.ToPeer(), State.Committed, at.Ticks, group?.Bytes ?? default);
-            State = State.With(Streaming.Sent(stream, group?.Last ?? stream.Sent, group?.Bytes.Length ?? 0, at));
-            line.Link.Tell(new PeerLinkCommands.Send(append));
+            var batch = next == StreamStep.Records ? ReadAfter(stream.Sent) : null;
+            var append = new BackupMessage.Append(State.Term.ToPeer(), stream.Sent.ToPeer(), State.Committed, at.Ticks, batch?.Bytes ?? default);
+            State = State.With(Streaming.Sent(stream, batch?.Last ?? stream.Sent, batch?.Bytes.Length ?? 0, at));
+            connection.Link.Tell(new PeerLinkCommands.Send(append));
         }
     }
 
-    private RecordGroup Behind(LogPoint sent) =>
-        _newest is { } newest && newest.First.Sequence == sent.Sequence + 1 ? newest : _disk.Log.ReadFrom(sent.Sequence + 1, MostAppendBytes)!;
+    private RecordGroup ReadAfter(LogPoint sent) =>
+        _newest is { } newest && newest.First.Sequence == sent.Sequence + 1 ? newest : _disk.Log.ReadFrom(sent.Sequence + 1, MaxAppendBytes)!;
 }

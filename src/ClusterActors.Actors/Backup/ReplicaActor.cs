@@ -27,56 +27,56 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         public static SyncNow Instance { get; } = new();
     }
 
-    private sealed record LookAround : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    private sealed record Maintain : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        public static LookAround Instance { get; } = new();
+        public static Maintain Instance { get; } = new();
     }
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Histogram<double> _syncs = NodeMetrics.Of(Context.System).SyncDuration;
-    private readonly ReplicaPlan _plan;
-    private readonly SnapshotTaking _snapshot;
-    private readonly ReplicaRoom _room;
+    private readonly ReplicaOptions _options;
+    private readonly SnapshotReceiver _snapshot;
+    private readonly ReplicaSpace _space;
     private readonly SilentReplica _silence;
 
     // The newest link of each worker. Messages on an older link may be stale.
     private readonly Dictionary<string, IActorRef> _links = [];
-    private PrimaryDisk _disk = null!;
+    private StoreDisk _disk = null!;
     private ReplicaState _state = null!;
-    private StoreReading _reading = null!;
+    private StoreReader _storeReader = null!;
 
     // The append to acknowledge after the next sync. Acknowledgements are cumulative, so only the last is kept.
-    private IActorRef _owner = ActorRefs.Nobody;
-    private BackupMessage.Append? _unanswered;
+    private IActorRef _primaryLink = ActorRefs.Nobody;
+    private BackupMessage.Append? _unacknowledged;
     private long _through;
     private long _unsyncedBytes;
 
-    public ReplicaActor(ReplicaPlan plan)
+    public ReplicaActor(ReplicaOptions options)
     {
-        _plan = plan;
-        _snapshot = new SnapshotTaking(plan.Disk);
-        _room = new ReplicaRoom(plan, _log);
-        _silence = new SilentReplica(plan, Self);
+        _options = options;
+        _snapshot = new SnapshotReceiver(options.Disk);
+        _space = new ReplicaSpace(options, _log);
+        _silence = new SilentReplica(options, Self);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private TimeSpan Now => _plan.Clock.GetElapsedTime(0);
+    private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
-    public static Props Props(ReplicaPlan plan) => Akka.Actor.Props.Create(() => new ReplicaActor(plan)).WithDispatcher("cluster-actors.store-dispatcher");
+    public static Props Props(ReplicaOptions options) => Akka.Actor.Props.Create(() => new ReplicaActor(options)).WithDispatcher("cluster-actors.store-dispatcher");
 
     protected override void PreStart()
     {
         Open();
-        Timers.StartPeriodicTimer(nameof(LookAround), LookAround.Instance, LookEvery);
+        Timers.StartPeriodicTimer(nameof(Maintain), Maintain.Instance, MaintenanceInterval);
     }
 
     protected override void PostStop()
     {
         _snapshot.Dispose();
-        _reading?.Dispose();
+        _storeReader?.Dispose();
         _disk?.Dispose();
     }
 
@@ -84,15 +84,15 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case PeerLinkEvents.Came came:
-                TryTake(came);
-                came.Taken();
+            case PeerLinkEvents.Came received:
+                TryHandle(received);
+                received.Taken();
                 break;
             case SyncNow:
                 Sync();
                 break;
-            case LookAround:
-                Look();
+            case Maintain:
+                RunMaintenance();
                 break;
             case PeerLinkEvents.Opened opened:
                 _links[opened.Node] = opened.Link;
@@ -100,9 +100,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case PeerLinkEvents.Ended ended:
                 foreach (var node in _links.Where(link => link.Value.Equals(ended.Link)).Select(link => link.Key).ToArray())
                     _links.Remove(node);
-                _reading.End(ended.Link);
-                if (ended.Link.Equals(_owner))
-                    _unanswered = null;
+                _storeReader.End(ended.Link);
+                if (ended.Link.Equals(_primaryLink))
+                    _unacknowledged = null;
                 break;
             case GatewayEvents.RegisterAnswered when _silence.Judge(message, _state, Now) is { } fate:
                 Context.Parent.Tell(fate);
@@ -119,10 +119,10 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private void Open()
     {
-        PrimaryDisk? disk;
+        StoreDisk? disk;
         try
         {
-            disk = PrimaryDisk.Open(_plan.Disk, _log);
+            disk = StoreDisk.Open(_options.Disk, _log);
         }
         catch (StoreBrokenException broken)
         {
@@ -130,82 +130,82 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             disk = null;
         }
 
-        Use(disk ?? PrimaryDisk.Create(_plan.Disk, StoreFile.New()));
+        Use(disk ?? StoreDisk.Create(_options.Disk, StoreFile.New()));
     }
 
     /// <summary>
     /// Sets the store aside and starts an empty one. It has a new id, so it is not in sync until the primary has filled it.
     /// </summary>
-    private void BeginAnew(string reason)
+    private void Rebuild(string reason)
     {
-        _reading.Dispose();
+        _storeReader.Dispose();
         _disk.Dispose();
         SetAside(reason);
-        Use(PrimaryDisk.Create(_plan.Disk, StoreFile.New()));
-        _unanswered = null;
+        Use(StoreDisk.Create(_options.Disk, StoreFile.New()));
+        _unacknowledged = null;
         _through = 0;
     }
 
     private void SetAside(string reason) => _log.Error(
         "The replica of {Origin} is unusable. It was moved to {Aside} and is being rebuilt from the primary: {Reason}",
-        _plan.Origin, DirectoryMove.SetAside(_plan.Disk.Directory), reason);
+        _options.Origin, DirectoryMove.SetAside(_options.Disk.Directory), reason);
 
-    private void Use(PrimaryDisk disk)
+    private void Use(StoreDisk disk)
     {
         _disk = disk;
-        _reading = new StoreReading(disk);
-        _state = ReplicaState.Start(disk.File.Store, disk.File.Term, disk.Entries.Applied.Sequence, _plan.Rules.Lease, Now);
+        _storeReader = new StoreReader(disk);
+        _state = ReplicaState.Start(disk.File.Store, disk.File.Term, disk.Entries.Applied.Sequence, _options.Rules.Lease, Now);
     }
 
-    private void TryTake(PeerLinkEvents.Came came)
+    private void TryHandle(PeerLinkEvents.Came received)
     {
         try
         {
-            HandleMessage(came);
+            HandleMessage(received);
         }
         catch (Exception damage) when (damage is LogDamagedException or EntriesDamagedException or StoreBrokenException)
         {
-            BeginAnew(damage.Message);
-            came.Link.Tell(new PeerLinkCommands.Close("the replica was damaged and is being rebuilt"));
+            Rebuild(damage.Message);
+            received.Link.Tell(new PeerLinkCommands.Close("the replica was damaged and is being rebuilt"));
         }
     }
 
-    private void HandleMessage(PeerLinkEvents.Came came)
+    private void HandleMessage(PeerLinkEvents.Came received)
     {
-        switch (came.Message)
+        switch (received.Message)
         {
             case BackupMessage.Append append:
-                HandleAppend(came.Link, append);
+                HandleAppend(received.Link, append);
                 break;
-            case BackupMessage.Snapshot part when IsNewest(came.Link):
-                HandleSnapshot(came.Link, part);
+            case BackupMessage.Snapshot part when IsNewest(received.Link):
+                HandleSnapshot(received.Link, part);
                 break;
-            case BackupMessage.Release release when IsNewest(came.Link) && ReplicaRules.IsReleased(_state, release.Term.ToLog(), release.Store):
-                _log.Info("Deleting the replica of {Origin}, which is no longer needed", _plan.Origin);
-                Context.Parent.Tell(new ReplicaEvents.Released(_plan.Origin));
+            case BackupMessage.Release release when IsNewest(received.Link) && ReplicaRules.IsReleased(_state, release.Term.ToLog(), release.Store):
+                _log.Info("Deleting the replica of {Origin}, which is no longer needed", _options.Origin);
+                Context.Parent.Tell(new ReplicaEvents.Released(_options.Origin));
                 break;
             case BackupMessage.Fence fence:
-                HandleFence(came.Link, fence);
+                HandleFence(received.Link, fence);
                 break;
             case BackupMessage.Scrub scrub:
-                Compare(came.Link, scrub);
+                Compare(received.Link, scrub);
                 break;
             case BackupMessage.Snapshot or BackupMessage.Release:
-                came.Link.Tell(new PeerLinkCommands.Close("this primary has opened a newer link; reconnect"));
+                received.Link.Tell(new PeerLinkCommands.Close("this primary has opened a newer link; reconnect"));
                 break;
             default:
-                if (came.Message is BackupMessage.FetchEntries { After.IsEmpty: true })
+                if (received.Message is BackupMessage.FetchEntries { After.IsEmpty: true })
                     _disk.ApplyThrough(_state.Committed);
-                if (_reading.Answer(came.Link, came.Message) is { } answer)
-                    came.Link.Tell(new PeerLinkCommands.Send(answer));
+                if (_storeReader.Answer(received.Link, received.Message) is { } answer)
+                    received.Link.Tell(new PeerLinkCommands.Send(answer));
                 break;
         }
     }
 
     private void HandleAppend(IActorRef link, BackupMessage.Append append)
     {
-        _room.Check(append.Records.Span);
-        if (!Hears(link, append.Term.ToLog(), append.Sent))
+        _space.Check(append.Records.Span);
+        if (!AcceptsTerm(link, append.Term.ToLog(), append.Sent))
             return;
         var after = append.After.ToLog();
         if (ReplicaRules.Missing(_disk.Log.Index, after) is { } last)
@@ -219,23 +219,23 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _through = after.Sequence;
         else if (!TryWrite(link, append, after))
             return;
-        if (_unanswered is null)
+        if (_unacknowledged is null)
             Self.Tell(SyncNow.Instance, ActorRefs.NoSender);
-        (_owner, _unanswered) = (link, append);
+        (_primaryLink, _unacknowledged) = (link, append);
     }
 
     /// <summary>Returns whether the primary's term is accepted. If it is not, sends a refusal.</summary>
-    private bool Hears(IActorRef link, LogTerm term, long sent)
+    private bool AcceptsTerm(IActorRef link, LogTerm term, long sent)
     {
-        var (verdict, state) = ReplicaRules.Hear(_state, term, _plan.Rules.Lease, Now);
-        verdict = _room.Refusal is null ? verdict : ReplicaVerdict.Broken;
-        if (verdict == ReplicaVerdict.Has)
+        var (verdict, state) = ReplicaRules.AcceptTerm(_state, term, _options.Rules.Lease, Now);
+        verdict = _space.Refusal is null ? verdict : ReplicaVerdict.Broken;
+        if (verdict == ReplicaVerdict.Accepted)
         {
             Promise(state);
             return true;
         }
 
-        link.Tell(new PeerLinkCommands.Send(ReplicaReplies.Refusal(_state, verdict, _room.Refusal, term.ToPeer(), sent)));
+        link.Tell(new PeerLinkCommands.Send(ReplicaReplies.Refusal(_state, verdict, _space.Refusal, term.ToPeer(), sent)));
         return false;
     }
 
@@ -259,37 +259,37 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private bool TryWrite(IActorRef link, BackupMessage.Append append, LogPoint after)
     {
-        if (!RecordGroup.TryRead(append.Records, out var group, out var reason) || group!.First.Sequence != after.Sequence + 1)
+        if (!RecordGroup.TryRead(append.Records, out var batch, out var reason) || batch!.First.Sequence != after.Sequence + 1)
         {
-            link.Tell(new PeerLinkCommands.Close($"the records after {after} are corrupt: {reason ?? $"the first is {group!.First}"}"));
+            link.Tell(new PeerLinkCommands.Close($"the records after {after} are corrupt: {reason ?? $"the first is {batch!.First}"}"));
             return false;
         }
 
         try
         {
-            ReplicaLog.Write(_disk.Log, _state, append.Term.ToLog(), group);
-            _through = group.Last.Sequence;
-            _unsyncedBytes += group.Bytes.Length;
+            ReplicaLog.Write(_disk.Log, _state, append.Term.ToLog(), batch);
+            _through = batch.Last.Sequence;
+            _unsyncedBytes += batch.Bytes.Length;
             return true;
         }
         catch (LogNoRoomException full)
         {
-            _room.Refuse(full.Message);
-            _ = Hears(link, append.Term.ToLog(), append.Sent);
+            _space.Refuse(full.Message);
+            _ = AcceptsTerm(link, append.Term.ToLog(), append.Sent);
             return false;
         }
     }
 
     private void Sync()
     {
-        if (_unanswered is not { } append)
+        if (_unacknowledged is not { } append)
             return;
-        _unanswered = null;
+        _unacknowledged = null;
         var begun = append.Records.IsEmpty ? 0 : _syncs.Begin();
         _disk.Log.Sync();
         _syncs.End(begun);
         _state = ReplicaRules.Share(_state, append.Commit, _through);
-        _owner.Tell(new PeerLinkCommands.Send(new BackupMessage.Ack(append.Term, _state.Store, _through, append.Sent)));
+        _primaryLink.Tell(new PeerLinkCommands.Send(new BackupMessage.Ack(append.Term, _state.Store, _through, append.Sent)));
         _disk.KeepUpWith(_state.Committed, _unsyncedBytes);
         _unsyncedBytes = 0;
     }
@@ -297,14 +297,14 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void HandleSnapshot(IActorRef link, BackupMessage.Snapshot part)
     {
         var (term, point) = (part.Term.ToLog(), part.Point.ToLog());
-        _room.Check(part.Records.Span);
-        if (!Hears(link, term, part.Sent))
+        _space.Check(part.Records.Span);
+        if (!AcceptsTerm(link, term, part.Sent))
             return;
         if (part.Part == 0)
         {
             Sync();
             _snapshot.Dispose();
-            if (ReplicaRules.Takes(_state, _disk.Log.Index, term, point))
+            if (ReplicaRules.NeedsSnapshot(_state, _disk.Log.Index, term, point))
             {
                 ReplicaLog.CheckKept(_state, term, point.Sequence);
                 _snapshot.Begin();
@@ -319,18 +319,18 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private void Replace(IncomingStore incoming, LogTerm term, LogPoint point)
     {
-        _reading.Dispose();
+        _storeReader.Dispose();
         _disk.Dispose();
-        var bound = _state.BoundUntil;
+        var bound = _state.LeaseUntil;
         Use(incoming.Complete(_disk.File));
-        _state = ReplicaRules.Share(_state with { Promised = term, BoundUntil = bound }, point.Sequence, point.Sequence);
-        _log.Info("The replica of {Origin} has loaded a snapshot through {Point}", _plan.Origin, point);
+        _state = ReplicaRules.Share(_state with { Promised = term, LeaseUntil = bound }, point.Sequence, point.Sequence);
+        _log.Info("The replica of {Origin} has loaded a snapshot through {Point}", _options.Origin, point);
     }
 
     private void HandleFence(IActorRef link, BackupMessage.Fence fence)
     {
         var (verdict, state) = ReplicaRules.Fence(_state, fence.Ownership, Now, fence.By?.ToLog());
-        if (verdict == ReplicaVerdict.Has)
+        if (verdict == ReplicaVerdict.Accepted)
             Promise(state);
         link.Tell(new PeerLinkCommands.Send(ReplicaReplies.Fenced(_state, verdict, _disk.Log.Index.Last, Now)));
     }
@@ -344,25 +344,25 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _disk.ApplyThrough(_state.Committed);
         }
 
-        var (answer, damage) = ReplicaScrub.Compare(_reading, _state.Store, link, scrub);
+        var (answer, damage) = ReplicaScrub.Compare(_storeReader, _state.Store, link, scrub);
         link.Tell(new PeerLinkCommands.Send(answer));
         if (damage is not null)
             throw new StoreBrokenException(damage);
     }
 
-    private void Look()
+    private void RunMaintenance()
     {
         _silence.Look(_state, Now);
         _disk.ApplyThrough(_state.Committed);
-        _room.Look();
-        if (_room.IsFull)
-            _disk.ReclaimSpace(_plan.FreeBytes, _plan.ReserveBytes, _log);
-        _disk.DropBefore(_reading.NeededFrom, _plan.FreeBytes(_plan.Disk.Directory));
+        _space.Measure();
+        if (_space.IsFull)
+            _disk.ReclaimSpace(_options.FreeBytes, _options.ReserveBytes, _log);
+        _disk.DropBefore(_storeReader.NeededFrom, _options.FreeBytes(_options.Disk.Directory));
     }
 }
 
 /// <summary>Configures a <see cref="ReplicaActor"/>.</summary>
-internal sealed record ReplicaPlan
+internal sealed record ReplicaOptions
 {
     public required string Origin { get; init; }
 
@@ -375,7 +375,7 @@ internal sealed record ReplicaPlan
     /// <summary>How long the primary may be silent before its store is adopted; null to adopt only on command.</summary>
     public required TimeSpan? AdoptAfter { get; init; }
 
-    public required DiskPlan Disk { get; init; }
+    public required StoreDiskOptions Disk { get; init; }
 
     public required BackupRules Rules { get; init; }
 
@@ -395,8 +395,8 @@ internal static class ReplicaEvents
     /// <summary>The replica is no longer needed and can be deleted.</summary>
     public sealed record Released(string Origin) : INoSerializationVerificationNeeded;
 
-    /// <summary>The primary of an in-sync replica has been silent for <see cref="ReplicaPlan.AdoptAfter"/>.</summary>
-    public sealed record Orphaned(string Origin, string Owner) : INoSerializationVerificationNeeded;
+    /// <summary>The primary of an in-sync replica has been silent for <see cref="ReplicaOptions.AdoptAfter"/>.</summary>
+    public sealed record Orphaned(string Origin, string PrimaryNode) : INoSerializationVerificationNeeded;
 }
 
 /// <summary>A replica's replies to appends and fences (PROTOCOL.md section 4.10, actions 42 and 46).</summary>
@@ -427,7 +427,7 @@ internal static class ReplicaReplies
         var answer = new BackupMessage.Fenced(state.Store, state.Promised.ToPeer(), last.ToPeer(), state.Committed);
         return verdict switch
         {
-            ReplicaVerdict.Waits => answer with { WaitMs = (long)Math.Ceiling((state.BoundUntil - now).TotalMilliseconds) },
+            ReplicaVerdict.Waits => answer with { WaitMs = (long)Math.Ceiling((state.LeaseUntil - now).TotalMilliseconds) },
             ReplicaVerdict.Fenced => answer with { Refused = $"ownership {state.Promised.Ownership} was already accepted" },
             _ => answer,
         };

@@ -20,7 +20,7 @@ internal sealed class ReplicaConnection
     public TimeSpan DialAt { get; set; }
 
     /// <summary>The snapshot that is being sent, if any.</summary>
-    public SnapshotSending? Snapshot { get; set; }
+    public SnapshotSender? Snapshot { get; set; }
 
     /// <summary>Resets the connection and abandons any snapshot.</summary>
     public void Clear()

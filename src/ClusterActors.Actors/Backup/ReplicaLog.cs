@@ -18,10 +18,10 @@ internal static class ReplicaLog
     /// <exception cref="StoreBrokenException">See <see cref="CheckKept"/>.</exception>
     /// <exception cref="LogNoRoomException">There is no space for a new segment. Nothing was written.</exception>
     /// <exception cref="IOException">A disk operation failed.</exception>
-    public static void Write(OriginLog log, ReplicaState state, LogTerm term, RecordGroup group)
+    public static void Write(OriginLog log, ReplicaState state, LogTerm term, RecordGroup batch)
     {
-        var first = ReplicaRules.FirstNew(log.Index, group.Terms.AsSpan(), group.Last);
-        if (first > group.Last.Sequence)
+        var first = ReplicaRules.FirstNew(log.Index, batch.Terms.AsSpan(), batch.Last);
+        if (first > batch.Last.Sequence)
             return;
         if (first <= log.Index.Last.Sequence)
         {
@@ -29,7 +29,7 @@ internal static class ReplicaLog
             log.CutAfter(first - 1, null);
         }
 
-        log.Append(group.From(first));
+        log.Append(batch.From(first));
     }
 
     /// <summary>
@@ -49,11 +49,11 @@ internal static class ReplicaScrub
 {
     /// <summary>Compares a key range with the primary's hash. All ranges of one scrub use the same snapshot.</summary>
     /// <returns>The reply, and a description of the damage or null.</returns>
-    public static (BackupMessage.Scrubbed Answer, string? Damage) Compare(StoreReading reading, string store, IActorRef link, BackupMessage.Scrub scrub)
+    public static (BackupMessage.Scrubbed Answer, string? Damage) Compare(StoreReader reader, string store, IActorRef link, BackupMessage.Scrub scrub)
     {
         try
         {
-            var view = reading.ViewOf(link, anew: scrub.After.IsEmpty);
+            var view = reader.ViewOf(link, reopen: scrub.After.IsEmpty);
             if (view.Applied != scrub.Point.ToLog())
                 return (new BackupMessage.Scrubbed(store, view.Applied.ToPeer(), scrub.After, false, $"the replica is at {view.Applied}"), null);
             var range = view.HashRange(scrub.After.Span, scrub.Through.IsEmpty ? (ReadOnlyMemory<byte>?)null : scrub.Through);
@@ -68,7 +68,7 @@ internal static class ReplicaScrub
         finally
         {
             if (scrub.Through.IsEmpty)
-                reading.End(link);
+                reader.End(link);
         }
 
         (BackupMessage.Scrubbed Answer, string? Damage) Damaged(string why) => (new BackupMessage.Scrubbed(store, scrub.Point, scrub.After, false, why), why);
@@ -81,12 +81,12 @@ internal static class ReplicaScrub
 /// </summary>
 /// <param name="view">The snapshot, which this instance disposes of.</param>
 /// <param name="term">The primary's term.</param>
-/// <param name="copies">The links and node ids of the replicas that are at the same point.</param>
-internal sealed class ScrubRound(EntriesView view, LogTerm term, Dictionary<IActorRef, string> copies) : IDisposable
+/// <param name="replicas">The links and node ids of the replicas that are at the same point.</param>
+internal sealed class ScrubRound(EntriesView view, LogTerm term, Dictionary<IActorRef, string> replicas) : IDisposable
 {
     private const int RangeEntries = 10_000;
 
-    private readonly List<string> _mended = [];
+    private readonly List<string> _repaired = [];
     private readonly HashSet<IActorRef> _waiting = [];
     private ReadOnlyMemory<byte> _after;
     private ReadOnlyMemory<byte>? _through;
@@ -94,9 +94,9 @@ internal sealed class ScrubRound(EntriesView view, LogTerm term, Dictionary<IAct
     /// <summary>Entries that were compared so far.</summary>
     public long Entries { get; private set; }
 
-    public bool IsOver { get; private set; }
+    public bool IsComplete { get; private set; }
 
-    public ScrubResult ResultAt(TimeSpan now) => new(now, Entries, [.. copies.Values.Order(StringComparer.Ordinal)], [.. _mended]);
+    public ScrubResult ResultAt(TimeSpan now) => new(now, Entries, [.. replicas.Values.Order(StringComparer.Ordinal)], [.. _repaired]);
 
     /// <summary>Compares the next range.</summary>
     /// <exception cref="EntriesDamagedException">The primary's entries are corrupt.</exception>
@@ -105,7 +105,7 @@ internal sealed class ScrubRound(EntriesView view, LogTerm term, Dictionary<IAct
         var range = view.HashNext(_after.Span, RangeEntries);
         Entries += range.Count;
         _through = range.Through;
-        foreach (var link in copies.Keys)
+        foreach (var link in replicas.Keys)
         {
             _waiting.Add(link);
             link.Tell(new PeerLinkCommands.Send(new BackupMessage.Scrub(
@@ -113,14 +113,14 @@ internal sealed class ScrubRound(EntriesView view, LogTerm term, Dictionary<IAct
         }
 
         _after = range.Through ?? default;
-        IsOver = copies.Count == 0 && range.Through is null;
+        IsComplete = replicas.Count == 0 && range.Through is null;
     }
 
     /// <summary>Without replicas, verifies one range per call, so that clients are not delayed for long.</summary>
     /// <inheritdoc cref="Next"/>
     public void Continue()
     {
-        if (copies.Count == 0 && !IsOver)
+        if (replicas.Count == 0 && !IsComplete)
             Next();
     }
 
@@ -130,29 +130,29 @@ internal sealed class ScrubRound(EntriesView view, LogTerm term, Dictionary<IAct
             return;
 
         // A replica that has moved to another point is left for the next scrub.
-        if (!answer.IsSame && copies.Remove(link, out var node) && answer.Point.ToLog() == view.Applied)
-            _mended.Add(node);
-        GoOn();
+        if (!answer.IsSame && replicas.Remove(link, out var node) && answer.Point.ToLog() == view.Applied)
+            _repaired.Add(node);
+        Advance();
     }
 
     /// <summary>Drops a replica whose link has closed.</summary>
     public void Lose(IActorRef link)
     {
-        if (!copies.Remove(link))
+        if (!replicas.Remove(link))
             return;
         _waiting.Remove(link);
-        GoOn();
+        Advance();
     }
 
     /// <inheritdoc/>
     public void Dispose() => view.Dispose();
 
-    private void GoOn()
+    private void Advance()
     {
-        if (_waiting.Count > 0 || IsOver)
+        if (_waiting.Count > 0 || IsComplete)
             return;
         if (_through is null)
-            IsOver = true;
+            IsComplete = true;
         else
             Next();
     }
@@ -162,5 +162,5 @@ internal sealed class ScrubRound(EntriesView view, LogTerm term, Dictionary<IAct
 /// <param name="EndedAt">When it ended, on the lease clock.</param>
 /// <param name="Entries">The number of entries compared.</param>
 /// <param name="Same">Workers whose replicas match.</param>
-/// <param name="Mended">Workers whose replicas differed or were damaged, and are being rebuilt.</param>
-internal sealed record ScrubResult(TimeSpan EndedAt, long Entries, ImmutableArray<string> Same, ImmutableArray<string> Mended);
+/// <param name="Repaired">Workers whose replicas differed or were damaged, and are being rebuilt.</param>
+internal sealed record ScrubResult(TimeSpan EndedAt, long Entries, ImmutableArray<string> Same, ImmutableArray<string> Repaired);

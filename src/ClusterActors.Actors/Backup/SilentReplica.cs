@@ -13,12 +13,12 @@ namespace ClusterActors.Actors.Backup;
 /// Decides what happens to a replica whose primary has long been silent. A replica that the register no longer names is
 /// deleted. Otherwise the origin is adopted, if that is configured. Not thread-safe.
 /// </summary>
-internal sealed class SilentReplica(ReplicaPlan plan, IActorRef self)
+internal sealed class SilentReplica(ReplicaOptions plan, IActorRef self)
 {
     /// <summary>How long the primary may be silent before a replica that the register does not name is deleted.</summary>
     public static readonly TimeSpan ForgottenAfter = TimeSpan.FromMinutes(10);
 
-    private readonly PrimaryQuestions _register = new(plan.Gateway, plan.Origin, self);
+    private readonly RegisterClient _register = new(plan.Gateway, plan.Origin, self);
     private TimeSpan _askAt;
 
     private TimeSpan AskAfter => plan.AdoptAfter is { } after && after < ForgottenAfter ? after : ForgottenAfter;
@@ -35,13 +35,13 @@ internal sealed class SilentReplica(ReplicaPlan plan, IActorRef self)
     /// <summary>Handles the register's reply. Returns the event for the replica's supervisor, or null.</summary>
     public object? Judge(object answer, ReplicaState state, TimeSpan now)
     {
-        if (_register.AnswerIn(answer) is not RegisterAnswer.Found { Value.Active: { } active })
+        if (_register.ParseReply(answer) is not RegisterAnswer.Found { Value.Active: { } active })
             return null;
         var silence = SilenceOf(state, now);
         if (active.Set.Has(new ReplicaId(plan.Node, state.Store)))
-            return silence >= plan.AdoptAfter ? new ReplicaEvents.Orphaned(plan.Origin, active.Owner.Node) : null;
+            return silence >= plan.AdoptAfter ? new ReplicaEvents.Orphaned(plan.Origin, active.Primary.Node) : null;
         return silence >= ForgottenAfter ? new ReplicaEvents.Released(plan.Origin) : null;
     }
 
-    private TimeSpan SilenceOf(ReplicaState state, TimeSpan now) => now - state.BoundUntil + plan.Rules.Lease;
+    private TimeSpan SilenceOf(ReplicaState state, TimeSpan now) => now - state.LeaseUntil + plan.Rules.Lease;
 }

@@ -81,7 +81,7 @@ public static class ConfigurationLoader
         using var resource = typeof(ConfigurationLoader).Assembly.GetManifestResourceStream(ReferenceResource)
             ?? throw new InvalidOperationException($"The assembly lacks {ReferenceResource}.");
         using var reader = new StreamReader(resource);
-        return HoconParser.Parse(reader.ReadToEnd(), ReferenceName, HoconSurroundings.None);
+        return HoconParser.Parse(reader.ReadToEnd(), ReferenceName, HoconContext.None);
     }
 
     private static T Reading<T>(Func<T> read)
@@ -90,9 +90,9 @@ public static class ConfigurationLoader
         {
             return read();
         }
-        catch (HoconSyntaxException mistake)
+        catch (HoconSyntaxException error)
         {
-            throw Refusal(mistake.Origin.ToString(), mistake.Message);
+            throw Refusal(error.Origin.ToString(), error.Message);
         }
     }
 

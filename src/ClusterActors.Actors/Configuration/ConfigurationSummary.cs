@@ -19,9 +19,9 @@ public static class ConfigurationSummary
         return
         [
             Role(settings),
-            BusinessPorts(settings),
+            ClientPorts(settings),
             .. Encryption(settings.Tls),
-            .. Outside(settings),
+            .. ExternalAccess(settings),
             ClusterPort(settings),
             .. AkkaPort(settings),
             Dials(settings),
@@ -41,7 +41,7 @@ public static class ConfigurationSummary
         SharedSecret?[] secrets = [settings.Security.Secret, settings.Security.OperatorSecret, settings.Security.ViewerSecret];
         warnings.AddRange(secrets.Select(SecuritySettings.WhyNoSecret).OfType<string>().Distinct());
         warnings.AddRange(CertificatesOf(settings.Tls).Concat(settings.Http.Tls?.Loaded is { } own ? [own] : []).SelectMany(certificate => certificate.Warnings).Distinct());
-        warnings.AddRange(ForeignNames(settings));
+        warnings.AddRange(CertificateMismatches(settings));
         if (settings.Unused.Count > 0)
         {
             warnings.Add(
@@ -125,19 +125,19 @@ public static class ConfigurationSummary
         _ => "both a manager and a worker (clustersRole 3).",
     });
 
-    private static string BusinessPorts(NodeSettings settings) => settings.Ports.Count == 0
+    private static string ClientPorts(NodeSettings settings) => settings.Ports.Count == 0
         ? "It opens no client port."
         : $"It opens {Ports(settings.Ports)} on {Where(settings.BusinessBindAddress)} for clients, and advertises {settings.Host}.";
 
     private static IEnumerable<string> Encryption(TlsSettings tls)
     {
         if (tls.Common?.Loaded is { } common)
-            yield return $"Client ports use TLS with the certificate of {common.Words}.";
+            yield return $"Client ports use TLS with the certificate of {common.Description}.";
         foreach (var (port, own) in tls.Ports.Where(port => port.Value != tls.Common))
-            yield return own?.Loaded is { } certificate ? $"Port {port} uses TLS with the certificate of {certificate.Words}." : $"Port {port} does not use TLS.";
+            yield return own?.Loaded is { } certificate ? $"Port {port} uses TLS with the certificate of {certificate.Description}." : $"Port {port} does not use TLS.";
     }
 
-    private static IEnumerable<string> Outside(NodeSettings settings)
+    private static IEnumerable<string> ExternalAccess(NodeSettings settings)
     {
         if (settings is { RunsWorker: true, PublicAddress.Length: > 0 })
             yield return $"External clients are directed to {string.Join(", ", PublicAddress.UrlsOf(settings).Distinct())}.";
@@ -146,7 +146,7 @@ public static class ConfigurationSummary
     }
 
     /// <summary>Warns if a certificate does not match the address that clients are given.</summary>
-    private static IEnumerable<string> ForeignNames(NodeSettings settings)
+    private static IEnumerable<string> CertificateMismatches(NodeSettings settings)
     {
         if (!settings.RunsWorker)
             yield break;

@@ -25,9 +25,9 @@ internal sealed class KnownKeys
         if (Leaf(unknown).Length > MaxLength)
             return null;
         // The edit distance is at least the difference in length.
-        var most = MostSlips(unknown);
-        var nearest = _keys.Where(known => Math.Abs(Leaf(known).Length - Leaf(unknown).Length) <= most).MinBy(known => (Distance(known, unknown, path), Sections(known, path)));
-        return nearest is not null && EditDistance.Between(Leaf(nearest), Leaf(unknown)) <= most ? nearest : null;
+        var maxTypos = MaxTypos(unknown);
+        var nearest = _keys.Where(known => Math.Abs(Leaf(known).Length - Leaf(unknown).Length) <= maxTypos).MinBy(known => (Distance(known, unknown, path), Sections(known, path)));
+        return nearest is not null && EditDistance.Between(Leaf(nearest), Leaf(unknown)) <= maxTypos ? nearest : null;
     }
 
     private static IEnumerable<string> Walk(HoconSection section, string path) =>
@@ -37,7 +37,7 @@ internal sealed class KnownKeys
 
     private static string Leaf(string key) => key[(key.LastIndexOf('.') + 1)..];
 
-    private static int MostSlips(string unknown) => Math.Max(1, Leaf(unknown).Length / 4);
+    private static int MaxTypos(string unknown) => Math.Max(1, Leaf(unknown).Length / 4);
 
     // The right name in the wrong section is as likely as a typo in the right section.
     private static int Distance(string known, string unknown, string path) =>

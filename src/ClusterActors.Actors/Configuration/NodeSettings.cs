@@ -214,7 +214,7 @@ public sealed record AuthorityLeaseSettings
 /// <summary>Section <c>backup</c>: how workers replicate each other's data.</summary>
 public sealed record BackupSettings
 {
-    private const int MostCopies = 7;
+    private const int MaxReplicas = 7;
     private const int MinKeep = 64 << 20;
     private const int MaxKeep = int.MaxValue;
 
@@ -242,7 +242,7 @@ public sealed record BackupSettings
 
     internal static BackupSettings Read(SettingsReader reader) => reader.Complete(new BackupSettings
     {
-        Copies = reader.Integer("copies", 0, MostCopies),
+        Copies = reader.Integer("copies", 0, MaxReplicas),
         Acks = reader.Choice("acks", ("local", AckLevel.Local), ("one", AckLevel.One), ("all", AckLevel.All)),
         Degrades = reader.Choice("whenShort", ("degrade", true), ("refuse", false)),
         Keep = reader.Size("keep", MinKeep, MaxKeep),
@@ -346,7 +346,7 @@ public sealed record ReportSettings
 public sealed record StoreSettings
 {
     private const int MinSegment = 1 << 20;
-    private const int Most = 1 << 30;
+    private const int MaxBytes = 1 << 30;
     private const int MinMemory = 8 << 20;
 
     /// <summary>The size of each log file in bytes, 1 MiB - 1 GiB. Key <c>segmentSize</c>.</summary>
@@ -363,9 +363,9 @@ public sealed record StoreSettings
 
     internal static StoreSettings Read(SettingsReader reader) => reader.Complete(new StoreSettings
     {
-        SegmentSize = reader.Size("segmentSize", MinSegment, Most),
-        Memory = reader.Size("memory", MinMemory, Most),
-        Reserve = reader.Size("reserve", 0, Most),
+        SegmentSize = reader.Size("segmentSize", MinSegment, MaxBytes),
+        Memory = reader.Size("memory", MinMemory, MaxBytes),
+        Reserve = reader.Size("reserve", 0, MaxBytes),
         StallTimeout = reader.TimeOrOff("stallTimeout", TimeSpan.FromSeconds(3), TimeSpan.FromHours(1)),
     });
 }

@@ -15,14 +15,14 @@ internal static class NodeSettingsRules
         }
         else
         {
-            CheckLoneServer(settings, refuse);
+            CheckStandalone(settings, refuse);
         }
     }
 
     private static void CheckPorts(NodeSettings settings, Refusal refuse)
     {
         // Zero may be repeated: each one is a different free port.
-        if (FirstTwice(settings.Ports.Where(port => port > 0)) is { } twice)
+        if (FirstDuplicate(settings.Ports.Where(port => port > 0)) is { } twice)
         {
             refuse("port", $"{twice} is listed twice", "each port once");
         }
@@ -46,7 +46,7 @@ internal static class NodeSettingsRules
 
     private static void CheckManagers(NodeSettings settings, Refusal refuse)
     {
-        if (FirstTwice(settings.ClustersServer) is { } twice)
+        if (FirstDuplicate(settings.ClustersServer) is { } twice)
         {
             refuse("clustersServer", $"{twice} is listed twice", "each manager once");
         }
@@ -76,7 +76,7 @@ internal static class NodeSettingsRules
 
     private static void CheckVoters(NodeSettings settings, Refusal refuse)
     {
-        if (FirstTwice(settings.ClustersWitness) is { } twice)
+        if (FirstDuplicate(settings.ClustersWitness) is { } twice)
         {
             refuse("clustersWitness", $"{twice} is listed twice", "each witness once");
         }
@@ -98,7 +98,7 @@ internal static class NodeSettingsRules
         }
     }
 
-    private static void CheckLoneServer(NodeSettings settings, Refusal refuse)
+    private static void CheckStandalone(NodeSettings settings, Refusal refuse)
     {
         if (settings.ClustersRole == NodeRole.Manager)
         {
@@ -118,7 +118,7 @@ internal static class NodeSettingsRules
     private static bool IsSelf(HostAndPort server, NodeSettings settings) =>
         server.Port == settings.ClustersPort && server.Host.Equals(settings.Host, StringComparison.OrdinalIgnoreCase);
 
-    private static T? FirstTwice<T>(IEnumerable<T> values)
+    private static T? FirstDuplicate<T>(IEnumerable<T> values)
         where T : struct =>
         values.GroupBy(value => value).Where(group => group.Skip(1).Any()).Select(group => (T?)group.Key).FirstOrDefault();
 }

@@ -86,11 +86,11 @@ public sealed record SecuritySettings
 
     private static void RefuseWhatNeedsSecret(SettingsReader reader, SecuritySettings settings)
     {
-        const string nobodyIsAsked = "authentication is off because secretFile is not set";
+        const string noAuthentication = "authentication is off because secretFile is not set";
         if (settings.OperatorSecret is not null)
-            reader.Refuse("operatorSecretFile", nobodyIsAsked, "empty, or secretFile to be set too", "secretFile");
+            reader.Refuse("operatorSecretFile", noAuthentication, "empty, or secretFile to be set too", "secretFile");
         if (settings.ViewerSecret is not null)
-            reader.Refuse("viewerSecretFile", nobodyIsAsked, "empty, or secretFile to be set too", "secretFile");
+            reader.Refuse("viewerSecretFile", noAuthentication, "empty, or secretFile to be set too", "secretFile");
         if (!settings.AnonymousView)
             reader.Refuse("anonymousView", "without secretFile, anyone who can reach the port can view the fleet", "on, or secretFile to be set too", "secretFile");
     }

@@ -12,7 +12,7 @@ namespace ClusterActors.Actors.Configuration;
 internal static class SettingParsers
 {
     // The page is held in memory. Anything larger belongs on a web server.
-    private const int MostPageBytes = 1 << 20;
+    private const int MaxPageBytes = 1 << 20;
 
     private const string OutOfRange = "it is out of range";
 
@@ -193,7 +193,7 @@ internal static class SettingParsers
             return "it is not on, off or a file name";
         var file = new[] { Path.GetFullPath(name), Path.Combine(AppContext.BaseDirectory, name) }.FirstOrDefault(File.Exists);
         return file is null ? $"there is no file {Path.GetFullPath(name)}"
-            : new FileInfo(file).Length > MostPageBytes ? $"the file is larger than {SettingText.Of(MostPageBytes)}"
+            : new FileInfo(file).Length > MaxPageBytes ? $"the file is larger than {SettingText.Of(MaxPageBytes)}"
             : Found(file, out value);
     }
 

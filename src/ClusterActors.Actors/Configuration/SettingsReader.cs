@@ -18,12 +18,12 @@ namespace ClusterActors.Actors.Configuration;
 internal sealed class SettingsReader(
     string path, HoconSection written, HoconSection reference, KnownKeys keys, SettingsJournal journal)
 {
-    private readonly HashSet<string> _asked = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _readKeys = new(StringComparer.Ordinal);
     private readonly HashSet<string> _refused = new(StringComparer.Ordinal);
 
     public SettingsReader Section(string name)
     {
-        _asked.Add(name);
+        _readKeys.Add(name);
         var below = (HoconSection)Default(name);
         if (Written(name) is not HoconSection section)
         {
@@ -89,7 +89,7 @@ internal sealed class SettingsReader(
     public ImmutableSortedDictionary<int, T?> PerPort<T>(string name, string[] together, Func<SettingsReader, T?> read)
         where T : class
     {
-        _asked.Add(name);
+        _readKeys.Add(name);
         var ports = ImmutableSortedDictionary.CreateBuilder<int, T?>();
         if (Written(name) is not HoconSection section)
         {
@@ -128,10 +128,10 @@ internal sealed class SettingsReader(
     /// <summary>Finishes the section and reports every key that was never read as unknown.</summary>
     public T Complete<T>(T settings)
     {
-        foreach (var (name, value) in written.Members.Where(member => !_asked.Contains(member.Key)))
+        foreach (var (name, value) in written.Members.Where(member => !_readKeys.Contains(member.Key)))
         {
             var hint = !journal.IsFull && keys.Nearest(Key(name), path) is { } near ? $" (did you mean {near}?)" : string.Empty;
-            journal.Refuse(Key(name), value, "this key is unknown" + hint, journal.IsFull ? path : $"a key of {path}: {string.Join(", ", _asked)}");
+            journal.Refuse(Key(name), value, "this key is unknown" + hint, journal.IsFull ? path : $"a key of {path}: {string.Join(", ", _readKeys)}");
         }
 
         return settings;
@@ -148,7 +148,7 @@ internal sealed class SettingsReader(
     // A port inherits the default in place of a rejected value.
     private HoconSection Below(HoconSection own, string[] together) => reference with
     {
-        Members = reference.Members.SetItems(_asked
+        Members = reference.Members.SetItems(_readKeys
             .Where(name => !_refused.Contains(name) && !(own.Members.ContainsKey(together[0]) && together.Contains(name)))
             .Select(name => KeyValuePair.Create(name, Written(name)))),
     };
@@ -163,7 +163,7 @@ internal sealed class SettingsReader(
 
     private T Read<T>(string name, string allowed, SettingParser<T> parse, Func<T, T, bool>? equal = null, Func<HoconNode, T, string?>? meaning = null)
     {
-        _asked.Add(name);
+        _readKeys.Add(name);
         if (parse(Default(name), out var fallback) is { } broken)
         {
             throw new InvalidOperationException($"reference.hocon: {Key(name)}: {broken}.");

@@ -107,7 +107,7 @@ public sealed record ClientLimitSettings
     private const string BytesPerSecondKey = "bytesPerSecond";
 
     // Clients consider a server dead after a minute without a reply to their pings.
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
 
     /// <summary>Concurrent connections from one address, 0-1,000,000. Key <c>connectionsPerAddress</c>.</summary>
     public required int ConnectionsPerAddress { get; init; }
@@ -126,12 +126,12 @@ public sealed record ClientLimitSettings
 
     internal static ClientLimitSettings Read(SettingsReader reader)
     {
-        const int Most = 1_000_000;
+        const int MaxCount = 1_000_000;
         return reader.Complete(new ClientLimitSettings
         {
-            ConnectionsPerAddress = reader.Integer("connectionsPerAddress", 0, Most),
-            NewConnectionsPerSecond = reader.Integer("newConnectionsPerSecond", 0, Most),
-            MessagesPerSecond = reader.Integer("messagesPerSecond", 0, Most),
+            ConnectionsPerAddress = reader.Integer("connectionsPerAddress", 0, MaxCount),
+            NewConnectionsPerSecond = reader.Integer("newConnectionsPerSecond", 0, MaxCount),
+            MessagesPerSecond = reader.Integer("messagesPerSecond", 0, MaxCount),
             BytesPerSecond = reader.Size(BytesPerSecondKey, 0, 1 << 30),
             Burst = reader.Time("burst", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1)),
         });
@@ -140,12 +140,12 @@ public sealed record ClientLimitSettings
     /// <summary>Rejects a byte rate at which the longest message pauses reading until the client times out.</summary>
     internal void Check(SettingsReader root, int maxMessageBytes)
     {
-        var least = (int)Math.Ceiling(maxMessageBytes / LongestPause.TotalSeconds);
+        var least = (int)Math.Ceiling(maxMessageBytes / MaxPause.TotalSeconds);
         if (BytesPerSecond > 0 && BytesPerSecond < least)
         {
             root.Section("worker").Section("limits").Refuse(
                 BytesPerSecondKey,
-                $"a message of {SettingText.Of(maxMessageBytes)} (connection.maxMessageBytes) would take more than {SettingText.Of(LongestPause)}",
+                $"a message of {SettingText.Of(maxMessageBytes)} (connection.maxMessageBytes) would take more than {SettingText.Of(MaxPause)}",
                 $"0 for no limit, or at least {least}");
         }
     }

@@ -29,7 +29,7 @@ public sealed class DataHandler(IDataOrigins origins) : IBusinessHandler
     public void OnMessage(IClient client, in ClientMessage message) => SessionOf(client).Handle(message);
 
     /// <inheritdoc/>
-    public void OnSettled(IClient client) => SessionOf(client).AnswerSettled();
+    public void OnSettled(IClient client) => SessionOf(client).ReplyToWrites();
 
     /// <inheritdoc/>
     public void OnRoundEnd() => _data.Submit();

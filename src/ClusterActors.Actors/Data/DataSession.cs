@@ -21,11 +21,11 @@ internal sealed class DataSession(IClient client, ServedData data)
         else if (_pending.Count > 0 || (request.Failure is null && !client.MayBlock))
             client.Postpone();
         else
-            Answer(request, message.Kind);
+            SendReply(request, message.Kind);
     }
 
     /// <summary>Sends the replies once all pending writes have completed.</summary>
-    public void AnswerSettled()
+    public void ReplyToWrites()
     {
         foreach (var write in _pending)
         {
@@ -71,7 +71,7 @@ internal sealed class DataSession(IClient client, ServedData data)
         }
     }
 
-    private void Answer(in DataRequest request, MessageKind kind)
+    private void SendReply(in DataRequest request, MessageKind kind)
     {
         var reply = ReplyBuffer.Rent();
         if (request.Failure is { } failure)
@@ -141,7 +141,7 @@ internal sealed class DataSession(IClient client, ServedData data)
         else
         {
             DataReplyWriter.WriteFailed(
-                reply, request.Mark, DataCode.TooMany, $"this client has {ClientWatches.Most} watches, which is the maximum; remove one, or watch a prefix instead of many keys");
+                reply, request.Mark, DataCode.TooMany, $"this client has {ClientWatches.MaxWatches} watches, which is the maximum; remove one, or watch a prefix instead of many keys");
         }
 
         // The store may have moved meanwhile, and closed its watchers before this one was added.
@@ -161,15 +161,15 @@ internal sealed class DataSession(IClient client, ServedData data)
 }
 
 /// <summary>A client's pending write and its outcome. The client is read again when all its writes have completed.</summary>
-/// <param name="owed">The deferred reply.</param>
+/// <param name="deferral">The deferred reply.</param>
 /// <param name="kind">The message kind of the request and its reply.</param>
 /// <param name="seq">The request's mark, if any.</param>
-internal sealed class PendingWrite(IDeferral owed, MessageKind kind, byte[]? seq) : IDataWaiter
+internal sealed class PendingWrite(IDeferral deferral, MessageKind kind, byte[]? seq) : IDataWaiter
 {
     public const string NoEntry = "there is no entry of this key";
 
     private DataOutcome _outcome;
-    private int _told;
+    private int _completed;
 
     public MessageKind Kind { get; } = kind;
 
@@ -177,10 +177,10 @@ internal sealed class PendingWrite(IDeferral owed, MessageKind kind, byte[]? seq
     public void Told(in DataOutcome outcome)
     {
         // Only the first outcome counts: there is one reply, and the client may have moved on to its next messages.
-        if (Interlocked.Exchange(ref _told, 1) == 1)
+        if (Interlocked.Exchange(ref _completed, 1) == 1)
             return;
         _outcome = outcome;
-        owed.Done();
+        deferral.Done();
     }
 
     /// <summary>Writes the reply. Call it after the write has completed.</summary>
@@ -209,20 +209,20 @@ internal sealed class PendingWrite(IDeferral owed, MessageKind kind, byte[]? seq
 internal static class ReplyBuffer
 {
     // A buffer that grew for a large value is not reused.
-    private const int MostKept = 64 * 1024;
+    private const int MaxRetainedBytes = 64 * 1024;
 
     [ThreadStatic]
-    private static ArrayBufferWriter<byte>? _ofThisThread;
+    private static ArrayBufferWriter<byte>? _threadBuffer;
 
     /// <summary>The buffer of the calling thread, empty.</summary>
     public static ArrayBufferWriter<byte> Rent()
     {
-        if (_ofThisThread is { Capacity: <= MostKept } kept)
+        if (_threadBuffer is { Capacity: <= MaxRetainedBytes } buffer)
         {
-            kept.ResetWrittenCount();
-            return kept;
+            buffer.ResetWrittenCount();
+            return buffer;
         }
 
-        return _ofThisThread = new ArrayBufferWriter<byte>(256);
+        return _threadBuffer = new ArrayBufferWriter<byte>(256);
     }
 }

@@ -22,7 +22,7 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
     // Number of watches per prefix length, so that unused lengths are skipped.
     private readonly int[] _prefixes = new int[DataLimits.MaxKeyBytes + 1];
     private readonly List<ImmutableDictionary<IClient, MessageKind>> _found = [];
-    private readonly HashSet<IClient> _told = [];
+    private readonly HashSet<IClient> _notified = [];
     private int _count;
 
     /// <summary>Watches of all clients.</summary>
@@ -75,9 +75,9 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
             return;
         Find(change.Key);
         if (_found.Count > 0)
-            Tell(change);
+            SendPushes(change);
         _found.Clear();
-        _told.Clear();
+        _notified.Clear();
     }
 
     /// <inheritdoc/>
@@ -103,7 +103,7 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
         }
     }
 
-    private void Tell(in DataChange change)
+    private void SendPushes(in DataChange change)
     {
         var fits = change.Kind != DataChangeKind.Put || DataReplyWriter.IsText(change.Value);
         byte[]? text = null, binary = null;
@@ -112,7 +112,7 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
             foreach (var (client, kind) in watchers)
             {
                 // Push once, even if several watches of the client match.
-                if (_found.Count > 1 && !_told.Add(client))
+                if (_found.Count > 1 && !_notified.Add(client))
                     continue;
                 if (kind == MessageKind.Text && fits)
                     client.Send(MessageKind.Text, text ??= Encode(change, isText: true));
@@ -133,7 +133,7 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
 /// <summary>The watches of one client. Used only within the handler's calls for that client.</summary>
 internal sealed class ClientWatches(IClient client, WatchTable table)
 {
-    public const int Most = 100;
+    public const int MaxWatches = 100;
 
     private HashSet<byte[]>? _names;
 
@@ -143,7 +143,7 @@ internal sealed class ClientWatches(IClient client, WatchTable table)
     {
         _names ??= new HashSet<byte[]>(BytesComparer.Instance);
         var watched = WatchTable.NameOf(name, isPrefix);
-        if (_names.Count >= Most && !_names.Contains(watched))
+        if (_names.Count >= MaxWatches && !_names.Contains(watched))
             return false;
         table.Add(watched, client, kind, isNew: _names.Add(watched));
         return true;

@@ -17,22 +17,22 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
 {
     private sealed class PageWaiter : IExchangeWaiter, IDisposable
     {
-        private readonly ManualResetEventSlim _told = new();
+        private readonly ManualResetEventSlim _replied = new();
         private ExchangeReply? _reply;
 
         public ExchangeReply Wait()
         {
-            _told.Wait();
+            _replied.Wait();
             return Volatile.Read(ref _reply)!;
         }
 
-        public void Told(ExchangeReply reply)
+        public void OnReply(ExchangeReply reply)
         {
             Volatile.Write(ref _reply, reply);
-            _told.Set();
+            _replied.Set();
         }
 
-        public void Dispose() => _told.Dispose();
+        public void Dispose() => _replied.Dispose();
     }
 
     private sealed record Page(IReadOnlyList<PageEntry> Entries, IReadOnlyList<string> Missing, string Last, bool HasMore);
@@ -82,15 +82,15 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
             (position, more) = (page.Last, page.HasMore);
         }
 
-        List<Parameter> values = [new("entries", Words(sent)), new("more", more ? "1" : "0")];
+        List<Parameter> values = [new("entries", Format(sent)), new("more", more ? "1" : "0")];
         if (all is { } count)
-            values.Add(new Parameter("all", Words(count)));
+            values.Add(new Parameter("all", Format(count)));
         if (order.Which is EntrySelection.ByKeys && missing.Count > 0)
             values.Add(new Parameter("missing", KeyList.Create(missing).Text));
         return new CommandOutcome.Done(order.Position, position) { Values = values };
     }
 
-    private static string Words(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string Format(int number) => number.ToString(CultureInfo.InvariantCulture);
 
     private static int SecondsLeft(long expiresAt, long now) =>
         expiresAt == 0 ? 0 : (int)Math.Clamp((expiresAt - now + 999) / 1000, 1, DataLimits.MaxExpirySeconds);
@@ -155,11 +155,11 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
     {
         using var waiter = new PageWaiter();
         var page = new ExchangeMessage(MessageKind.Binary, EntryPage.Write(entries));
-        exchange.Tell(new ExchangeCommands.Send(to, page, ExchangeUse.Entries, ExchangeOrders.Patience, waiter), ActorRefs.NoSender);
+        exchange.Tell(new ExchangeCommands.Send(to, page, ExchangeUse.Entries, ExchangeOrders.ReplyTimeout, waiter), ActorRefs.NoSender);
         var reply = waiter.Wait();
         if (!reply.IsAnswered)
             return new CommandOutcome.Refused(reply.Code!, reply.Reason!);
-        var expected = $"{Words(entries.Count)} {EntryPage.Checksum(entries)}";
+        var expected = $"{Format(entries.Count)} {EntryPage.Checksum(entries)}";
         return reply.Text == expected
             ? null
             : new CommandOutcome.Refused(FailureCode.Conflict, $"{to} has other entries than were sent: they are being modified there; repeat the command to resume");
@@ -170,7 +170,7 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
 /// Imports pages of entries from another worker (PROTOCOL.md section 4.11). It waits for the writes and reads the entries
 /// back, so that the reply reflects what is stored. Importing a page is idempotent.
 /// </summary>
-internal sealed class EntryAdoption(IDataStore store)
+internal sealed class EntryPageImporter(IDataStore store)
 {
     private sealed class Writes(int count) : IDataWaiter, IDisposable
     {

@@ -27,7 +27,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
 
     // Real time, because it is compared with the ages that other processes report.
     private readonly long _startedAt = TimeProvider.System.GetTimestamp();
-    private readonly ExchangePlan _plan;
+    private readonly ExchangeSettings _settings;
     private readonly long _start;
     private readonly ExchangeInbox _inbox;
     private readonly ExchangeOrders _orders;
@@ -36,35 +36,35 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
     private IActorRef _groups = ActorRefs.Nobody;
     private ExchangeCommands.Begin? _begin;
 
-    public ExchangeActor(ExchangePlan plan)
+    public ExchangeActor(ExchangeSettings settings)
     {
-        _plan = plan;
-        _start = plan.Time.GetTimestamp();
-        var taker = new ExchangeTaker(plan);
+        _settings = settings;
+        _start = settings.Time.GetTimestamp();
+        var taker = new ExchangeInvoker(settings);
         var self = Self;
-        _inbox = new ExchangeInbox(plan.MostThreads, StartThread, (thread, sender, items) => thread.Post(new ExchangeWork(sender, items, taker, thread, self)));
-        _orders = new ExchangeOrders(plan, self, () => StartThread(plan.MostThreads));
+        _inbox = new ExchangeInbox(settings.MaxThreads, StartThread, (thread, sender, items) => thread.Post(new ExchangeWork(sender, items, taker, thread, self)));
+        _orders = new ExchangeOrders(settings, self, () => StartThread(settings.MaxThreads));
         var options = new LinkOptions
         {
-            Node = plan.Node,
-            IsAlone = plan.IsAlone,
+            Node = settings.Node,
+            IsAlone = settings.IsAlone,
             Carries = "broadcasts",
-            Queue = new QueueOptions(ExchangeQueue.Window, plan.ResendTimeout, plan.ResendMemory, () => new BroadcastGapNotice()),
-            IdleTimeout = plan.KeepsLink,
+            Queue = new QueueOptions(ExchangeQueue.Window, settings.ResendTimeout, settings.ResendMemory, () => new BroadcastGapNotice()),
+            IdleTimeout = settings.KeepsLink,
             Now = () => Now,
-            Counters = plan.Counters,
+            Counters = settings.Counters,
             Log = _log,
             Throttle = _throttle,
         };
-        _roster = new WorkerRoster(options, new WorkerDiscovery(plan.Node, self));
+        _roster = new WorkerRoster(options, new WorkerDiscovery(settings.Node, self));
         _links = new WorkerLinks(options, _roster, self);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private TimeSpan Now => _plan.Time.GetElapsedTime(_start);
+    private TimeSpan Now => _settings.Time.GetElapsedTime(_start);
 
-    public static Props Props(ExchangePlan plan) => Akka.Actor.Props.Create(() => new ExchangeActor(plan));
+    public static Props Props(ExchangeSettings settings) => Akka.Actor.Props.Create(() => new ExchangeActor(settings));
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
@@ -72,7 +72,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
 
     protected override void PostStop()
     {
-        _plan.Budget.Close();
+        _settings.Budget.Close();
         _links.Stop();
     }
 
@@ -80,8 +80,8 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case ExchangeLinkEvents.Came came:
-                Receive(came);
+            case ExchangeLinkEvents.Came received:
+                Receive(received);
                 break;
             case ExchangeCommands.Send send:
                 _links.Ask(send.To, ToRequest(send.Message, send.Use), send.Timeout, send.Waiter);
@@ -133,7 +133,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
     private WorkerThread StartThread(int number)
     {
         var thread = new WorkerThread(number, "exchange");
-        Context.ActorOf(_plan.ThreadProps(thread), $"thread-{number}");
+        Context.ActorOf(_settings.ThreadProps(thread), $"thread-{number}");
         return thread;
     }
 
@@ -150,44 +150,44 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
         publish.Delivery.Release();
     }
 
-    private void Receive(ExchangeLinkEvents.Came came)
+    private void Receive(ExchangeLinkEvents.Came received)
     {
-        switch (_streams.Receive(came.Request, TimeProvider.System.GetElapsedTime(_startedAt)))
+        switch (_streams.Receive(received.Request, TimeProvider.System.GetElapsedTime(_startedAt)))
         {
             case Arrival.Discard:
-                came.Reply("");
+                received.Reply("");
                 break;
             case Arrival.Overtaken:
-                came.Reply(ExchangeReply.Failed(FailureCode.Timeout, "a later request of this stream has already arrived on another link"));
+                received.Reply(ExchangeReply.Failed(FailureCode.Timeout, "a later request of this stream has already arrived on another link"));
                 break;
             case Arrival.DeliverAfterGap:
-                ReportGap(came.From, came.Request.Use == ExchangeUse.Groups ? new GroupContent.Gap(0, IsAll: true, []) : null);
-                Deliver(came);
+                ReportGap(received.From, received.Request.Use == ExchangeUse.Groups ? new GroupContent.Gap(0, IsAll: true, []) : null);
+                Deliver(received);
                 break;
             default:
-                Deliver(came);
+                Deliver(received);
                 break;
         }
     }
 
-    private void Deliver(ExchangeLinkEvents.Came came)
+    private void Deliver(ExchangeLinkEvents.Came received)
     {
-        var request = came.Request;
+        var request = received.Request;
         switch (request.Use)
         {
             case ExchangeUse.Groups:
-                _groups.Forward(came);
+                _groups.Forward(received);
                 break;
             case ExchangeUse.Clients:
-                _plan.ToClients(ExchangeTaker.ToMessage(request), () => came.Reply(""));
+                _settings.ToClients(ExchangeInvoker.ToMessage(request), () => received.Reply(""));
                 break;
             case ExchangeUse.Gap:
                 // A notice that cannot be read still means that something is missing.
-                ReportGap(came.From, request.Content.IsEmpty ? null : GroupCodec.Read(request.Content) as GroupContent.Gap ?? new(0, IsAll: true, []));
-                came.Reply("");
+                ReportGap(received.From, request.Content.IsEmpty ? null : GroupCodec.Read(request.Content) as GroupContent.Gap ?? new(0, IsAll: true, []));
+                received.Reply("");
                 break;
             default:
-                _inbox.Add(came);
+                _inbox.Add(received);
                 break;
         }
     }
@@ -202,7 +202,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
             return;
         }
 
-        _plan.Counters.Add(DeliveryCount.Gaps);
+        _settings.Counters.Add(DeliveryCount.Gaps);
         _throttle.Log(_log, LogLevel.WarningLevel, $"broadcast gap {from}", "This worker has missed TellWorkers or SendToFleet messages from {Node}", from);
         _inbox.Add(new MessageGap { From = from, Broadcasts = true });
     }
@@ -247,7 +247,7 @@ internal static class ExchangeCommands
 }
 
 /// <summary>The options and dependencies of the <see cref="ExchangeActor"/>.</summary>
-internal sealed record ExchangePlan
+internal sealed record ExchangeSettings
 {
     /// <summary>Node id of this worker.</summary>
     public required string Node { get; init; }
@@ -270,7 +270,7 @@ internal sealed record ExchangePlan
     public required IBusinessHandler Handler { get; init; }
 
     /// <summary>Logs and counts the handler's exceptions.</summary>
-    public required BusinessFailures Failures { get; init; }
+    public required HandlerFailures Failures { get; init; }
 
     /// <summary>Sends a message to every client of this worker; calls back, on any thread, once it is on its way.</summary>
     public required Action<ExchangeMessage, Action> ToClients { get; init; }
@@ -282,7 +282,7 @@ internal sealed record ExchangePlan
     public required Func<WorkerThread, Props> ThreadProps { get; init; }
 
     /// <summary>The maximum number of exchange threads. They start on demand.</summary>
-    public int MostThreads { get; init; } = 16;
+    public int MaxThreads { get; init; } = 16;
 
     /// <summary>How long a link that is not used stays open.</summary>
     public TimeSpan KeepsLink { get; init; } = TimeSpan.FromSeconds(60);

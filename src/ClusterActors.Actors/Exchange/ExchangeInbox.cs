@@ -28,7 +28,7 @@ internal sealed class ExchangeInbox(int maxThreads, Func<int, WorkerThread> star
     private int _threads;
 
     /// <summary>Adds a request. A worker of the fleet keeps its order across links; other senders keep it on one link.</summary>
-    public void Add(ExchangeLinkEvents.Came came) => Add(came.Request.Stream != 0 ? came.From : came.Link, came);
+    public void Add(ExchangeLinkEvents.Came received) => Add(received.Request.Stream != 0 ? received.From : received.Link, received);
 
     /// <summary>Adds a gap notice, in order with the requests of the worker that it names.</summary>
     public void Add(MessageGap gap)
@@ -90,10 +90,10 @@ internal sealed class ExchangeInbox(int maxThreads, Func<int, WorkerThread> star
 /// <summary>Passes the items of one sender to the handler, one after the other. A handler that awaits frees the thread.</summary>
 /// <param name="sender">The sender, as the inbox knows it.</param>
 /// <param name="items">Requests and gap notices.</param>
-/// <param name="taker">Calls the handler.</param>
+/// <param name="invoker">Calls the handler.</param>
 /// <param name="thread">The thread.</param>
 /// <param name="owner">Receives <see cref="Free"/> and <see cref="Done"/>.</param>
-internal sealed class ExchangeWork(object sender, ImmutableArray<object> items, ExchangeTaker taker, WorkerThread thread, IActorRef owner) : BusinessWork
+internal sealed class ExchangeWork(object sender, ImmutableArray<object> items, ExchangeInvoker invoker, WorkerThread thread, IActorRef owner) : ThreadWork
 {
     /// <summary>The thread is free.</summary>
     /// <param name="Thread">The thread.</param>
@@ -119,10 +119,10 @@ internal sealed class ExchangeWork(object sender, ImmutableArray<object> items, 
     {
         foreach (var item in items)
         {
-            if (item is ExchangeLinkEvents.Came came)
-                came.Reply(await taker.AnswerAsync(came).ConfigureAwait(false));
+            if (item is ExchangeLinkEvents.Came received)
+                received.Reply(await invoker.AnswerAsync(received).ConfigureAwait(false));
             else
-                await taker.NotifyAsync((MessageGap)item).ConfigureAwait(false);
+                await invoker.NotifyAsync((MessageGap)item).ConfigureAwait(false);
         }
 
         return new Done(sender);
@@ -130,30 +130,30 @@ internal sealed class ExchangeWork(object sender, ImmutableArray<object> items, 
 }
 
 /// <summary>Calls the handler for what comes from other servers. Its tasks never fail.</summary>
-internal sealed class ExchangeTaker(ExchangePlan plan)
+internal sealed class ExchangeInvoker(ExchangeSettings settings)
 {
     private static readonly ExecutionContext EmptyContext = CaptureEmptyContext();
 
-    private readonly EntryAdoption? _adoption = plan.Data is { } data ? new EntryAdoption(data) : null;
+    private readonly EntryPageImporter? _adoption = settings.Data is { } data ? new EntryPageImporter(data) : null;
 
     /// <summary>Converts a request to the message that the handler sees.</summary>
     public static ExchangeMessage ToMessage(ExchangeRequest request) =>
         new(request.IsText ? MessageKind.Text : MessageKind.Binary, request.Content);
 
     /// <summary>Gets the reply to a request.</summary>
-    public async ValueTask<ExchangeReply> AnswerAsync(ExchangeLinkEvents.Came came)
+    public async ValueTask<ExchangeReply> AnswerAsync(ExchangeLinkEvents.Came received)
     {
         ClearAmbientState();
         try
         {
-            if (came.Request.Use != ExchangeUse.Entries)
-                return await AskAsync(came.From, ToMessage(came.Request)).ConfigureAwait(false) ?? throw new InvalidOperationException("OnExchange has returned null.");
-            return _adoption?.Adopt(came.Request.Content)
+            if (received.Request.Use != ExchangeUse.Entries)
+                return await AskAsync(received.From, ToMessage(received.Request)).ConfigureAwait(false) ?? throw new InvalidOperationException("OnExchange has returned null.");
+            return _adoption?.Adopt(received.Request.Content)
                 ?? ExchangeReply.Failed(FailureCode.UnknownAction, "this worker has no store; set worker.handler to data or to a handler that uses data");
         }
         catch (Exception failure)
         {
-            plan.Failures.Exchange(failure, came.From);
+            settings.Failures.Exchange(failure, received.From);
             return ExchangeReply.Failed(FailureCode.Internal, "the other worker's handler failed; see its log");
         }
     }
@@ -164,14 +164,14 @@ internal sealed class ExchangeTaker(ExchangePlan plan)
         ClearAmbientState();
         try
         {
-            if (plan.Handler is IAsyncBusinessHandler handler)
+            if (settings.Handler is IAsyncBusinessHandler handler)
                 await handler.OnMessageGapAsync(gap).ConfigureAwait(false);
             else
-                plan.Handler.OnMessageGap(gap);
+                settings.Handler.OnMessageGap(gap);
         }
         catch (Exception failure)
         {
-            plan.Failures.Exchange(failure, gap.From);
+            settings.Failures.Exchange(failure, gap.From);
         }
     }
 
@@ -193,5 +193,5 @@ internal sealed class ExchangeTaker(ExchangePlan plan)
     }
 
     private ValueTask<ExchangeReply> AskAsync(string from, ExchangeMessage message) =>
-        plan.Handler is IAsyncBusinessHandler later ? later.OnExchangeAsync(from, message) : ValueTask.FromResult(plan.Handler.OnExchange(from, message));
+        settings.Handler is IAsyncBusinessHandler later ? later.OnExchangeAsync(from, message) : ValueTask.FromResult(settings.Handler.OnExchange(from, message));
 }

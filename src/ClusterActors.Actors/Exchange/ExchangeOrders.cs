@@ -9,14 +9,14 @@ namespace ClusterActors.Actors.Exchange;
 /// <summary>
 /// Executes managers' commands to send to another worker: action 32 (PROTOCOL.md section 4.11). Used by one actor.
 /// </summary>
-/// <param name="plan">The exchange options.</param>
+/// <param name="settings">The exchange options.</param>
 /// <param name="exchange">The actor.</param>
 /// <param name="start">Starts the thread that reads entries, on first use.</param>
-internal sealed class ExchangeOrders(ExchangePlan plan, IActorRef exchange, Func<WorkerThread> start)
+internal sealed class ExchangeOrders(ExchangeSettings settings, IActorRef exchange, Func<WorkerThread> start)
 {
-    private sealed class Answer(IActorRef asker, long run) : IExchangeWaiter
+    private sealed class Answer(IActorRef replyTo, long run) : IExchangeWaiter
     {
-        public void Told(ExchangeReply reply) => asker.Tell(new WorkerEvents.Executed(run, ToOutcome(reply)), ActorRefs.NoSender);
+        public void OnReply(ExchangeReply reply) => replyTo.Tell(new WorkerEvents.Executed(run, ToOutcome(reply)), ActorRefs.NoSender);
 
         private static CommandOutcome ToOutcome(ExchangeReply reply) => reply switch
         {
@@ -26,38 +26,38 @@ internal sealed class ExchangeOrders(ExchangePlan plan, IActorRef exchange, Func
         };
     }
 
-    private sealed class Transfer(EntryTransfer entries, ServerCommand.SendEntries order, WorkerThread thread, IActorRef asker, long run) : BusinessWork
+    private sealed class Transfer(EntryTransfer entries, ServerCommand.SendEntries order, WorkerThread thread, IActorRef replyTo, long run) : ThreadWork
     {
         public override int Pieces => 1;
 
         public override void Run()
         {
-            asker.Tell(new WorkerEvents.Executed(run, entries.Send(order)), ActorRefs.NoSender);
+            replyTo.Tell(new WorkerEvents.Executed(run, entries.Send(order)), ActorRefs.NoSender);
             thread.Done();
         }
     }
 
     /// <summary>How long the other worker has to answer: less than a command may take (<see cref="CommandSettings.Limit"/>).</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(3);
 
     private WorkerThread? _thread;
 
     /// <summary>Executes a command, and replies with <see cref="WorkerEvents.Executed"/>.</summary>
-    public void Execute(WorkerCommands.Execute execute, IActorRef asker)
+    public void Execute(WorkerCommands.Execute execute, IActorRef replyTo)
     {
         if (execute.Command is ServerCommand.Exchange(var to, var content))
         {
-            exchange.Tell(new ExchangeCommands.Send(to, content, ExchangeUse.Handler, Patience, new Answer(asker, execute.Run)));
+            exchange.Tell(new ExchangeCommands.Send(to, content, ExchangeUse.Handler, ReplyTimeout, new Answer(replyTo, execute.Run)));
         }
-        else if (plan.Data is { } data)
+        else if (settings.Data is { } data)
         {
             _thread ??= start();
-            _thread.Post(new Transfer(new EntryTransfer(data, plan.Time, exchange), (ServerCommand.SendEntries)execute.Command, _thread, asker, execute.Run));
+            _thread.Post(new Transfer(new EntryTransfer(data, settings.Time, exchange), (ServerCommand.SendEntries)execute.Command, _thread, replyTo, execute.Run));
         }
         else
         {
             var reason = "this worker has no store; set worker.handler to data or to a handler that uses data";
-            asker.Tell(new WorkerEvents.Executed(execute.Run, new CommandOutcome.Refused(FailureCode.UnknownAction, reason)));
+            replyTo.Tell(new WorkerEvents.Executed(execute.Run, new CommandOutcome.Refused(FailureCode.UnknownAction, reason)));
         }
     }
 }

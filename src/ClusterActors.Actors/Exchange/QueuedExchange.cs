@@ -132,5 +132,5 @@ internal sealed class BroadcastGapNotice : GapNotice
 internal sealed class CallbackWaiter(Action<ExchangeReply> callback) : IExchangeWaiter
 {
     /// <inheritdoc/>
-    public void Told(ExchangeReply reply) => callback(reply);
+    public void OnReply(ExchangeReply reply) => callback(reply);
 }

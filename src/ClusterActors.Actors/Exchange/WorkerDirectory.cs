@@ -14,7 +14,7 @@ internal sealed record WorkerDirectory
         ImmutableSortedDictionary.Create<string, HostAndPort>(StringComparer.Ordinal);
 
     /// <summary>When the list arrived; <see langword="null"/> before the first one.</summary>
-    public TimeSpan? ToldAt { get; private init; }
+    public TimeSpan? ListedAt { get; private init; }
 
     // Workers that were unreachable at their listed address and must be looked up again.
     private ImmutableHashSet<string> Doubtful { get; init; } = [];
@@ -38,7 +38,7 @@ internal sealed record WorkerDirectory
                 workers = workers.SetItem(worker.Node, address);
         }
 
-        return new WorkerDirectory { Workers = workers, ToldAt = now, Lost = Lost.Union(Doubtful).Except(workers.Keys) };
+        return new WorkerDirectory { Workers = workers, ListedAt = now, Lost = Lost.Union(Doubtful).Except(workers.Keys) };
     }
 
     /// <summary>Whether a worker was reached before, and is not in the fleet now.</summary>

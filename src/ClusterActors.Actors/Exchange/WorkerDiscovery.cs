@@ -94,7 +94,7 @@ internal sealed class WorkerDiscovery(string node, IActorRef self)
     {
         if (ticket != _refreshTicket)
             return _lookups.Remove(ticket, out var worker) ? worker : null;
-        (_isRefreshWanted, _currentUntil) = (false, now + (Directory.ToldAt is null ? RetryInterval : CurrentFor));
+        (_isRefreshWanted, _currentUntil) = (false, now + (Directory.ListedAt is null ? RetryInterval : CurrentFor));
         while (!_isRefreshWanted && _waiting.TryDequeue(out var callback))
             callback();
         return null;

@@ -84,7 +84,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
     {
         if (roster.FindOrCreate(to) is not { Queue.IsFull: false } link)
         {
-            waiter.Told(ExchangeReply.Failed(FailureCode.NoCapacity, $"the queue for {to} is full, or there are too many links; it was not sent"));
+            waiter.OnReply(ExchangeReply.Failed(FailureCode.NoCapacity, $"the queue for {to} is full, or there are too many links; it was not sent"));
             return;
         }
 
@@ -157,7 +157,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
     private static void Reply(List<QueuedQuestion> questions, string code, string reason)
     {
         foreach (var question in questions)
-            question.Waiter.Told(ExchangeReply.Failed(code, reason));
+            question.Waiter.OnReply(ExchangeReply.Failed(code, reason));
     }
 
     private void SendAll()
@@ -279,7 +279,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
         var now = link.ContactAt = Now;
         link.Queue.Complete(answered.Number, now);
         if (exchange is QueuedQuestion { IsAbandoned: false } question)
-            question.Waiter.Told(reply);
+            question.Waiter.OnReply(reply);
         else if (exchange is NumberedExchange { IsAbandoned: false } numbered && reply.Code is not (null or FailureCode.Refused or FailureCode.Internal))
             roster.ReportDropped(link, numbered.Count, $"the request was rejected ({reply.Code}: {reply.Reason})");
         link.CheckBarriers(now);

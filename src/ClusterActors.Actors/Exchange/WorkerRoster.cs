@@ -134,7 +134,7 @@ internal sealed class WorkerRoster(LinkOptions options, WorkerDiscovery discover
     /// <summary>Logs and counts the messages that never left this node because it found no other worker.</summary>
     public void Stop()
     {
-        if (discovery.Directory.ToldAt is null && _members.Count == 0 && _undiscovered?.Unconfirmed.Sum(exchange => exchange.Count) is > 0 and var count)
+        if (discovery.Directory.ListedAt is null && _members.Count == 0 && _undiscovered?.Unconfirmed.Sum(exchange => exchange.Count) is > 0 and var count)
             ReportDropped(new WorkerLink("other workers", options.Queue), count, "this node is stopping, and no manager has listed the workers");
     }
 

@@ -10,7 +10,7 @@ namespace ClusterActors.Actors.Gateway;
 
 /// <summary>An inbound connection. Reads the handshake, enforces the connection limit, and accepts or refuses the peer.</summary>
 /// <remarks><paramref name="takesHttp"/> enables WebSocket clients (PROTOCOL.md section 7).</remarks>
-internal abstract class AcceptedActor(Connection connection, GatewaySettings settings, ConnectionLimit places, bool takesHttp)
+internal abstract class AcceptedActor(Connection connection, GatewaySettings settings, ConnectionLimit slots, bool takesHttp)
     : FramedActor(connection, settings)
 {
     private const string Answered = "the request was answered without opening a connection";
@@ -34,7 +34,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
 
     protected override void PostStop()
     {
-        GiveUpPlace();
+        ReleaseSlot();
         base.PostStop();
     }
 
@@ -42,8 +42,8 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     {
         if (message is not RollCall.Begun call)
             base.OnMessage(message);
-        else if (_counted && (call.Places == places || call.Places.Equals(_from)))
-            AskSoon(RollCall.Silence, RollCall.Patience);
+        else if (_counted && (call.Slots == slots || call.Slots.Equals(_from)))
+            ProbeSoon(RollCall.ProbeAfter, RollCall.ProbeTimeout);
     }
 
     protected override void OnDisconnected(ConnectionEvents.Disconnected disconnected)
@@ -54,16 +54,16 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     }
 
     // Free the slot now, because closing takes long when the peer does not respond.
-    protected override void OnLost() => GiveUpPlace();
+    protected override void OnLost() => ReleaseSlot();
 
     /// <summary>Called when a peer is accepted, before the response is written.</summary>
     protected abstract void OnAccepted(Peer peer);
 
     /// <summary>
-    /// Calls <see cref="Accept"/> or <see cref="TurnAway"/>, now or later, for a peer that has a connection slot.
+    /// Calls <see cref="Accept"/> or <see cref="Reject"/>, now or later, for a peer that has a connection slot.
     /// </summary>
     /// <remarks><paramref name="opening"/> is valid only during the call.</remarks>
-    protected virtual void Judge(Peer peer, ReadOnlySpan<byte> opening) => Accept(peer);
+    protected virtual void Admit(Peer peer, ReadOnlySpan<byte> opening) => Accept(peer);
 
     /// <summary>Called when the connection is refused, so that a subclass can count it.</summary>
     protected virtual void OnRefused(ClientCount why)
@@ -79,7 +79,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     }
 
     /// <summary>Refuses a peer after a valid handshake. A raw client gets only the text of the refusal.</summary>
-    protected void TurnAway(Peer peer, HttpRefusal refusal, ClientCount why)
+    protected void Reject(Peer peer, HttpRefusal refusal, ClientCount why)
     {
         if (_intent == ClientIntent.Connect)
             peer.WriteRefusal(Connection.Output, refusal);
@@ -98,9 +98,9 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         if (takesHttp && Connection.Tls is null && OpeningDetector.IsTls(bytes))
         {
             // TLS libraries recognize a port without TLS by its plaintext reply.
-            const string SpeaksNoTls = "the client uses TLS (wss:// or https://), but this port does not; use ws:// or http://, or set tls.certificate";
-            HandshakeWriter.WriteRefusal(Connection.Output, SpeaksNoTls);
-            Refuse(SpeaksNoTls, ClientCount.RefusedTls);
+            const string TlsNotEnabled = "the client uses TLS (wss:// or https://), but this port does not; use ws:// or http://, or set tls.certificate";
+            HandshakeWriter.WriteRefusal(Connection.Output, TlsNotEnabled);
+            Refuse(TlsNotEnabled, ClientCount.RefusedTls);
             return bytes.Length;
         }
 
@@ -143,7 +143,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
 
     private int RefusePlain(ReadOnlySpan<byte> bytes)
     {
-        const string SpeaksTls = "this port requires TLS; use https:// or wss://";
+        const string TlsRequired = "this port requires TLS; use https:// or wss://";
         var isHealthCheck = false;
         if (OpeningDetector.Detect(bytes) == Opening.NeedMore || (_isHttp && !OpeningReader().TryReadHealth(bytes, out isHealthCheck)))
             return 0;
@@ -154,10 +154,10 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         }
 
         if (_isHttp)
-            WebSocketWriter.WriteRefusal(Connection.Output, HttpRefusal.BadRequest(SpeaksTls));
+            WebSocketWriter.WriteRefusal(Connection.Output, HttpRefusal.BadRequest(TlsRequired));
         else
             HandshakeWriter.WriteRefusal(Connection.Output, "this port requires TLS; enable it in the client");
-        Refuse(SpeaksTls, ClientCount.RefusedTls);
+        Refuse(TlsRequired, ClientCount.RefusedTls);
         return bytes.Length;
     }
 
@@ -166,7 +166,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         _intent = takesHttp ? ExplainedRefusals.IntentOf(peer, opening) : ClientIntent.Connect;
         if (proxyError is not null)
         {
-            TurnAway(peer, HttpRefusal.BadRequest(proxyError), ClientCount.RefusedOpening);
+            Reject(peer, HttpRefusal.BadRequest(proxyError), ClientCount.RefusedOpening);
         }
         else if (_intent == ClientIntent.AskManager && Settings.IsWorker)
         {
@@ -175,36 +175,36 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         }
         else
         {
-            TakePlace(peer, opening);
+            AcquireSlot(peer, opening);
         }
     }
 
-    private void TakePlace(Peer peer, ReadOnlySpan<byte> opening)
+    private void AcquireSlot(Peer peer, ReadOnlySpan<byte> opening)
     {
-        var from = places.Newcomers is null ? null : ClientNetwork.Of(Connection.Remote.Address);
-        if (from is not null && !places.Newcomers!.TryAdmit(from, out var reason))
+        var from = slots.Newcomers is null ? null : ClientNetwork.Of(Connection.Remote.Address);
+        if (from is not null && !slots.Newcomers!.TryAdmit(from, out var reason))
         {
-            TurnAway(peer, HttpRefusal.TryLater(reason, Peer.RetryAfterSeconds), ClientCount.RefusedLimit);
+            Reject(peer, HttpRefusal.TryLater(reason, Peer.RetryAfterSeconds), ClientCount.RefusedLimit);
             return;
         }
 
-        _counted = places.TryAcquire();
+        _counted = slots.TryAcquire();
         if (!_counted)
         {
             if (from is not null)
-                places.Newcomers!.Withdraw(from);
-            var full = $"this server is full: {places.Limit} connections are open; ask a manager for another server or try again later";
+                slots.Newcomers!.Withdraw(from);
+            var full = $"this server is full: {slots.Limit} connections are open; ask a manager for another server or try again later";
             if (_intent == ClientIntent.Connect)
                 peer.WriteFull(Connection.Output, full);
             else
                 ExplainedRefusals.Write(Connection.Output, peer, HttpRefusal.TryLater(full, Peer.RetryAfterSeconds));
-            Refuse($"all {places.Limit} connection slots are in use", ClientCount.RefusedFull);
-            places.RollCall?.Start(places, RollCall.Interval);
+            Refuse($"all {slots.Limit} connection slots are in use", ClientCount.RefusedFull);
+            slots.RollCall?.Start(slots, RollCall.Interval);
             return;
         }
 
         _from = from;
-        Judge(peer, opening);
+        Admit(peer, opening);
     }
 
     private void Refuse(string reason, ClientCount why)
@@ -215,12 +215,12 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         Refused(reason);
     }
 
-    private void GiveUpPlace()
+    private void ReleaseSlot()
     {
         if (_counted && _from is not null)
-            places.Newcomers!.Leave(_from);
+            slots.Newcomers!.Leave(_from);
         if (_counted)
-            places.Release();
+            slots.Release();
         _counted = false;
     }
 }

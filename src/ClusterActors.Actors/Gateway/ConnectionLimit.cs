@@ -52,8 +52,8 @@ public sealed class ConnectionLimit(int limit)
 internal sealed class RollCall(LoopGroup loops, TimeProvider time)
 {
     /// <summary>Sent to every connection. Only those that hold one of the exhausted slots react.</summary>
-    /// <param name="Places">The exhausted <see cref="ConnectionLimit"/> or <see cref="ClientNetwork"/>.</param>
-    public sealed record Begun(object Places) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <param name="Slots">The exhausted <see cref="ConnectionLimit"/> or <see cref="ClientNetwork"/>.</param>
+    public sealed record Begun(object Slots) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The minimum time between two checks while new clients are being refused.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
@@ -62,19 +62,19 @@ internal sealed class RollCall(LoopGroup loops, TimeProvider time)
     public static readonly TimeSpan IntervalWithoutNewcomers = TimeSpan.FromSeconds(15);
 
     /// <summary>The idle time after which a client is probed.</summary>
-    public static readonly TimeSpan Silence = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan ProbeAfter = TimeSpan.FromSeconds(2);
 
     /// <summary>The timeout of a probe. A phone may have to wake up its radio first.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
+    public static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(4);
 
     private long _last = long.MinValue;
 
     /// <summary>Starts a check, unless the previous one started within <paramref name="interval"/>.</summary>
-    public void Start(object places, TimeSpan interval)
+    public void Start(object slots, TimeSpan interval)
     {
         var last = Volatile.Read(ref _last);
         var now = time.GetTimestamp();
         if ((last == long.MinValue || time.GetElapsedTime(last, now) >= interval) && Interlocked.CompareExchange(ref _last, now, last) == last)
-            loops.TellConnections(new Begun(places));
+            loops.TellConnections(new Begun(slots));
     }
 }

@@ -14,13 +14,13 @@ namespace ClusterActors.Actors.Gateway;
 /// An outbound connection to another server. Sends the handshake and reads the response (PROTOCOL.md section 1).
 /// </summary>
 /// <remarks>
-/// <paramref name="far"/> names the peer in messages. <paramref name="dialer"/> receives <see cref="LinkEvents"/>.
+/// <paramref name="peerName"/> names the peer in messages. <paramref name="dialer"/> receives <see cref="LinkEvents"/>.
 /// </remarks>
-internal abstract class DialedActor(Connection connection, GatewaySettings settings, HandshakeRequest request, string far, IActorRef dialer)
+internal abstract class DialedActor(Connection connection, GatewaySettings settings, HandshakeRequest request, string peerName, IActorRef dialer)
     : FramedActor(connection, settings)
 {
     private string _end = "connection lost";
-    private bool _awaitsProofTaken;
+    private bool _awaitsProofReply;
 
     /// <summary>How far the handshake got.</summary>
     protected HandshakeEnd Handshake { get; set; } = HandshakeEnd.Unanswered;
@@ -37,7 +37,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
         dialer.Tell(new LinkEvents.Started(Self));
 
         // An event loop may adopt the socket after the attempt has already failed. The link must not open then.
-        Context.WatchWith(dialer, new SayGoodbye(CloseCode.GoingAway, "this server is leaving"));
+        Context.WatchWith(dialer, new CloseRequest(CloseCode.GoingAway, "this server is leaving"));
     }
 
     protected override void PostStop()
@@ -48,7 +48,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
 
     /// <summary>Notifies the dialer that the link is open.</summary>
     /// <remarks>With <paramref name="hasOwner"/>, another actor owns the link from now on, and it outlives the dialer.</remarks>
-    protected void TellOpened(bool isCshBBrain, bool hasOwner)
+    protected void NotifyOpened(bool isCshBBrain, bool hasOwner)
     {
         if (hasOwner)
             Context.Unwatch(dialer);
@@ -76,7 +76,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
         }
 
         BeginFrames(FrameRules.Link with { MaxMessageBytes = Settings.MaxMessageBytes });
-        _awaitsProofTaken = proof is not null;
+        _awaitsProofReply = proof is not null;
         if (proof is not null)
             Connection.Output.WriteMessage(proof);
         return true;
@@ -84,7 +84,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
 
     protected sealed override void OnFrame(FrameEventKind kind, ReadOnlySpan<byte> payload)
     {
-        if (_awaitsProofTaken)
+        if (_awaitsProofReply)
             HandleProofReply(payload);
         else
             OnLinkFrame(kind, payload);
@@ -109,7 +109,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
     protected override void OnDisconnected(ConnectionEvents.Disconnected disconnected)
     {
         base.OnDisconnected(disconnected);
-        _end = EndWords.Of(disconnected.End, far) ?? _end;
+        _end = EndDescription.Of(disconnected.End, peerName) ?? _end;
         if (Connection.TlsOutcome?.Failure is { } reason)
             _end = $"the TLS handshake failed ({reason}); security.secretFile must contain the same secret on both servers";
 
@@ -120,7 +120,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
 
     private void HandleProofReply(ReadOnlySpan<byte> payload)
     {
-        _awaitsProofTaken = false;
+        _awaitsProofReply = false;
         if (!MessageReader.TryRead(payload, out var message, out _) || message is not Reply { Seq: AccessKey.Seq } reply)
             CloseWith(CloseCode.ProtocolError, "the first reply must be to the authentication proof");
         else if (!reply.IsDone)

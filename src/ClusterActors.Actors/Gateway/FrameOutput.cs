@@ -107,15 +107,15 @@ internal static class FrameOutput
 }
 
 /// <summary>Describes the end of a connection that neither side closed with a reason.</summary>
-internal static class EndWords
+internal static class EndDescription
 {
-    /// <returns>The description, which calls the peer <paramref name="far"/>; null if there is none.</returns>
-    public static string? Of(ConnectionEnd end, string far) => end switch
+    /// <returns>The description, which calls the peer <paramref name="peer"/>; null if there is none.</returns>
+    public static string? Of(ConnectionEnd end, string peer) => end switch
     {
-        ConnectionEnd.EndOfStream => $"{far} closed the connection",
+        ConnectionEnd.EndOfStream => $"{peer} closed the connection",
         ConnectionEnd.EndOfStreamInsideFrame => "the connection broke inside a message",
-        ConnectionEnd.Evicted => $"{far} read too slowly, and the pending output of all connections exceeded connection.totalOutputLimit",
-        ConnectionEnd.SlowConsumer => $"{far} reads nothing",
+        ConnectionEnd.Evicted => $"{peer} read too slowly, and the pending output of all connections exceeded connection.totalOutputLimit",
+        ConnectionEnd.SlowConsumer => $"{peer} reads nothing",
         _ => null,
     };
 }

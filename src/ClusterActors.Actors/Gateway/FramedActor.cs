@@ -21,20 +21,20 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <summary>Closes the connection gracefully.</summary>
     /// <param name="Code">Status code of the close frame (RFC 6455 section 7.4.1).</param>
     /// <param name="Reason">A human-readable reason for the peer.</param>
-    /// <param name="Patience">How long to wait for the reply to a message in progress; null for no limit.</param>
+    /// <param name="GracePeriod">How long to wait for the reply to a message in progress; null for no limit.</param>
     /// <param name="Linger">How long the peer then has to close its side; null for <c>connection.closeTimeout</c>.</param>
     /// <param name="SparesStreams">Whether links that carry replication and exchanges stay open, because the last calls of the handler need them.</param>
-    internal sealed record SayGoodbye(int Code, string Reason, TimeSpan? Patience = null, TimeSpan? Linger = null, bool SparesStreams = false)
+    internal sealed record CloseRequest(int Code, string Reason, TimeSpan? GracePeriod = null, TimeSpan? Linger = null, bool SparesStreams = false)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private FrameReader? _frames;
     private PeerStream? _stream;
     private TimeSpan? _idleTimeout = settings.IdleTimeout;
-    private SayGoodbye? _goodbye;
-    private int? _farCode;
-    private TimeSpan? _patience;
+    private CloseRequest? _closeRequest;
+    private int? _peerCode;
+    private TimeSpan? _probeTimeout;
     private bool _pinged;
-    private bool _impatient;
+    private bool _isCloseLimited;
     private bool _reading;
 
     protected GatewaySettings Settings { get; } = settings;
@@ -49,13 +49,13 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     protected string? EndReason { get; private set; }
 
     /// <summary>This side's close code; null until it closes, or if the peer closed first.</summary>
-    protected int? OwnCode => _goodbye?.Code;
+    protected int? OwnCode => _closeRequest?.Code;
 
     /// <summary>Whether the peer has sent a close frame.</summary>
-    protected bool HasFarEndClosed => _farCode is not null;
+    protected bool HasPeerClosed => _peerCode is not null;
 
     /// <summary>Whether the peer closed with code 1001, "going away" (RFC 6455 section 7.4.1).</summary>
-    protected bool FarEndLeft { get; private set; }
+    protected bool HasPeerLeft { get; private set; }
 
     /// <summary>Whether a message is being processed elsewhere, so that a close must wait for its reply.</summary>
     protected virtual bool IsBusy => false;
@@ -67,7 +67,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     protected virtual bool WantsInput => !IsBusy;
 
     /// <summary>Whether either side has asked to close the connection.</summary>
-    protected bool IsCloseRequested => _goodbye is not null || _farCode is not null;
+    protected bool IsCloseRequested => _closeRequest is not null || _peerCode is not null;
 
     /// <summary>Whether an idle peer is pinged and disconnected.</summary>
     protected virtual bool ProbesIdle => true;
@@ -116,7 +116,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     }
 
     /// <summary>Called for the peer's close frame. The connection stays open until this side replies to it.</summary>
-    protected virtual void OnFarEndClosed()
+    protected virtual void OnPeerClosed()
     {
     }
 
@@ -153,7 +153,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         Connection.EndLast();
         Connection.SetDeadline(null);
         Connection.SetIdleLimit(PingAfter);
-        Context.WatchWith(owner, new SayGoodbye(CloseCode.GoingAway, "this server no longer uses the link"));
+        Context.WatchWith(owner, new CloseRequest(CloseCode.GoingAway, "this server no longer uses the link"));
         owner.Tell(new PeerLinkEvents.Opened(Self, node) { IsDialed = isDialed });
     }
 
@@ -167,13 +167,13 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <summary>Sends a close frame after the replies to the messages in progress.</summary>
     protected void CloseWith(int code, string reason)
     {
-        _goodbye ??= new SayGoodbye(code, reason);
+        _closeRequest ??= new CloseRequest(code, reason);
         EndReason ??= reason;
         CloseWhenIdle();
     }
 
     /// <summary>Resumes reading, unless the connection is busy or throttled. Both call this again when they end.</summary>
-    protected void ReadOn()
+    protected void ResumeIfReady()
     {
         if (WantsInput && Throttle is not { IsSpent: true })
             Connection.ResumeReading();
@@ -204,16 +204,16 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <summary>Completes a delayed close after a timeout even if the connection is still busy. The first limit holds.</summary>
     protected void LimitClose(TimeSpan timeout)
     {
-        if (_impatient)
+        if (_isCloseLimited)
             return;
-        _impatient = true;
+        _isCloseLimited = true;
         Connection.SetDeadline(timeout);
     }
 
     /// <summary>Restarts the timeout of <see cref="LimitClose"/>.</summary>
     protected void ExtendClose(TimeSpan timeout)
     {
-        if (_impatient)
+        if (_isCloseLimited)
             Connection.SetDeadline(timeout);
     }
 
@@ -227,12 +227,12 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// the TCP level.
     /// </summary>
     /// <param name="silence">The idle time before the check.</param>
-    /// <param name="patience">How long the peer has to respond.</param>
-    protected void AskSoon(TimeSpan silence, TimeSpan patience)
+    /// <param name="limit">How long the peer has to respond.</param>
+    protected void ProbeSoon(TimeSpan silence, TimeSpan limit)
     {
-        if (!IsOpen || Connection.IsClosing || IsBusy || _stream is not null || _impatient || _patience is not null)
+        if (!IsOpen || Connection.IsClosing || IsBusy || _stream is not null || _isCloseLimited || _probeTimeout is not null)
             return;
-        _patience = patience;
+        _probeTimeout = limit;
         if (MayPing && !_pinged)
         {
             Connection.SetIdleLimit(silence);
@@ -241,14 +241,14 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
 
         if (!MayPing)
             Connection.Probe.Begin();
-        Connection.SetDeadline(patience);
+        Connection.SetDeadline(limit);
     }
 
     protected sealed override int OnBytes(Span<byte> bytes, out int needed)
     {
         _pinged = false;
-        if (_patience is not null)
-            StopAsking();
+        if (_probeTimeout is not null)
+            StopProbing();
         _reading = true;
         var consumed = ReadFrames(bytes, out needed);
         _reading = false;
@@ -269,7 +269,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
             return;
         _pinged = true;
         FrameWriter.WritePing(Connection.Output);
-        Connection.SetDeadline(_patience ?? (_idleTimeout - PingAfter));
+        Connection.SetDeadline(_probeTimeout ?? (_idleTimeout - PingAfter));
     }
 
     protected override void OnDeadline()
@@ -280,19 +280,19 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
             OnOpeningRefused(late: true, reason);
             Refused(reason);
         }
-        else if (_impatient)
+        else if (_isCloseLimited)
         {
             if (!Connection.IsClosing)
                 CloseNow();
         }
-        else if (_patience is { } patience && !MayPing)
+        else if (_probeTimeout is { } limit && !MayPing)
         {
-            var isLost = Connection.Probe.IsSilentFor(patience);
-            StopAsking();
+            var isLost = Connection.Probe.IsSilentFor(limit);
+            StopProbing();
             if (isLost)
                 GiveUp("nothing received", Connection.IdleTime);
         }
-        else if (_patience is { } time && _pinged && (Connection.PendingOutput > 0 || Connection.Probe.IsReceiving(time)))
+        else if (_probeTimeout is { } time && _pinged && (Connection.PendingOutput > 0 || Connection.Probe.IsReceiving(time)))
         {
             // The ping is queued after undelivered output. A peer that reads nothing is closed as a slow consumer.
             Connection.SetDeadline(time);
@@ -301,7 +301,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         {
             // A peer that reads nothing does not see the ping either.
             var what = _stream is not null && Connection.PendingOutput > 0 ? "the peer read nothing" : "nothing received";
-            GiveUp(what, _patience is null ? _idleTimeout!.Value : Connection.IdleTime);
+            GiveUp(what, _probeTimeout is null ? _idleTimeout!.Value : Connection.IdleTime);
         }
     }
 
@@ -317,14 +317,14 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     {
         switch (message)
         {
-            case SayGoodbye { SparesStreams: true } when Connection.IsLast:
+            case CloseRequest { SparesStreams: true } when Connection.IsLast:
                 break;
-            case SayGoodbye goodbye:
-                Leave(goodbye);
+            case CloseRequest closeRequest:
+                Leave(closeRequest);
                 break;
             case ReadThrottle.Refilled:
                 Throttle!.Refill();
-                ReadOn();
+                ResumeIfReady();
                 break;
             case PeerLinkCommands.Send send when _stream is not null:
                 _stream.Send(send.Message);
@@ -342,14 +342,14 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     }
 
     protected override void OnDisconnected(ConnectionEvents.Disconnected disconnected) =>
-        _stream?.End(EndReason ?? EndWords.Of(disconnected.End, "the peer") ?? "the connection was lost");
+        _stream?.End(EndReason ?? EndDescription.Of(disconnected.End, "the peer") ?? "the connection was lost");
 
     /// <summary>Whether to read the next frame. A subclass that waits for a reply returns false and pauses reading.</summary>
-    protected virtual bool MayRead() => !Connection.IsClosing && _goodbye is null && _farCode is null && _stream is not { IsFull: true } && Throttle is not { IsSpent: true };
+    protected virtual bool MayRead() => !Connection.IsClosing && _closeRequest is null && _peerCode is null && _stream is not { IsFull: true } && Throttle is not { IsSpent: true };
 
-    private void StopAsking()
+    private void StopProbing()
     {
-        _patience = null;
+        _probeTimeout = null;
         if (MayPing)
             Connection.SetIdleLimit(PingAfter);
         else
@@ -366,12 +366,12 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
             CloseNow();
     }
 
-    private void Leave(SayGoodbye goodbye)
+    private void Leave(CloseRequest closeRequest)
     {
-        _goodbye ??= goodbye;
-        EndReason ??= goodbye.Reason;
-        if (goodbye.Patience is { } patience)
-            LimitClose(patience);
+        _closeRequest ??= closeRequest;
+        EndReason ??= closeRequest.Reason;
+        if (closeRequest.GracePeriod is { } limit)
+            LimitClose(limit);
         CloseWhenIdle();
     }
 
@@ -379,9 +379,9 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     {
         OnClosing();
         if (!IsOpen)
-            OnOpeningRefused(late: false, _goodbye!.Reason);
-        else if (_farCode is not { } code)
-            FrameWriter.WriteClose(Connection.Output, _goodbye!.Code, _goodbye.Reason);
+            OnOpeningRefused(late: false, _closeRequest!.Reason);
+        else if (_peerCode is not { } code)
+            FrameWriter.WriteClose(Connection.Output, _closeRequest!.Code, _closeRequest.Reason);
         else if (code == CloseCode.None)
             FrameWriter.WriteClose(Connection.Output);
         else
@@ -390,7 +390,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         // Release the buffers of any incomplete message.
         _frames?.Dispose();
         Connection.KeptInput = 0;
-        Connection.Close(_goodbye?.Linger);
+        Connection.Close(_closeRequest?.Linger);
         _stream?.End(EndReason!);
     }
 
@@ -446,14 +446,14 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
                 FrameWriter.WritePong(Connection.Output, found.Payload);
                 break;
             case FrameEventKind.Close:
-                FarEndLeft = found.CloseCode == CloseCode.GoingAway;
+                HasPeerLeft = found.CloseCode == CloseCode.GoingAway;
                 EndReason ??= found.Reason is { } reason ? Wording.Quote(reason, Wording.SentenceCharacters) : "closed by the peer";
-                _farCode = found.CloseCode;
-                OnFarEndClosed();
+                _peerCode = found.CloseCode;
+                OnPeerClosed();
                 break;
             case FrameEventKind.Violation:
-                _goodbye = new SayGoodbye(found.CloseCode, Explain(found));
-                EndReason ??= _goodbye.Reason;
+                _closeRequest = new CloseRequest(found.CloseCode, Explain(found));
+                EndReason ??= _closeRequest.Reason;
                 break;
         }
     }

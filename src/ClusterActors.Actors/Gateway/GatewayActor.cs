@@ -28,10 +28,10 @@ internal sealed class GatewayActor : UntypedActor
     private const string ManagerPrefix = "manager-";
 
     // Other servers can announce new managers, as in a handover, so the number of links needs a bound.
-    private const int MostDials = 32;
+    private const int MaxDials = 32;
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private readonly GatewayPlan _plan;
+    private readonly GatewayOptions _options;
     private readonly GatewaySettings _settings;
     private readonly HashSet<HostAndPort> _linked = [];
     private readonly HashSet<IActorRef> _acceptors = [];
@@ -40,7 +40,7 @@ internal sealed class GatewayActor : UntypedActor
     private readonly HashSet<HostAndPort> _cshBBrain = [];
     private IActorRef _peers = ActorRefs.Nobody;
     private IActorRef _exchanges = ActorRefs.Nobody;
-    private GatewayPlan? _open;
+    private GatewayOptions? _open;
     private VoterNames? _names;
     private HostAndPort? _self;
     private IActorRef _reporter = ActorRefs.Nobody;
@@ -48,10 +48,10 @@ internal sealed class GatewayActor : UntypedActor
     private IActorRef _leaver = ActorRefs.Nobody;
     private IActorRef _questions = ActorRefs.Nobody;
 
-    public GatewayActor(GatewayPlan plan)
+    public GatewayActor(GatewayOptions options)
     {
-        _plan = plan;
-        _settings = plan.Settings;
+        _options = options;
+        _settings = options.Settings;
     }
 
     private static IEnumerable<IActorRef> Dials =>
@@ -59,29 +59,29 @@ internal sealed class GatewayActor : UntypedActor
 
     private SelfAddress Own => SelfAddress.Of(_open!.Settings);
 
-    private int Links => _linked.Count + _plan.Links.Taken - (_self is { } self && _linked.Contains(self) ? 1 : 0);
+    private int Links => _linked.Count + _options.Links.Taken - (_self is { } self && _linked.Contains(self) ? 1 : 0);
 
     /// <summary>The actor that maintains the link to the leader, which may be this node.</summary>
-    private IActorRef? HolderDial => _plan.Gate.Holder?.Node switch
+    private IActorRef? LeaderDial => _options.Gate.Leader?.Node switch
     {
         null => null,
         var own when own == _names?.Own => _self is { } self ? _dials.GetValueOrDefault(self) : null,
         var other => HostAndPort.TryParse(other, out var address) ? _dials.GetValueOrDefault(address) : null,
     };
 
-    public static Props Props(GatewayPlan plan) => Akka.Actor.Props.Create(() => new GatewayActor(plan));
+    public static Props Props(GatewayOptions options) => Akka.Actor.Props.Create(() => new GatewayActor(options));
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Restart));
 
     protected override void PreStart()
     {
-        _questions = Context.ActorOf(QuestionsActor.Props(_plan.Time, QuestionsActor.Patience), "questions");
+        _questions = Context.ActorOf(QuestionsActor.Props(_options.Time, QuestionsActor.RequestTimeout), "questions");
         var links = new RequestContext(
-            _settings, _plan.Manager, _plan.Links, IsClusterPort: true, _plan.Time, _plan.Gate, _plan.Authority, _plan.Cluster, Self, _plan.Backup, _plan.Exchange);
+            _settings, _options.Manager, _options.Links, IsClusterPort: true, _options.Time, _options.Gate, _options.Authority, _options.Cluster, Self, _options.Backup, _options.Exchange);
         if (_settings.ClusterEndpoint is { } own)
             Listen(own, new Factory(links), ClusterPort);
 
-        var portal = links with { Places = _plan.PortalClients, IsClusterPort = false, Backup = null, Exchange = null };
+        var portal = links with { Slots = _options.PortalClients, IsClusterPort = false, Backup = null, Exchange = null };
         for (var i = 0; i < _settings.PortalEndpoints.Count; i++)
         {
             var endpoint = _settings.PortalEndpoints[i];
@@ -98,7 +98,7 @@ internal sealed class GatewayActor : UntypedActor
                     dial.Tell(new LinkEvents.SendReport(report.Report));
                 break;
             case GatewayCommands.Describe:
-                Sender.Tell(new GatewayCommands.Status(Links, _plan.Loops.Count, _acceptors.Count));
+                Sender.Tell(new GatewayCommands.Status(Links, _options.Loops.Count, _acceptors.Count));
                 break;
             case GatewayCommands.Subscribe:
                 _reporter = Sender;
@@ -109,7 +109,7 @@ internal sealed class GatewayActor : UntypedActor
                 AskCluster(ask);
                 break;
             case GatewayCommands.ILeaderQuestion question:
-                _questions.Forward(new QuestionsActor.AskLeader(question, HolderDial));
+                _questions.Forward(new QuestionsActor.AskLeader(question, LeaderDial));
                 break;
             case GatewayEvents.ClusterTold told:
                 _membership.Tell(told);
@@ -125,7 +125,7 @@ internal sealed class GatewayActor : UntypedActor
                 break;
             case PortEvents.Failed failed:
                 _log.Error("A port could not be opened: {Reason}", failed.Reason);
-                _plan.Startup.Failed(failed.Reason);
+                _options.Startup.Failed(failed.Reason);
                 break;
             case Terminated ended:
                 _acceptors.Remove(ended.ActorRef);
@@ -160,10 +160,10 @@ internal sealed class GatewayActor : UntypedActor
         {
             case Terminated ended:
                 _acceptors.Remove(ended.ActorRef);
-                LeaveOn(ended.ActorRef);
+                ContinueLeaving(ended.ActorRef);
                 break;
             case GatewayCommands.Describe:
-                Sender.Tell(new GatewayCommands.Status(Links, _plan.Loops.Count, _acceptors.Count));
+                Sender.Tell(new GatewayCommands.Status(Links, _options.Loops.Count, _acceptors.Count));
                 break;
             case GatewayEvents.ManagerLost lost:
                 _linked.Remove(lost.Manager);
@@ -196,7 +196,7 @@ internal sealed class GatewayActor : UntypedActor
         if (!linked.IsCshBBrain)
             _cshBBrain.Remove(linked.Manager);
         else if (_cshBBrain.Add(linked.Manager) && _dials.Keys.All(other => other == _self || _cshBBrain.Contains(other)))
-            _plan.Backup?.Tell(PeerLinkEvents.ServeAlone.Instance);
+            _options.Backup?.Tell(PeerLinkEvents.ServeAlone.Instance);
     }
 
     private void AskCluster(GatewayCommands.AskCluster ask)
@@ -208,7 +208,7 @@ internal sealed class GatewayActor : UntypedActor
     }
 
     private IActorRef Listen(IPEndPoint endpoint, IConnectionFactory factory, string name) =>
-        Context.Watch(Context.ActorOf(PortActor.Props(_plan.Io, endpoint, _settings.Listen, _plan.Loops, factory), name));
+        Context.Watch(Context.ActorOf(PortActor.Props(_options.Io, endpoint, _settings.Listen, _options.Loops, factory), name));
 
     private void Opened(int port, IActorRef acceptor)
     {
@@ -216,7 +216,7 @@ internal sealed class GatewayActor : UntypedActor
         if (acceptor.Path.Name == ClusterPort)
             Join(port);
         else
-            _plan.Startup.BusinessPortOpened(_portals.IndexOf(acceptor), port);
+            _options.Startup.BusinessPortOpened(_portals.IndexOf(acceptor), port);
     }
 
     /// <summary>Starts the links to other servers. They advertise the cluster port, so it must be open first.</summary>
@@ -224,12 +224,12 @@ internal sealed class GatewayActor : UntypedActor
     {
         if (_open is not null)
             return;
-        _plan.Startup.ClusterPortOpened(port);
-        _open = _plan with { Settings = _settings with { ClusterEndpoint = new IPEndPoint(_settings.ClusterEndpoint!.Address, port) } };
+        _options.Startup.ClusterPortOpened(port);
+        _open = _options with { Settings = _settings with { ClusterEndpoint = new IPEndPoint(_settings.ClusterEndpoint!.Address, port) } };
         _peers = Context.ActorOf(PeerLinksActor.Props(_open), PeerLinks);
         _exchanges = Context.ActorOf(PeerLinksActor.Props(_open), ExchangeLinks);
         _names = VoterNames.Of(_settings, Own);
-        _plan.Authority?.Tell(new LeadershipCommands.Open(_names.Own, _names.Voters, _names.Rank));
+        _options.Authority?.Tell(new LeadershipCommands.Open(_names.Own, _names.Voters, _names.Rank));
         if (_settings.IsWorker && _settings.IsManager)
             LinkSelf();
         foreach (var other in _settings.Managers.Concat(_settings.Witnesses).Where(other => !Own.Is(other)))
@@ -251,7 +251,7 @@ internal sealed class GatewayActor : UntypedActor
         if (_self is not null)
             return;
         _self = Own.Loopback;
-        Keep(Own.Loopback, SelfLinkActor.Props(Own.Loopback, _names!.Own, _open!));
+        StartLink(Own.Loopback, SelfLinkActor.Props(Own.Loopback, _names!.Own, _open!));
     }
 
     private void Dial(HostAndPort address, bool reports)
@@ -261,17 +261,17 @@ internal sealed class GatewayActor : UntypedActor
             if (reports)
                 known.Tell(LinkEvents.Reports.Instance);
         }
-        else if (_dials.Count >= MostDials)
+        else if (_dials.Count >= MaxDials)
         {
             _log.Warning("Cannot link to {Address}: the limit of {Count} linked servers is reached", address, _dials.Count);
         }
         else
         {
-            Keep(address, ManagerDialActor.Props(address, reports, _open!));
+            StartLink(address, ManagerDialActor.Props(address, reports, _open!));
         }
     }
 
-    private void Keep(HostAndPort address, Props link) =>
+    private void StartLink(HostAndPort address, Props link) =>
         _dials[address] = Context.Watch(Context.ActorOf(link, $"{ManagerPrefix}{_dials.Count}"));
 
     private void Leave()
@@ -280,12 +280,12 @@ internal sealed class GatewayActor : UntypedActor
         Become(Leaving);
         foreach (var dial in Dials)
             dial.Tell(LinkEvents.Leave.Instance);
-        LeaveOn(ActorRefs.Nobody);
+        ContinueLeaving(ActorRefs.Nobody);
     }
 
     /// <summary>Continues the shutdown. Ports stay open until every manager knows not to send more clients here.</summary>
     /// <param name="ended">A child that has stopped but may still be listed.</param>
-    private void LeaveOn(IActorRef ended)
+    private void ContinueLeaving(IActorRef ended)
     {
         if (Dials.Any(dial => !dial.Equals(ended)))
             return;
@@ -313,7 +313,7 @@ internal sealed class GatewayActor : UntypedActor
 /// <param name="Cluster">The live Akka.Cluster that this node reports when asked.</param>
 /// <param name="Backup">Hosts replicas and receives <see cref="PeerLinkEvents.Offered"/>; null if there are none.</param>
 /// <param name="Exchange">Receives <see cref="ExchangeLinkEvents.Came"/>; null if no handler runs here.</param>
-internal sealed record GatewayPlan(
+internal sealed record GatewayOptions(
     GatewaySettings Settings,
     IActorRef Io,
     LoopGroup Loops,

@@ -152,12 +152,12 @@ public static class LinkCommands
     internal sealed record Notify(LeadershipMessage Message) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Sends this node's identity and voter status to the peer.</summary>
-    internal sealed record Introduce(VoterStanding Standing) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    internal sealed record Introduce(PeerStatus Standing) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Announces the current or upcoming leader to the peer (action 6).</summary>
-    /// <param name="Holder">The leader's cluster address.</param>
+    /// <param name="Leader">The leader's cluster address.</param>
     /// <param name="Epoch">The leader's epoch.</param>
-    internal sealed record Announce(string Holder, long Epoch) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    internal sealed record Announce(string Leader, long Epoch) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }
 
 /// <summary>The gateway's internal messages about links to managers.</summary>
@@ -183,8 +183,8 @@ internal static class LinkEvents
 
     /// <summary>Sends a request to the peer.</summary>
     /// <param name="Request">The request, with its <c>seq</c>.</param>
-    /// <param name="Asker">Receives <see cref="Answered"/>, unless the link closes first.</param>
-    public sealed record Ask(Message Request, IActorRef Asker) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <param name="ReplyTo">Receives <see cref="Answered"/>, unless the link closes first.</param>
+    public sealed record Ask(Message Request, IActorRef ReplyTo) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The reply to <see cref="Ask"/>. It is <see langword="null"/> if the request was not sent.</summary>
     public sealed record Answered(string Seq, Reply? Reply) : INoSerializationVerificationNeeded, IDeadLetterSuppression;

@@ -113,11 +113,11 @@ public sealed record GatewaySettings
     internal HandshakeRequest ToPeer()
     {
         var host = ClusterEndpoint is { } own ? new HostAndPort(Host, own.Port).ToString() : Host;
-        return Asking(new HandshakeRequest(host, HandshakeKey.Create(), HandshakeRequest.Clusters));
+        return WithChallenge(new HandshakeRequest(host, HandshakeKey.Create(), HandshakeRequest.Clusters));
     }
 
     /// <summary>Adds the authentication challenge to a handshake if a secret is configured.</summary>
-    internal HandshakeRequest Asking(HandshakeRequest request) => Access.KeyOf(Node)?.Ask(request) ?? request;
+    internal HandshakeRequest WithChallenge(HandshakeRequest request) => Access.KeyOf(Node)?.Ask(request) ?? request;
 }
 
 /// <summary>
@@ -128,8 +128,8 @@ internal static class OwnCertificate
 {
     // Only the key matters, so clock skew and long uptimes must not invalidate the certificate. The end date means
     // "no expiry" (RFC 5280 section 4.1.2.5).
-    private static readonly DateTimeOffset Begin = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
-    private static readonly DateTimeOffset End = new(9999, 12, 31, 23, 59, 59, TimeSpan.Zero);
+    private static readonly DateTimeOffset NotBefore = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset NotAfter = new(9999, 12, 31, 23, 59, 59, TimeSpan.Zero);
 
     /// <summary>Creates a TLS context with a new key.</summary>
     public static SslStreamCertificateContext Create()
@@ -142,7 +142,7 @@ internal static class OwnCertificate
     public static SslStreamCertificateContext Of(ECDsa key) => SslStreamCertificateContext.Create(Certify(key), additionalCertificates: null, offline: true);
 
     public static X509Certificate2 Certify(ECDsa key) =>
-        ForTls(new CertificateRequest("CN=cluster-actors", key, HashAlgorithmName.SHA256).CreateSelfSigned(Begin, End));
+        ForTls(new CertificateRequest("CN=cluster-actors", key, HashAlgorithmName.SHA256).CreateSelfSigned(NotBefore, NotAfter));
 
     /// <summary>Makes a certificate usable for TLS. Windows only accepts keys that were in one of its key containers.</summary>
     public static X509Certificate2 ForTls(X509Certificate2 certificate)
@@ -155,9 +155,9 @@ internal static class OwnCertificate
 }
 
 /// <summary>The addresses of this server's cluster port, by which it recognizes itself.</summary>
-/// <param name="Told">The advertised address. It may be a router's, or one on which the cluster port is not open.</param>
+/// <param name="Advertised">The advertised address. It may be a router's, or one on which the cluster port is not open.</param>
 /// <param name="Loopback">The loopback address, which identifies the server's link to itself.</param>
-internal readonly record struct SelfAddress(HostAndPort Told, HostAndPort Loopback)
+internal readonly record struct SelfAddress(HostAndPort Advertised, HostAndPort Loopback)
 {
     /// <summary>Reads the addresses from settings that contain the port that was actually bound.</summary>
     public static SelfAddress Of(GatewaySettings settings)
@@ -170,7 +170,7 @@ internal readonly record struct SelfAddress(HostAndPort Told, HostAndPort Loopba
     }
 
     /// <summary>Whether an address leads to this server.</summary>
-    public bool Is(HostAndPort manager) => manager == Told || (manager.Port == Loopback.Port && IsLoopback(manager.Host));
+    public bool Is(HostAndPort manager) => manager == Advertised || (manager.Port == Loopback.Port && IsLoopback(manager.Host));
 
     private static bool IsLoopback(string host) =>
         IPAddress.TryParse(host, out var address) ? IPAddress.IsLoopback(address) : host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
@@ -188,11 +188,11 @@ internal sealed record VoterNames(string Own, ImmutableArray<string> Voters, int
     /// <summary>Derives the names. <paramref name="self"/> must have the port that was actually bound.</summary>
     public static VoterNames Of(GatewaySettings settings, SelfAddress self)
     {
-        HostAndPort[] managers = settings.Managers.Count == 0 && settings.IsManager ? [self.Told] : [.. settings.Managers];
+        HostAndPort[] managers = settings.Managers.Count == 0 && settings.IsManager ? [self.Advertised] : [.. settings.Managers];
         var voters = managers.Concat(settings.Witnesses).ToArray();
         var own = Array.FindIndex(voters, self.Is);
         return new VoterNames(
-            (own < 0 ? self.Told : voters[own]).ToString(),
+            (own < 0 ? self.Advertised : voters[own]).ToString(),
             [.. voters.Select(voter => voter.ToString())],
             settings.IsManager && own >= 0 && own < managers.Length ? own : null);
     }

@@ -87,7 +87,7 @@ internal abstract record Peer
 internal readonly ref struct PeerReader(GatewaySettings settings, int port, Readiness? readiness, IBufferWriter<byte> output)
 {
     private const string HealthPath = "/healthz";
-    private const int MostWithToken = 16 * 1024;
+    private const int MaxBytesWithToken = 16 * 1024;
 
     /// <summary>Reads the handshake from all bytes received so far.</summary>
     /// <remarks>On a violation, <paramref name="reason"/> is null if a health check or a file was served.</remarks>
@@ -116,8 +116,8 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
     private ReadStatus ReadHandshake(ReadOnlySpan<byte> bytes, ref Peer? peer, ref int consumed, ref string? reason)
     {
         // On a client port, the handshake may carry a token.
-        var most = readiness is null ? settings.MaxHandshakeBytes : Math.Max(settings.MaxHandshakeBytes, MostWithToken);
-        var status = HandshakeRequestReader.TryRead(bytes, most, out var request, out consumed, out reason);
+        var maxBytes = readiness is null ? settings.MaxHandshakeBytes : Math.Max(settings.MaxHandshakeBytes, MaxBytesWithToken);
+        var status = HandshakeRequestReader.TryRead(bytes, maxBytes, out var request, out consumed, out reason);
         if (status == ReadStatus.Done)
             peer = new Peer.Raw(request!);
         else if (status == ReadStatus.Violation)
@@ -179,7 +179,7 @@ internal sealed class OriginPolicy(ImmutableArray<string> allowed, bool isPublic
 }
 
 /// <summary>Determines the address at which other servers can reach a peer.</summary>
-internal static class FarAddress
+internal static class PeerAddress
 {
     /// <summary>
     /// Parses the <c>Host</c> of a handshake, <c>host</c> or <c>host:port</c> (PROTOCOL.md section 1). If a remote peer
@@ -190,8 +190,8 @@ internal static class FarAddress
     {
         var from = remote.IsIPv4MappedToIPv6 ? remote.MapToIPv4() : remote;
         var (name, port) = Split(host);
-        var believed = name.Length > 0 && !IsUnspecified(name) && (IPAddress.IsLoopback(from) || !IsLoopback(name));
-        return (believed ? name : from.ToString(), port);
+        var isTrusted = name.Length > 0 && !IsUnspecified(name) && (IPAddress.IsLoopback(from) || !IsLoopback(name));
+        return (isTrusted ? name : from.ToString(), port);
     }
 
     private static bool IsLoopback(string name) =>

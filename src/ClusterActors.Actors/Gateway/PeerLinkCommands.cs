@@ -100,7 +100,7 @@ public static class PeerLinkEvents
         /// Marks the message as processed. Call it once, on any thread. With more than 8 MiB unprocessed, the link pauses
         /// until half of that is processed.
         /// </summary>
-        public void Taken() => Intake?.GiveBack(Bytes);
+        public void Taken() => Intake?.Release(Bytes);
     }
 
     /// <summary>Either side has closed a link. It receives and sends nothing more.</summary>

@@ -18,13 +18,13 @@ namespace ClusterActors.Actors.Gateway;
 /// </summary>
 internal sealed class PortActor : UntypedActor, IWithTimers
 {
-    private sealed record TimeOver : INoSerializationVerificationNeeded
+    private sealed record DrainTimeout : INoSerializationVerificationNeeded
     {
-        public static TimeOver Instance { get; } = new();
+        public static DrainTimeout Instance { get; } = new();
     }
 
     // Below this the close frame would hardly leave before the connection is cut.
-    private static readonly TimeSpan ShortestDrain = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MinDrainTime = TimeSpan.FromMilliseconds(250);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly IActorRef _io;
@@ -130,11 +130,11 @@ internal sealed class PortActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Emptying(object message)
+    private void Draining(object message)
     {
         switch (message)
         {
-            case TimeOver:
+            case DrainTimeout:
                 _loops.TellConnections(new PortOpening.Drained(_opening!, Goodbye: null));
                 Context.Stop(Self);
                 break;
@@ -160,13 +160,13 @@ internal sealed class PortActor : UntypedActor, IWithTimers
         }
 
         // Set this first. A connection that is being accepted either sees it at startup or is notified with the others.
-        var goodbye = new FramedActor.SayGoodbye(CloseCode.GoingAway, $"port {port} of this server is being closed", Linger: time);
+        var goodbye = new FramedActor.CloseRequest(CloseCode.GoingAway, $"port {port} of this server is being closed", Linger: time);
         _opening.Goodbye = goodbye;
         CloseLoop();
         Context.Parent.Tell(new PortEvents.Closed(port));
         _loops.TellConnections(new PortOpening.Drained(_opening, goodbye));
-        Timers.StartSingleTimer(nameof(TimeOver), TimeOver.Instance, time < ShortestDrain ? ShortestDrain : time);
-        Become(Emptying);
+        Timers.StartSingleTimer(nameof(DrainTimeout), DrainTimeout.Instance, time < MinDrainTime ? MinDrainTime : time);
+        Become(Draining);
     }
 }
 
@@ -179,12 +179,12 @@ internal sealed class PortOpening
     /// <summary>Sent to every connection when a port is drained. Only the connections of this opening react.</summary>
     /// <param name="Opening">The drained opening.</param>
     /// <param name="Goodbye">The close request; null after the drain timeout, which closes immediately.</param>
-    public sealed record Drained(PortOpening Opening, FramedActor.SayGoodbye? Goodbye) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record Drained(PortOpening Opening, FramedActor.CloseRequest? Goodbye) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private volatile FramedActor.SayGoodbye? _goodbye;
+    private volatile FramedActor.CloseRequest? _goodbye;
 
     /// <summary>The close request for a client that was accepted while the port was closing.</summary>
-    public FramedActor.SayGoodbye? Goodbye
+    public FramedActor.CloseRequest? Goodbye
     {
         get => _goodbye;
         set => _goodbye = value;

@@ -10,9 +10,9 @@ namespace ClusterActors.Actors.Gateway;
 internal sealed class ReaderWriterActor : UntypedActor
 {
     // Requests queue up only while an event loop is blocked.
-    private const int MostOrders = 16;
+    private const int MaxPendingResizes = 16;
 
-    private readonly record struct Order(long Run, IActorRef Asker);
+    private readonly record struct Order(long Run, IActorRef ReplyTo);
 
     private readonly IActorRef _io;
     private readonly Func<int> _count;
@@ -44,10 +44,10 @@ internal sealed class ReaderWriterActor : UntypedActor
                 Resize(execute.Run, -(long)count);
                 break;
             case IoActor.Resized resized when _orders.TryDequeue(out var order):
-                order.Asker.Tell(new WorkerEvents.Executed(order.Run, Done(resized.Before, resized.After)));
+                order.ReplyTo.Tell(new WorkerEvents.Executed(order.Run, Done(resized.Before, resized.After)));
                 break;
             case IoActor.ResizeFailed failed when _orders.TryDequeue(out var order):
-                order.Asker.Tell(new WorkerEvents.Executed(order.Run, new CommandOutcome.Refused(FailureCode.Internal, failed.Reason)));
+                order.ReplyTo.Tell(new WorkerEvents.Executed(order.Run, new CommandOutcome.Refused(FailureCode.Internal, failed.Reason)));
                 break;
             default:
                 Unhandled(message);
@@ -67,7 +67,7 @@ internal sealed class ReaderWriterActor : UntypedActor
             return;
         }
 
-        if (_orders.Count == MostOrders)
+        if (_orders.Count == MaxPendingResizes)
         {
             const string Why = "earlier changes of reader-writers are still pending: an event loop is blocked, possibly by a handler that sets NeverBlocks";
             Sender.Tell(new WorkerEvents.Executed(run, new CommandOutcome.Refused(FailureCode.NoCapacity, Why)));

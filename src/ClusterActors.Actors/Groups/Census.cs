@@ -5,8 +5,8 @@ namespace ClusterActors.Actors.Groups;
 
 /// <summary>Aggregates a group's members from several workers. Thread-safe.</summary>
 /// <param name="workers">The number of workers.</param>
-/// <param name="told">Receives the result after the last reply.</param>
-internal sealed class Census(int workers, Action<GroupMembers> told)
+/// <param name="completed">Receives the result after the last reply.</param>
+internal sealed class Census(int workers, Action<GroupMembers> completed)
 {
     private readonly record struct Answer(string Node, int Count, ImmutableArray<string> Users, bool IsMissing);
 
@@ -25,7 +25,7 @@ internal sealed class Census(int workers, Action<GroupMembers> told)
         ImmutableInterlocked.Update(ref _answers, answers => all = answers.Add(answer));
         if (all.Count < workers)
             return;
-        told(new GroupMembers
+        completed(new GroupMembers
         {
             Users = [.. all.SelectMany(each => each.Users).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
             Workers = all.Where(each => each.Count > 0).ToImmutableSortedDictionary(each => each.Node, each => each.Count, StringComparer.Ordinal),

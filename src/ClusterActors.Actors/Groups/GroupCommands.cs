@@ -12,18 +12,18 @@ internal static class GroupCommands
     /// <summary>Add a client.</summary>
     /// <param name="Group">The <see cref="GroupName"/>.</param>
     /// <param name="Client">The client.</param>
-    /// <param name="Places">Where its membership is counted; <see langword="null"/> if it is not.</param>
+    /// <param name="Limit">Where its membership is counted; <see langword="null"/> if it is not.</param>
     /// <param name="Published">Called when the other workers know of the member, or have not answered in time.</param>
-    public sealed record Add(string Group, ClientHandle Client, MembershipLimit? Places, Action? Published = null) : INoSerializationVerificationNeeded;
+    public sealed record Add(string Group, ClientHandle Client, MembershipLimit? Limit, Action? Published = null) : INoSerializationVerificationNeeded;
 
     /// <summary>Add a client, and replay the group's history to it.</summary>
     /// <param name="Group">The <see cref="GroupName"/>.</param>
     /// <param name="Client">The client.</param>
-    /// <param name="Places">Where its membership is counted.</param>
+    /// <param name="Limit">Where its membership is counted.</param>
     /// <param name="After">Id of the last message that it has seen; <see langword="null"/>: none.</param>
-    /// <param name="Most">How many messages it gets at most.</param>
-    /// <param name="Told">Called on any thread with whether the client got everything that it missed.</param>
-    public sealed record Join(string Group, ClientHandle Client, MembershipLimit Places, string? After, int Most, Action<bool> Told) : INoSerializationVerificationNeeded;
+    /// <param name="MaxMessages">How many messages it gets at most.</param>
+    /// <param name="Completed">Called on any thread with whether the client got everything that it missed.</param>
+    public sealed record Join(string Group, ClientHandle Client, MembershipLimit Limit, string? After, int MaxMessages, Action<bool> Completed) : INoSerializationVerificationNeeded;
 
     /// <summary>Remove a client.</summary>
     /// <param name="Group">The <see cref="GroupName"/>.</param>
@@ -49,12 +49,12 @@ internal static class GroupCommands
     /// <summary>Find out who the members are.</summary>
     /// <param name="Group">The <see cref="GroupName"/>.</param>
     /// <param name="Timeout">How long to wait for other workers.</param>
-    /// <param name="Told">Receives the result on any thread.</param>
-    public sealed record Count(string Group, TimeSpan Timeout, Action<GroupMembers> Told) : INoSerializationVerificationNeeded;
+    /// <param name="Completed">Receives the result on any thread.</param>
+    public sealed record Count(string Group, TimeSpan Timeout, Action<GroupMembers> Completed) : INoSerializationVerificationNeeded;
 }
 
 /// <summary>The options and dependencies of the <see cref="GroupsActor"/>.</summary>
-internal sealed record GroupsPlan
+internal sealed record GroupsSettings
 {
     /// <summary>Node id of this worker.</summary>
     public required string Node { get; init; }
@@ -69,10 +69,10 @@ internal sealed record GroupsPlan
     public required IActorRef Exchange { get; init; }
 
     /// <summary>Whether group messages also go to the handlers of 0.5 workers, which have no groups.</summary>
-    public bool TellsOldHandlers { get; init; }
+    public bool NotifiesOldHandlers { get; init; }
 
     /// <summary>Bytes that fit into one message between workers.</summary>
-    public required int MostBytes { get; init; }
+    public required int MaxBytes { get; init; }
 
     /// <summary>The history length of each group: <c>worker.groups.keepMessages</c>.</summary>
     public required int KeptPerGroup { get; init; }

@@ -22,27 +22,27 @@ internal sealed class GroupFleet
     private static readonly TimeSpan OldWorkerTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, GroupPeer> _peers = new(StringComparer.Ordinal);
-    private readonly GroupsPlan _plan;
+    private readonly GroupsSettings _settings;
     private readonly LinkOptions _options;
     private readonly WorkerRoster _roster;
     private readonly WorkerLinks _links;
     private readonly int _batchBytes;
 
-    /// <param name="plan">Settings and collaborators.</param>
+    /// <param name="settings">Settings and collaborators.</param>
     /// <param name="own">The groups that are wanted here.</param>
     /// <param name="options">The options of the links.</param>
     /// <param name="roster">The workers of the fleet.</param>
     /// <param name="links">The links to them.</param>
-    public GroupFleet(GroupsPlan plan, Interest own, LinkOptions options, WorkerRoster roster, WorkerLinks links)
+    public GroupFleet(GroupsSettings settings, Interest own, LinkOptions options, WorkerRoster roster, WorkerLinks links)
     {
-        (_plan, _options, _roster, _links) = (plan, options, roster, links);
-        _batchBytes = Math.Min(MaxBatchBytes, plan.MostBytes);
-        var groupsPerRequest = Math.Min(MaxGroupsPerRequest, plan.MostBytes / (2 * sizeof(ulong)));
+        (_settings, _options, _roster, _links) = (settings, options, roster, links);
+        _batchBytes = Math.Min(MaxBatchBytes, settings.MaxBytes);
+        var groupsPerRequest = Math.Min(MaxGroupsPerRequest, settings.MaxBytes / (2 * sizeof(ulong)));
         roster.Joined += link =>
         {
             // A worker of version 0.5 would reject the batches, so they wait for its first answer.
             link.Queue.IsPaused = true;
-            _peers[link.To] = new GroupPeer(link, new InterestTeller(own, groupsPerRequest)) { ConfirmedAt = options.Now() };
+            _peers[link.To] = new GroupPeer(link, new InterestSender(own, groupsPerRequest)) { ConfirmedAt = options.Now() };
         };
         roster.Removed += link => _peers.Remove(link.To);
 
@@ -54,7 +54,7 @@ internal sealed class GroupFleet
     public Dictionary<string, GroupPeer>.ValueCollection Peers => _peers.Values;
 
     /// <summary>Whether this worker is alone or has learned of the fleet, from the leader or from another worker.</summary>
-    public bool IsKnown => _plan.IsAlone || _peers.Count > 0 || _roster.Discovery.Directory.ToldAt is not null;
+    public bool IsKnown => _settings.IsAlone || _peers.Count > 0 || _roster.Discovery.Directory.ListedAt is not null;
 
     /// <summary>Converts a message to what members receive.</summary>
     public static ExchangeMessage ToExchange(GroupMessage message) => new(message.IsText ? MessageKind.Text : MessageKind.Binary, message.Payload);
@@ -68,7 +68,7 @@ internal sealed class GroupFleet
     /// <summary>Queues a message for the workers that want it.</summary>
     public void Send(GroupMessage message, Delivery? delivery, TimeSpan now)
     {
-        if (_plan.IsAlone)
+        if (_settings.IsAlone)
             return;
         if (_roster.BeginSend(now) is { } undiscovered)
             GroupBatch.Append(undiscovered, message, null, _batchBytes, now);
@@ -145,7 +145,7 @@ internal sealed class GroupFleet
     // The chat of version 0.5 takes these messages in OnExchange.
     private void SendToOldWorker(GroupPeer peer, GroupMessage message)
     {
-        if (!_plan.TellsOldHandlers)
+        if (!_settings.NotifiesOldHandlers)
             return;
         var request = new ExchangeRequest(message.IsText, message.Payload);
         _links.Ask(peer.Node, request, OldWorkerTimeout, new CallbackWaiter(reply =>

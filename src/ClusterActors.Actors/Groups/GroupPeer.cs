@@ -5,8 +5,8 @@ namespace ClusterActors.Actors.Groups;
 
 /// <summary>Another worker of the fleet: which groups it wants, and what it knows of the groups here. Used by one actor.</summary>
 /// <param name="link">The link to it.</param>
-/// <param name="teller">Tells it which groups are wanted here.</param>
-internal sealed class GroupPeer(WorkerLink link, InterestTeller teller)
+/// <param name="sender">Tells it which groups are wanted here.</param>
+internal sealed class GroupPeer(WorkerLink link, InterestSender sender)
 {
     // Groups that share a slot can cause a gap notice too many, never one too few.
     private const int WithheldSlots = 2048;
@@ -25,7 +25,7 @@ internal sealed class GroupPeer(WorkerLink link, InterestTeller teller)
     public WorkerLink Link => link;
 
     /// <summary>Tells it which groups are wanted here.</summary>
-    public InterestTeller Teller => teller;
+    public InterestSender InterestSender => sender;
 
     /// <summary>Whether it supports groups, which version 0.5 does not; <see langword="null"/> until it has answered.</summary>
     public bool? KnowsGroups { get; set; }
@@ -47,7 +47,7 @@ internal sealed class GroupPeer(WorkerLink link, InterestTeller teller)
 
     /// <summary>Applies its list of wanted groups.</summary>
     /// <returns>False if an earlier part is missing, so that it has to start again.</returns>
-    public bool Hear(GroupContent.Interest interest, TimeSpan now)
+    public bool ApplyInterest(GroupContent.Interest interest, TimeSpan now)
     {
         _heardAt = now;
         return _interest.Take(interest);

@@ -24,7 +24,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
-    private readonly GroupsPlan _plan;
+    private readonly GroupsSettings _settings;
     private readonly long _start;
     private readonly Interest _interest = new();
     private readonly KeptMessages _kept;
@@ -35,48 +35,48 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     private InterestPublisher _publisher = null!;
     private HistorySync _history = null!;
 
-    public GroupsActor(GroupsPlan plan)
+    public GroupsActor(GroupsSettings settings)
     {
-        _plan = plan;
-        _start = plan.Time.GetTimestamp();
-        _kept = new KeptMessages(plan.KeptPerGroup, plan.KeptBytes, _interest);
+        _settings = settings;
+        _start = settings.Time.GetTimestamp();
+        _kept = new KeptMessages(settings.KeptPerGroup, settings.KeptBytes, _interest);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private TimeSpan Now => _plan.Time.GetElapsedTime(_start);
+    private TimeSpan Now => _settings.Time.GetElapsedTime(_start);
 
-    public static Props Props(GroupsPlan plan) => Akka.Actor.Props.Create(() => new GroupsActor(plan));
+    public static Props Props(GroupsSettings settings) => Akka.Actor.Props.Create(() => new GroupsActor(settings));
 
     protected override void PreStart()
     {
         var options = new LinkOptions
         {
-            Node = _plan.Node,
-            IsAlone = _plan.IsAlone,
+            Node = _settings.Node,
+            IsAlone = _settings.IsAlone,
             Carries = "group messages",
-            Queue = new QueueOptions(GroupFleet.BatchWindow, _plan.ResendTimeout, _plan.ResendMemory, () => new GroupGapNotice(new GroupSet(_plan.MostBytes))),
+            Queue = new QueueOptions(GroupFleet.BatchWindow, _settings.ResendTimeout, _settings.ResendMemory, () => new GroupGapNotice(new GroupSet(_settings.MaxBytes))),
             Now = () => Now,
-            Counters = _plan.Counters,
+            Counters = _settings.Counters,
             Log = _log,
             Throttle = _throttle,
         };
-        var roster = new WorkerRoster(options, new WorkerDiscovery(_plan.Node, Self));
+        var roster = new WorkerRoster(options, new WorkerDiscovery(_settings.Node, Self));
         _links = new WorkerLinks(options, roster, Self);
-        _fleet = new GroupFleet(_plan, _interest, options, roster, _links);
-        _history = new HistorySync(_plan, _kept, _fleet, options.Now);
-        _publisher = new InterestPublisher(_plan, options, _fleet, roster.Discovery, Timers);
+        _fleet = new GroupFleet(_settings, _interest, options, roster, _links);
+        _history = new HistorySync(_settings, _kept, _fleet, options.Now);
+        _publisher = new InterestPublisher(_settings, options, _fleet, roster.Discovery, Timers);
         _publisher.GapFound += HandleGap;
         _publisher.PeerSilent += _kept.DoubtAll;
         _links.Disconnected += _ => _kept.DoubtAll();
         _links.PeerConnected += link => _publisher.Retry(_fleet.Find(link.To)!);
-        _plan.Exchange.Tell(new ExchangeCommands.ServeGroups(Self));
+        _settings.Exchange.Tell(new ExchangeCommands.ServeGroups(Self));
         Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, WorkerLinks.TickInterval);
     }
 
     protected override void PostStop()
     {
-        _plan.Budget.Close();
+        _settings.Budget.Close();
         _publisher.Stop();
         _links.Stop();
     }
@@ -91,8 +91,8 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             case GroupCommands.RunInOrder run:
                 run.Action();
                 break;
-            case ExchangeLinkEvents.Came came:
-                Receive(came);
+            case ExchangeLinkEvents.Came received:
+                Receive(received);
                 break;
             case GroupCommands.Add add:
                 Add(add);
@@ -146,7 +146,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     {
         var (message, now, version) = (send.Message, Now, _interest.Version);
         if (message.Id.Length > 0)
-            _kept.Add(message with { Origin = send.Origin ?? _plan.Node }, now);
+            _kept.Add(message with { Origin = send.Origin ?? _settings.Node }, now);
 
         // The other workers first: it takes them longer.
         if (send.Origin is null)
@@ -155,15 +155,15 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             _fleet.Send(message, send.Delivery, now);
         }
 
-        _plan.Clients.Send(LanesOf(message.Group), GroupFleet.ToExchange(message), send.Done);
+        _settings.Clients.Send(LanesOf(message.Group), GroupFleet.ToExchange(message), send.Done);
         if (_interest.Version != version)
             _publisher.Publish();
     }
 
     private void Add(GroupCommands.Add add)
     {
-        var members = Reserve(add.Group, add.Client, add.Places);
-        _plan.Clients.Add(members, add.Client);
+        var members = Reserve(add.Group, add.Client, add.Limit);
+        _settings.Clients.Add(members, add.Client);
         _publisher.WhenPublished((LocalGroup)members.Group, add.Published ?? (static () => { }));
     }
 
@@ -197,16 +197,16 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         {
             _fetching[remove.Group].Remove(waiting);
             waiting.Members.Leave();
-            waiting.Join.Told(false);
+            waiting.Join.Completed(false);
         }
 
         if (_groups.GetValueOrDefault(remove.Group)?.Find(remove.Client.Lane) is { } members)
-            _plan.Clients.Remove(members, remove.Client);
+            _settings.Clients.Remove(members, remove.Client);
     }
 
     private void Join(GroupCommands.Join join)
     {
-        var members = Reserve(join.Group, join.Client, join.Places);
+        var members = Reserve(join.Group, join.Client, join.Limit);
         if (_fetching.TryGetValue(join.Group, out var waiting))
         {
             waiting.Add((join, members));
@@ -225,7 +225,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         _fetching[join.Group] = waiting = [(join, members)];
         _publisher.WhenPublished((LocalGroup)members.Group, () =>
         {
-            if (waiting.TrueForAll(each => each.Join is { After: null, Most: 0 }))
+            if (waiting.TrueForAll(each => each.Join is { After: null, MaxMessages: 0 }))
                 EndFetch(join.Group);
             else
                 _history.Fetch(join.Group, () => EndFetch(join.Group));
@@ -245,15 +245,15 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
 
     private void Replay(GroupCommands.Join join, LaneMembers members)
     {
-        var (missed, isAll) = _kept.After(join.Group, join.After, join.Most);
-        _plan.Clients.Add(members, join.Client, [.. missed.Select(GroupFleet.ToExchange)], isThere => join.Told(isThere && isAll));
+        var (missed, isAll) = _kept.After(join.Group, join.After, join.MaxMessages);
+        _settings.Clients.Add(members, join.Client, [.. missed.Select(GroupFleet.ToExchange)], isThere => join.Completed(isThere && isAll));
     }
 
     private void Count(GroupCommands.Count count)
     {
         var others = _fleet.WhoMayHave(count.Group);
-        var census = new Census(others.Count + 1, count.Told);
-        CountHere(count.Group, (number, users) => census.Add(_plan.Node, number, users));
+        var census = new Census(others.Count + 1, count.Completed);
+        CountHere(count.Group, (number, users) => census.Add(_settings.Node, number, users));
         foreach (var peer in others)
         {
             if (peer.IsSilent)
@@ -274,52 +274,52 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         }
     }
 
-    private void CountHere(string group, Action<int, IEnumerable<string>> told)
+    private void CountHere(string group, Action<int, IEnumerable<string>> completed)
     {
         if (LanesOf(group) is { IsEmpty: false } lanes)
-            _plan.Clients.Count(lanes, told);
+            _settings.Clients.Count(lanes, completed);
         else
-            told(0, []);
+            completed(0, []);
     }
 
     /// <summary>Handles a request from another worker.</summary>
-    private void Receive(ExchangeLinkEvents.Came came)
+    private void Receive(ExchangeLinkEvents.Came received)
     {
         _publisher.TurnOn();
-        var (peer, now) = (_fleet.Contact(came.From), Now);
-        switch (GroupCodec.Read(came.Request.Content))
+        var (peer, now) = (_fleet.Contact(received.From), Now);
+        switch (GroupCodec.Read(received.Request.Content))
         {
             case GroupContent.Messages messages:
-                _history.ReportDelay(TimeSpan.FromMilliseconds(Math.Min(came.Request.Age, int.MaxValue)), now);
-                Deliver(came, messages.All);
+                _history.ReportDelay(TimeSpan.FromMilliseconds(Math.Min(received.Request.Age, int.MaxValue)), now);
+                Deliver(received, messages.All);
                 break;
             case GroupContent.Interest interest:
-                came.Reply(Hear(peer, interest, now));
+                received.Reply(ApplyInterest(peer, interest, now));
                 break;
             case GroupContent.Who who:
-                CountHere(who.Group, (count, users) => came.Reply(Binary(GroupCodec.WriteMembers(count, Fitting(users)))));
+                CountHere(who.Group, (count, users) => received.Reply(Binary(GroupCodec.WriteMembers(count, Fitting(users)))));
                 break;
             case GroupContent.Kept kept:
-                _history.Answer(came, peer, kept.Group);
+                _history.Answer(received, peer, kept.Group);
                 break;
             case GroupContent.Withheld question when peer is not null:
-                came.Reply(Binary(GroupCodec.Write(peer.FindWithheld(question, now))));
+                received.Reply(Binary(GroupCodec.Write(peer.FindWithheld(question, now))));
                 break;
             case GroupContent.Delay delay:
                 _kept.Delays.Add(now - TimeSpan.FromMilliseconds(delay.Age), now);
-                came.Reply("");
+                received.Reply("");
                 break;
             default:
-                came.Reply(ExchangeReply.Failed(FailureCode.OutOfRange, "the group request is malformed or from a newer version"));
+                received.Reply(ExchangeReply.Failed(FailureCode.OutOfRange, "the group request is malformed or from a newer version"));
                 break;
         }
     }
 
-    private ExchangeReply Hear(GroupPeer? peer, GroupContent.Interest interest, TimeSpan now)
+    private ExchangeReply ApplyInterest(GroupPeer? peer, GroupContent.Interest interest, TimeSpan now)
     {
         if (peer is null)
             return "";
-        var isTaken = peer.Hear(interest, now);
+        var isTaken = peer.ApplyInterest(interest, now);
         if (peer.KnowsGroups != true || interest.Number == 0)
         {
             _fleet.SetKnowsGroups(peer, true);
@@ -329,18 +329,18 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         return isTaken ? "" : ExchangeReply.Failed(FailureCode.Conflict, "an earlier part of the group list is missing; restart with number 0");
     }
 
-    private void Deliver(ExchangeLinkEvents.Came came, ImmutableArray<GroupMessage> messages)
+    private void Deliver(ExchangeLinkEvents.Came received, ImmutableArray<GroupMessage> messages)
     {
         var left = messages.Length;
         if (left == 0)
-            came.Reply("");
+            received.Reply("");
         Action done = () =>
         {
             if (Interlocked.Decrement(ref left) == 0)
-                came.Reply("");
+                received.Reply("");
         };
         foreach (var message in messages)
-            Send(new GroupCommands.Send(message, done) { Origin = came.From });
+            Send(new GroupCommands.Send(message, done) { Origin = received.From });
     }
 
     /// <summary>Reports missing messages to the history, the members, the log and the handler.</summary>
@@ -352,7 +352,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         var affected = _groups.Values.Where(group => IsAffected(group.Name)).ToList();
         if (affected.Count == 0)
             return;
-        _plan.Counters.Add(DeliveryCount.Gaps);
+        _settings.Counters.Add(DeliveryCount.Gaps);
         _throttle.Log(
             _log,
             LogLevel.WarningLevel,
@@ -360,11 +360,11 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             "This worker has missed messages from {Node} for {Count} groups or users; their members {Consequence}",
             from,
             affected.Count,
-            _plan.CloseOnGap ? "are disconnected" : "stay connected (worker.groups.closeOnGap = off)");
-        foreach (var group in affected.Where(_ => _plan.CloseOnGap))
-            _plan.Clients.CloseAfterGap(group.Lanes);
+            _settings.CloseOnGap ? "are disconnected" : "stay connected (worker.groups.closeOnGap = off)");
+        foreach (var group in affected.Where(_ => _settings.CloseOnGap))
+            _settings.Clients.CloseAfterGap(group.Lanes);
         var names = affected.Select(group => group.Name).Order(StringComparer.Ordinal).ToList();
-        _plan.Exchange.Tell(new ExchangeCommands.NotifyHandler(new MessageGap
+        _settings.Exchange.Tell(new ExchangeCommands.NotifyHandler(new MessageGap
         {
             From = from,
             Groups = [.. names.Where(name => GroupName.ToUser(name) is null)],
@@ -376,7 +376,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
 
     private IEnumerable<string> Fitting(IEnumerable<string> users)
     {
-        var bytes = _plan.MostBytes;
+        var bytes = _settings.MaxBytes;
         return users.TakeWhile(user => (bytes -= (user.Length * 3) + sizeof(ushort)) > 0);
     }
 }

@@ -8,11 +8,11 @@ namespace ClusterActors.Actors.Groups;
 /// Exchanges message histories with the other workers, and tells them when messages are delayed (PROTOCOL.md section
 /// 4.13). Used by one actor.
 /// </summary>
-/// <param name="plan">Settings.</param>
+/// <param name="settings">Settings.</param>
 /// <param name="kept">The histories here.</param>
 /// <param name="fleet">The other workers.</param>
 /// <param name="clock">The actor's clock.</param>
-internal sealed class HistorySync(GroupsPlan plan, KeptMessages kept, GroupFleet fleet, Func<TimeSpan> clock)
+internal sealed class HistorySync(GroupsSettings settings, KeptMessages kept, GroupFleet fleet, Func<TimeSpan> clock)
 {
     // Shorter delays are covered by KeptMessages.Overlap.
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
@@ -59,7 +59,7 @@ internal sealed class HistorySync(GroupsPlan plan, KeptMessages kept, GroupFleet
     /// Answers <see cref="GroupContent.Kept"/>. The answer waits until the asking worker has confirmed the messages queued
     /// for it, because its new member would otherwise get them from the history and again from the stream.
     /// </summary>
-    public void Answer(ExchangeLinkEvents.Came came, GroupPeer? peer, string group)
+    public void Answer(ExchangeLinkEvents.Came received, GroupPeer? peer, string group)
     {
         var askedAt = clock();
         if (peer is null)
@@ -69,8 +69,8 @@ internal sealed class HistorySync(GroupsPlan plan, KeptMessages kept, GroupFleet
 
         void Reply(bool isConfirmed)
         {
-            var messages = isConfirmed ? kept.Find(group)?.Export(plan.Node, plan.MostBytes, askedAt, clock()) ?? [] : [];
-            came.Reply(isConfirmed
+            var messages = isConfirmed ? kept.Find(group)?.Export(settings.Node, settings.MaxBytes, askedAt, clock()) ?? [] : [];
+            received.Reply(isConfirmed
                 ? ExchangeReply.Of(new ExchangeMessage(MessageKind.Binary, GroupCodec.WriteKept(messages)))
                 : ExchangeReply.Failed(FailureCode.Timeout, "earlier messages for the asking worker are not confirmed yet"));
         }

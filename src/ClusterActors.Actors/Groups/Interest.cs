@@ -7,7 +7,7 @@ namespace ClusterActors.Actors.Groups;
 internal sealed class Interest
 {
     // A worker that has missed more changes gets the full list again.
-    private const int MostChanges = 64 * 1024;
+    private const int MaxChanges = 64 * 1024;
 
     // Two groups may have one hash: it is wanted as long as one of them is.
     private readonly Dictionary<ulong, int> _wanted = [];
@@ -43,15 +43,15 @@ internal sealed class Interest
     /// <summary>
     /// Returns a limited number of the changes after a version; <see langword="null"/> if some have been discarded.
     /// </summary>
-    public IReadOnlyList<(ulong Group, bool IsWanted)>? ChangesBehind(long version, int most) =>
-        version < _forgotten ? null : _changes.GetRange((int)(version - _forgotten), (int)Math.Min(most, Version - version));
+    public IReadOnlyList<(ulong Group, bool IsWanted)>? ChangesAfter(long version, int max) =>
+        version < _forgotten ? null : _changes.GetRange((int)(version - _forgotten), (int)Math.Min(max, Version - version));
 
     private void Note(ulong hash, bool isWanted)
     {
-        if (_changes.Count == MostChanges)
+        if (_changes.Count == MaxChanges)
         {
-            _changes.RemoveRange(0, MostChanges / 2);
-            _forgotten += MostChanges / 2;
+            _changes.RemoveRange(0, MaxChanges / 2);
+            _forgotten += MaxChanges / 2;
         }
 
         _changes.Add((hash, isWanted));
@@ -62,11 +62,11 @@ internal sealed class Interest
 /// Sends one worker the groups wanted here: the full list, then changes, one message at a time. Used by one actor.
 /// </summary>
 /// <param name="own">The groups that are wanted here.</param>
-/// <param name="mostAtOnce">The maximum number of groups in one message.</param>
-internal sealed class InterestTeller(Interest own, int mostAtOnce)
+/// <param name="maxPerMessage">The maximum number of groups in one message.</param>
+internal sealed class InterestSender(Interest own, int maxPerMessage)
 {
     private ulong[]? _all;
-    private int _toldOfAll;
+    private int _sentOfAll;
     private long _version;
     private int _number;
 
@@ -74,10 +74,10 @@ internal sealed class InterestTeller(Interest own, int mostAtOnce)
     /// The newest version that the other worker has confirmed; -1 before the first. A worker that has lost the list since then
     /// sends all messages, so the version does not fall.
     /// </summary>
-    public long ToldVersion { get; private set; } = -1;
+    public long ConfirmedVersion { get; private set; } = -1;
 
     /// <summary>Whether a message is waiting for its reply.</summary>
-    public bool IsUnderWay { get; private set; }
+    public bool IsInFlight { get; private set; }
 
     /// <summary>Whether only part of the full list has been sent.</summary>
     public bool IsTellingAll => _all is not null;
@@ -88,8 +88,8 @@ internal sealed class InterestTeller(Interest own, int mostAtOnce)
     /// <summary>Builds the next message. Without changes it serves as a heartbeat.</summary>
     public GroupContent.Interest Next()
     {
-        IsUnderWay = true;
-        var changes = _number > 0 && _all is null ? own.ChangesBehind(_version, mostAtOnce) : null;
+        IsInFlight = true;
+        var changes = _number > 0 && _all is null ? own.ChangesAfter(_version, maxPerMessage) : null;
         if (changes is not null)
         {
             // If a group changed several times, only its final state counts.
@@ -99,10 +99,10 @@ internal sealed class InterestTeller(Interest own, int mostAtOnce)
         }
 
         if (_all is null || _number == 0)
-            (_all, _toldOfAll, _version, _number) = (own.All, 0, own.Version, 0);
-        var page = _all.AsSpan(_toldOfAll, Math.Min(mostAtOnce, _all.Length - _toldOfAll)).ToImmutableArray();
-        _toldOfAll += page.Length;
-        var isComplete = _toldOfAll == _all.Length;
+            (_all, _sentOfAll, _version, _number) = (own.All, 0, own.Version, 0);
+        var page = _all.AsSpan(_sentOfAll, Math.Min(maxPerMessage, _all.Length - _sentOfAll)).ToImmutableArray();
+        _sentOfAll += page.Length;
+        var isComplete = _sentOfAll == _all.Length;
         if (isComplete)
             _all = null;
         return new GroupContent.Interest(_number++, isComplete, page, []);
@@ -111,9 +111,9 @@ internal sealed class InterestTeller(Interest own, int mostAtOnce)
     /// <summary>Records a reply or a loss. After a loss, the full list is sent again.</summary>
     public void Answered(bool isTaken)
     {
-        IsUnderWay = false;
+        IsInFlight = false;
         if (isTaken && _all is null)
-            ToldVersion = _version;
+            ConfirmedVersion = _version;
         if (!isTaken)
             _number = 0;
     }
@@ -128,16 +128,16 @@ internal sealed class PeerInterest
 
     /// <summary>Applies an update.</summary>
     /// <returns>False if an earlier update is missing, so that the other worker must start again.</returns>
-    public bool Take(GroupContent.Interest told)
+    public bool Take(GroupContent.Interest update)
     {
-        if (told.Number == 0)
+        if (update.Number == 0)
             _wanted.Clear();
-        else if (told.Number != _next)
+        else if (update.Number != _next)
             return Forget();
-        _next = told.Number + 1;
-        _isComplete = told.IsComplete;
-        _wanted.UnionWith(told.Wanted);
-        _wanted.ExceptWith(told.Unwanted);
+        _next = update.Number + 1;
+        _isComplete = update.IsComplete;
+        _wanted.UnionWith(update.Wanted);
+        _wanted.ExceptWith(update.Unwanted);
         return true;
     }
 

@@ -36,7 +36,7 @@ internal sealed class InterestPublisher
     private static readonly TimeSpan OldWorkerInterval = TimeSpan.FromSeconds(60);
 
     private readonly Queue<Waiter> _waiters = [];
-    private readonly GroupsPlan _plan;
+    private readonly GroupsSettings _settings;
     private readonly LinkOptions _options;
     private readonly GroupFleet _fleet;
     private readonly WorkerDiscovery _discovery;
@@ -47,10 +47,10 @@ internal sealed class InterestPublisher
     private bool _isPaused;
     private int _requestsInPause;
 
-    public InterestPublisher(GroupsPlan plan, LinkOptions options, GroupFleet fleet, WorkerDiscovery discovery, ITimerScheduler timers)
+    public InterestPublisher(GroupsSettings settings, LinkOptions options, GroupFleet fleet, WorkerDiscovery discovery, ITimerScheduler timers)
     {
-        (_plan, _options, _fleet, _discovery, _timers) = (plan, options, fleet, discovery, timers);
-        _isFleetKnown = plan.IsAlone;
+        (_settings, _options, _fleet, _discovery, _timers) = (settings, options, fleet, discovery, timers);
+        _isFleetKnown = settings.IsAlone;
     }
 
     /// <summary>Raised when a worker reports that it withheld messages from members here.</summary>
@@ -64,7 +64,7 @@ internal sealed class InterestPublisher
     /// <summary>Starts publishing. A worker that has no users and uses no groups opens no links for them.</summary>
     public void TurnOn()
     {
-        if (IsOn || _plan.IsAlone)
+        if (IsOn || _settings.IsAlone)
             return;
         _onSinceTick = _ticks;
         FindFleet();
@@ -93,7 +93,7 @@ internal sealed class InterestPublisher
         var before = _requestsInPause;
         foreach (var peer in _fleet.Peers)
         {
-            if (peer.Teller.HasNews && Update(peer))
+            if (peer.InterestSender.HasNews && Update(peer))
                 _requestsInPause++;
         }
 
@@ -159,13 +159,13 @@ internal sealed class InterestPublisher
         _discovery.Refresh(_options.Now());
         _discovery.WhenRefreshed(() =>
         {
-            _isFleetKnown |= _discovery.Directory.ToldAt is not null;
+            _isFleetKnown |= _discovery.Directory.ListedAt is not null;
             Publish();
             CompleteWaiters();
         });
     }
 
-    private static bool Lacks(GroupPeer peer, LocalGroup group) => peer.KnowsGroups != false && peer.Teller.ToldVersion < group.WantedSince;
+    private static bool Lacks(GroupPeer peer, LocalGroup group) => peer.KnowsGroups != false && peer.InterestSender.ConfirmedVersion < group.WantedSince;
 
     private bool IsPublished(LocalGroup? group)
     {
@@ -193,7 +193,7 @@ internal sealed class InterestPublisher
             if (group is null || !Lacks(peer, group))
                 continue;
             MarkSilent(peer);
-            peer.LateJoins ??= new LateJoins(peer.ConfirmedAt, new GroupSet(_plan.MostBytes));
+            peer.LateJoins ??= new LateJoins(peer.ConfirmedAt, new GroupSet(_settings.MaxBytes));
             peer.LateJoins.Groups.Add(GroupCodec.Hash(group.Name));
             peer.LateJoins.Version = Math.Max(peer.LateJoins.Version, group.WantedSince);
         }
@@ -212,24 +212,24 @@ internal sealed class InterestPublisher
     private bool Update(GroupPeer peer)
     {
         var now = _options.Now();
-        if (peer.Teller.IsUnderWay || now < peer.PausedUntil)
+        if (peer.InterestSender.IsInFlight || now < peer.PausedUntil)
             return false;
         peer.HeartbeatAt = now + GroupFleet.HeartbeatInterval;
-        _fleet.Ask(peer, peer.Teller.Next(), RequestTimeout, reply => HandleReply(peer, reply));
+        _fleet.Ask(peer, peer.InterestSender.Next(), RequestTimeout, reply => HandleReply(peer, reply));
         return true;
     }
 
     private void HandleReply(GroupPeer peer, ExchangeReply reply)
     {
         var now = _options.Now();
-        peer.Teller.Answered(reply.IsAnswered);
+        peer.InterestSender.Answered(reply.IsAnswered);
         if (reply.IsAnswered || reply.Code == FailureCode.Conflict)
         {
             peer.IsSilent = false;
             _fleet.SetKnowsGroups(peer, true);
             if (reply.IsAnswered)
                 Confirmed(peer, now);
-            if (peer.Teller.IsTellingAll || !reply.IsAnswered)
+            if (peer.InterestSender.IsTellingAll || !reply.IsAnswered)
                 Update(peer);
         }
         else if (reply.Code is FailureCode.BadRequest or FailureCode.UnknownAction)
@@ -254,7 +254,7 @@ internal sealed class InterestPublisher
     private void Confirmed(GroupPeer peer, TimeSpan now)
     {
         peer.ConfirmedAt = now;
-        if (peer.LateJoins is not { IsAsked: false } late || peer.Teller.ToldVersion < late.Version)
+        if (peer.LateJoins is not { IsAsked: false } late || peer.InterestSender.ConfirmedVersion < late.Version)
             return;
         late.IsAsked = true;
         var version = late.Version;

@@ -15,10 +15,10 @@ namespace ClusterActors.Actors.Hosting;
 /// <summary>Implements the worker's API for handlers.</summary>
 internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order) : IBusinessHost, ILocalGroups
 {
-    private const int MostUnderWay = 64;
+    private const int MaxInFlight = 64;
     private const string NotStarted = "This node has not started yet, or has no worker. Wait for IHostApplicationLifetime.ApplicationStarted.";
 
-    private int _underWay;
+    private int _inFlight;
 
     public string Node { get; init; } = "";
 
@@ -35,12 +35,12 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
         "This worker has no store. Return true from the handler's UsesData property.");
 
     /// <summary>Sends to other workers. Set before the handler starts.</summary>
-    public ExchangeDoor? Exchange { get; set; }
+    public ExchangeSender? Exchange { get; set; }
 
     /// <summary>Sends to groups. Set before the handler starts.</summary>
-    public GroupDoor? Door { get; set; }
+    public GroupService? GroupService { get; set; }
 
-    public IGroups Groups => Door ?? throw new InvalidOperationException(NotStarted);
+    public IGroups Groups => GroupService ?? throw new InvalidOperationException(NotStarted);
 
     public bool SendToAll(MessageKind kind, ReadOnlySpan<byte> payload)
     {
@@ -52,19 +52,19 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
             return true;
         }
 
-        if (scope.Owe is { } owe)
+        if (scope.BeginFanOut is { } owe)
         {
             Publish(opcode, payload, owe());
             return true;
         }
 
-        if (Interlocked.Increment(ref _underWay) > MostUnderWay)
+        if (Interlocked.Increment(ref _inFlight) > MaxInFlight)
         {
-            Interlocked.Decrement(ref _underWay);
+            Interlocked.Decrement(ref _inFlight);
             return false;
         }
 
-        Publish(opcode, payload, () => Interlocked.Decrement(ref _underWay));
+        Publish(opcode, payload, () => Interlocked.Decrement(ref _inFlight));
         return true;
     }
 
@@ -74,32 +74,32 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
             return false;
         var scope = HandlerScope.OfThisThread;
         if (scope.Client is null)
-            return Exchange.Publish(message, ExchangeUse.Clients, scope.Owe, Publish);
+            return Exchange.Publish(message, ExchangeUse.Clients, scope.BeginFanOut, Publish);
 
         // The other workers first: if that is refused, no client gets the message.
-        return Exchange.Publish(message, ExchangeUse.Clients, scope.Owe) && SendToAll(message.Kind, message.Payload.Span);
+        return Exchange.Publish(message, ExchangeUse.Clients, scope.BeginFanOut) && SendToAll(message.Kind, message.Payload.Span);
     }
 
     public ValueTask<bool> SendToFleetAsync(ExchangeMessage message, CancellationToken cancellation = default) =>
         Exchange?.Budget.SendAsync(() => SendToFleet(message), cancellation) ?? new(false);
 
     public bool SendToGroup(string group, MessageKind kind, ReadOnlySpan<byte> payload, string? keepAs = null) =>
-        Door is not null && Door.Send(GroupName.OfGroup(group), kind, payload, keepAs, HandlerScope.OfThisThread.Owe);
+        GroupService is not null && GroupService.Send(GroupName.OfGroup(group), kind, payload, keepAs, HandlerScope.OfThisThread.BeginFanOut);
 
     public bool SendToUser(string user, MessageKind kind, ReadOnlySpan<byte> payload) =>
-        Door is not null && Door.Send(GroupName.OfUser(user), kind, payload, null, HandlerScope.OfThisThread.Owe);
+        GroupService is not null && GroupService.Send(GroupName.OfUser(user), kind, payload, null, HandlerScope.OfThisThread.BeginFanOut);
 
     public ValueTask<bool> SendToGroupAsync(
         string group, MessageKind kind, ReadOnlyMemory<byte> payload, string? keepAs = null, CancellationToken cancellation = default) =>
-        Door?.Budget.SendAsync(() => SendToGroup(group, kind, payload.Span, keepAs), cancellation) ?? new(false);
+        GroupService?.Budget.SendAsync(() => SendToGroup(group, kind, payload.Span, keepAs), cancellation) ?? new(false);
 
     public ValueTask<bool> SendToUserAsync(string user, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
-        Door?.Budget.SendAsync(() => SendToUser(user, kind, payload.Span), cancellation) ?? new(false);
+        GroupService?.Budget.SendAsync(() => SendToUser(user, kind, payload.Span), cancellation) ?? new(false);
 
-    public void SendToGroupHere(string group, string text, string id, string from) => Door!.SendHere(GroupName.OfGroup(group), text, id, from);
+    public void SendToGroupHere(string group, string text, string id, string from) => GroupService!.SendHere(GroupName.OfGroup(group), text, id, from);
 
     public bool TellWorkers(ExchangeMessage message) =>
-        Exchange is not null && Exchange.Publish(message, ExchangeUse.Handler, HandlerScope.OfThisThread.Owe);
+        Exchange is not null && Exchange.Publish(message, ExchangeUse.Handler, HandlerScope.OfThisThread.BeginFanOut);
 
     public ValueTask<bool> TellWorkersAsync(ExchangeMessage message, CancellationToken cancellation = default) =>
         Exchange?.Budget.SendAsync(() => TellWorkers(message), cancellation) ?? new(false);

@@ -18,10 +18,10 @@ internal sealed class HeapActor : UntypedActor, IWithTimers
     internal readonly record struct Pace(long Settled, int Left = 0)
     {
         /// <summary>Each collection releases about a tenth of the space that was free in the previous ten.</summary>
-        public const int MostInARow = 60;
+        public const int MaxInARow = 60;
 
         /// <summary>Samples between two trials.</summary>
-        public const int Rest = 24;
+        public const int SamplesBetweenTrials = 24;
 
         private const long MiB = 1024 * 1024;
         private const long Growth = 64 * MiB;
@@ -43,40 +43,40 @@ internal sealed class HeapActor : UntypedActor, IWithTimers
         public bool IsTrial { get; init; }
 
         /// <summary>Takes a sample of the heap.</summary>
-        /// <param name="taken">The committed bytes.</param>
+        /// <param name="committed">The committed bytes.</param>
         /// <param name="filled">The bytes in use.</param>
         /// <returns>The next state. Collect while <see cref="Left"/> is not 0.</returns>
-        public Pace Look(long taken, long filled)
+        public Pace Sample(long committed, long filled)
         {
             if (Left == 0)
             {
-                if (taken > Settled + Math.Max(Growth, Settled / 4))
-                    return this with { Left = MostInARow };
+                if (committed > Settled + Math.Max(Growth, Settled / 4))
+                    return this with { Left = MaxInARow };
                 if (Used <= Start + Growth)
                     return this;
-                return Quiet < Rest ? this with { Quiet = Quiet + 1 } : this with { Left = First, IsTrial = true };
+                return Quiet < SamplesBetweenTrials ? this with { Quiet = Quiet + 1 } : this with { Left = First, IsTrial = true };
             }
 
             if (IsTrial)
             {
                 if (filled < Used - Spare)
-                    return this with { Left = MostInARow, IsTrial = false };
-                return Left == 1 ? Settle(taken, filled) : this with { Left = Left - 1 };
+                    return this with { Left = MaxInARow, IsTrial = false };
+                return Left == 1 ? Settle(committed, filled) : this with { Left = Left - 1 };
             }
 
-            var isDone = Left == 1 || (Left <= MostInARow - First && taken - filled <= Spare);
-            return isDone ? Settle(taken, filled) : this with { Left = Left - 1 };
+            var isDone = Left == 1 || (Left <= MaxInARow - First && committed - filled <= Spare);
+            return isDone ? Settle(committed, filled) : this with { Left = Left - 1 };
         }
 
-        private Pace Settle(long taken, long filled) => new(taken) { Start = Start, Used = filled };
+        private Pace Settle(long committed, long filled) => new(committed) { Start = Start, Used = filled };
     }
 
-    private sealed record Look : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    private sealed record Sample : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        public static Look Instance { get; } = new();
+        public static Sample Instance { get; } = new();
     }
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(5);
 
     private Pace _pace;
 
@@ -86,23 +86,23 @@ internal sealed class HeapActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _pace = new Pace(Taken());
-        Timers.StartPeriodicTimer(nameof(Look), Look.Instance, LookEvery);
+        _pace = new Pace(Committed());
+        Timers.StartPeriodicTimer(nameof(Sample), Sample.Instance, SampleInterval);
     }
 
     protected override void OnReceive(object message)
     {
-        if (message is not Look)
+        if (message is not Sample)
         {
             Unhandled(message);
             return;
         }
 
-        _pace = _pace.Look(Taken(), GC.GetGCMemoryInfo(GCKind.Any).HeapSizeBytes);
+        _pace = _pace.Sample(Committed(), GC.GetGCMemoryInfo(GCKind.Any).HeapSizeBytes);
         if (_pace.Left > 0)
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
     }
 
     // The committed size dates from the last collection, and the heap may have grown since.
-    private static long Taken() => Math.Max(GC.GetGCMemoryInfo(GCKind.Any).TotalCommittedBytes, GC.GetTotalMemory(forceFullCollection: false));
+    private static long Committed() => Math.Max(GC.GetGCMemoryInfo(GCKind.Any).TotalCommittedBytes, GC.GetTotalMemory(forceFullCollection: false));
 }

@@ -15,7 +15,7 @@ namespace ClusterActors.Actors.Hosting;
 internal sealed class HostedNode : IHostedService, IDisposable
 {
     /// <summary>Adds the node to an actor system, with a handler from the given container.</summary>
-    private sealed record Plan(Action<AkkaConfigurationBuilder, IServiceProvider> AddNode);
+    private sealed record Registration(Action<AkkaConfigurationBuilder, IServiceProvider> AddNode);
 
     /// <summary>Marks the registration of the actor system that was added for the node.</summary>
     private sealed record OwnAkka(ServiceDescriptor Descriptor);
@@ -26,7 +26,7 @@ internal sealed class HostedNode : IHostedService, IDisposable
     public HostedNode(IServiceProvider services, ServiceCatalog catalog)
     {
         _services = services;
-        if (services.GetServices<Plan>().Count() > 1)
+        if (services.GetServices<Registration>().Count() > 1)
             services.GetService<ILogger<HostedNode>>()?.LogWarning("AddClusterActors was called more than once. A host runs one node, so only the last call counts.");
         if (LastAkka(catalog.Services) is { } last && last == services.GetService<OwnAkka>()?.Descriptor)
             return;
@@ -34,7 +34,7 @@ internal sealed class HostedNode : IHostedService, IDisposable
             .AddSingleton(services.GetRequiredService<ILoggerFactory>())
             .AddSingleton(typeof(ILogger<>), typeof(Logger<>))
             .AddSingleton(services.GetRequiredService<IHostApplicationLifetime>())
-            .AddAkka(NodeRegistration.SystemName, akka => services.GetRequiredService<Plan>().AddNode(akka, services));
+            .AddAkka(NodeRegistration.SystemName, akka => services.GetRequiredService<Registration>().AddNode(akka, services));
         _second = second.BuildServiceProvider();
     }
 
@@ -46,10 +46,10 @@ internal sealed class HostedNode : IHostedService, IDisposable
     /// <param name="addNode">Adds the node to an actor system, with a handler from the given container.</param>
     public static void Register(IServiceCollection services, Action<AkkaConfigurationBuilder, IServiceProvider> addNode)
     {
-        services.AddSingleton(new Plan(addNode));
+        services.AddSingleton(new Registration(addNode));
         if (LastAkka(services) is null)
         {
-            services.AddAkka(NodeRegistration.SystemName, (akka, provider) => provider.GetRequiredService<Plan>().AddNode(akka, provider));
+            services.AddAkka(NodeRegistration.SystemName, (akka, provider) => provider.GetRequiredService<Registration>().AddNode(akka, provider));
             services.AddSingleton(new OwnAkka(LastAkka(services)!));
         }
 

@@ -13,7 +13,7 @@ internal static class KeptChanges
 
     /// <summary>Overrides the settings with the changes, and logs each difference.</summary>
     /// <exception cref="StartupException">The changes conflict with the configuration.</exception>
-    public static NodeSettings Over(NodeSettings settings, WorkerChanges changes, WorkerChangesFile file, ILoggingAdapter log)
+    public static NodeSettings Apply(NodeSettings settings, WorkerChanges changes, WorkerChangesFile file, ILoggingAdapter log)
     {
         if (changes.Ports is { IsEmpty: true } && !settings.ClustersSwitch)
         {
@@ -22,10 +22,10 @@ internal static class KeptChanges
                 + "delete the file to go back to the configuration.");
         }
 
-        Tell("worker.threads", settings.Worker.Threads, changes.Threads);
-        Tell("worker.readerWriters", settings.Worker.ReaderWriters, changes.ReaderWriters);
+        LogIfChanged("worker.threads", settings.Worker.Threads, changes.Threads);
+        LogIfChanged("worker.readerWriters", settings.Worker.ReaderWriters, changes.ReaderWriters);
         if (changes.Ports is { } ports && !ports.SequenceEqual(settings.Ports))
-            Say("port", $"[{string.Join(", ", settings.Ports)}]", $"[{string.Join(", ", ports)}]");
+            LogChange("port", $"[{string.Join(", ", settings.Ports)}]", $"[{string.Join(", ", ports)}]");
         return settings with
         {
             Ports = changes.Ports ?? settings.Ports,
@@ -36,13 +36,13 @@ internal static class KeptChanges
             },
         };
 
-        void Tell(string key, int configured, int? kept)
+        void LogIfChanged(string key, int configured, int? kept)
         {
             if (kept is { } value && value != configured)
-                Say(key, configured, value);
+                LogChange(key, configured, value);
         }
 
-        void Say(string key, object configured, object kept) => log.Info(
+        void LogChange(string key, object configured, object kept) => log.Info(
             "{Key} is {Value}, not {Configured} as configured: it was changed by command and kept in {File}", key, kept, configured, file.FilePath);
     }
 }

@@ -55,8 +55,8 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
     private static readonly TimeSpan AfterFlush = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(500);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
-    private static readonly FramedActor.SayGoodbye Goodbye = new(CloseCode.GoingAway, "this server is leaving", Patience, SparesStreams: true);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(3);
+    private static readonly FramedActor.CloseRequest Goodbye = new(CloseCode.GoingAway, "this server is leaving", CloseTimeout, SparesStreams: true);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly HashSet<string> _unflushed = [];

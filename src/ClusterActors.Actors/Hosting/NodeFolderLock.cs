@@ -20,7 +20,7 @@ internal sealed partial class NodeFolderLock : IDisposable
 
     // <sys/file.h>, the same on Linux and macOS; "would block" has another number on each.
     private const int Exclusive = 2;
-    private const int AtOnce = 4;
+    private const int NonBlocking = 4;
     private const int LinuxWouldBlock = 11;
     private const int MacWouldBlock = 35;
 
@@ -43,7 +43,7 @@ internal sealed partial class NodeFolderLock : IDisposable
             OwnerFiles.CreateDirectory(directory);
             file = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
             OwnerFiles.Restrict(file.SafeFileHandle);
-            if (!OperatingSystem.IsWindows() && Lock(file.SafeFileHandle, Exclusive | AtOnce) != 0)
+            if (!OperatingSystem.IsWindows() && Lock(file.SafeFileHandle, Exclusive | NonBlocking) != 0)
                 throw new IOException(WhyNot(Marshal.GetLastPInvokeError()));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

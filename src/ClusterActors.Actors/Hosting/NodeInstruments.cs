@@ -33,7 +33,7 @@ internal static class NodeInstruments
         (ClientCount.RefusedLeaving, "leaving"),
     ];
 
-    private static readonly (ClientCount Count, string Reason)[] Ends =
+    private static readonly (ClientCount Count, string Reason)[] CloseReasons =
     [
         (ClientCount.ClosedByClient, "client"),
         (ClientCount.ClosedLost, "lost"),
@@ -57,10 +57,10 @@ internal static class NodeInstruments
         (ServerState.Gone, "gone"),
     ];
 
-    private static readonly (CopyState State, string Name)[] CopyStates =
-        [(CopyState.InSync, "in_sync"), (CopyState.CatchingUp, "catching_up"), (CopyState.Unreachable, "unreachable")];
+    private static readonly (ReplicaHealth State, string Name)[] ReplicaStates =
+        [(ReplicaHealth.InSync, "in_sync"), (ReplicaHealth.CatchingUp, "catching_up"), (ReplicaHealth.Unreachable, "unreachable")];
 
-    private enum CopyState
+    private enum ReplicaHealth
     {
         InSync,
         CatchingUp,
@@ -68,25 +68,25 @@ internal static class NodeInstruments
     }
 
     /// <summary>Registers the instruments of every node.</summary>
-    public static void ShowNode(Meter meter, NodeFigures node)
+    public static void RegisterNode(Meter meter, NodeFigures node)
     {
         meter.CreateObservableUpDownCounter("clusteractors.output.usage", node.Output, "By", "Total pending output for slow clients and links.");
         meter.CreateObservableUpDownCounter("clusteractors.output.limit", () => node.OutputLimit, "By", "Limit of pending output. Above it, the connections with the most are closed.");
         meter.CreateObservableUpDownCounter("clusteractors.input.usage", node.Input, "By", "Total size of incomplete incoming messages.");
         meter.CreateObservableUpDownCounter("clusteractors.input.limit", () => node.InputLimit, "By", "Limit of incomplete messages. Above it, the connections with the largest and oldest are closed.");
         meter.CreateObservableUpDownCounter("clusteractors.reader_writer.count", node.ReaderWriters, "{thread}", "Event loops.");
-        if (node.CertificateEnd is { } end)
+        if (node.CertificateExpiry is { } end)
             meter.CreateObservableGauge("clusteractors.certificate.time_left", () => (end() - node.Time.GetUtcNow()).TotalSeconds, "s", "Time until the first client port certificate expires; negative after expiry.");
     }
 
     /// <summary>Registers a worker's instruments.</summary>
-    public static void ShowWorker(Meter meter, WorkerFigures worker)
+    public static void RegisterWorker(Meter meter, WorkerFigures worker)
     {
         meter.CreateObservableUpDownCounter("clusteractors.client.count", () => worker.Clients.Taken, "{client}", "Connected clients.");
         meter.CreateObservableUpDownCounter("clusteractors.client.limit", () => worker.Clients.Limit, "{client}", "Maximum number of clients (worker.maxClientCount).");
         meter.CreateObservableCounter("clusteractors.client.accepted_connections", () => worker.Total(ClientCount.Accepted), "{connection}", "Accepted client connections.");
         meter.CreateObservableCounter("clusteractors.client.refused_connections", () => Totals(worker, Reason, Refusals), "{connection}", "Refused client connections, by reason.");
-        meter.CreateObservableCounter("clusteractors.client.closed_connections", () => Totals(worker, Reason, Ends), "{connection}", "Closed client connections, by reason.");
+        meter.CreateObservableCounter("clusteractors.client.closed_connections", () => Totals(worker, Reason, CloseReasons), "{connection}", "Closed client connections, by reason.");
         meter.CreateObservableCounter(
             "clusteractors.client.messages",
             () => Totals(worker, Direction, [(ClientCount.MessagesReceived, "receive"), (ClientCount.MessagesSent, "transmit")]),
@@ -104,7 +104,7 @@ internal static class NodeInstruments
     }
 
     /// <summary>Registers the counters of messages between workers that did not take the normal path.</summary>
-    public static void ShowDelivery(Meter meter, DeliveryCounters counters)
+    public static void RegisterDelivery(Meter meter, DeliveryCounters counters)
     {
         meter.CreateObservableCounter("clusteractors.delivery.refused_messages", () => counters[DeliveryCount.Refused], "{message}", "Sends to groups, users or all workers that returned false.");
         meter.CreateObservableCounter("clusteractors.delivery.resent_messages", () => counters[DeliveryCount.Resent], "{message}", "Messages sent to another worker again after a link was lost.");
@@ -113,7 +113,7 @@ internal static class NodeInstruments
     }
 
     /// <summary>Registers a manager's instruments. They report nothing while the node is not a manager.</summary>
-    public static void ShowManager(Meter meter, ManagerFigures manager)
+    public static void RegisterManager(Meter meter, ManagerFigures manager)
     {
         meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.server.count", () => Servers(manager), "{server}", "Nodes in this manager's registry, by state.");
         meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.client.count", () => IfAny(manager.ClientCount), "{client}", "Clients of all workers that report to this manager.");
@@ -123,18 +123,18 @@ internal static class NodeInstruments
     }
 
     /// <summary>Registers a fleet member's leadership instruments.</summary>
-    public static void ShowAuthority(Meter meter, LeadershipGate gate)
+    public static void RegisterLeadership(Meter meter, LeadershipGate gate)
     {
         meter.CreateObservableGauge("clusteractors.authority.held", () => gate.Epoch is null ? 0 : 1, unit: null, "1 while this node is the leader.");
-        meter.CreateObservableGauge("clusteractors.authority.epoch", () => Math.Max(gate.Holder?.Epoch ?? 0, gate.FenceEpoch), unit: null, "Newest leadership epoch known to this node.");
+        meter.CreateObservableGauge("clusteractors.authority.epoch", () => Math.Max(gate.Leader?.Epoch ?? 0, gate.FenceEpoch), unit: null, "Newest leadership epoch known to this node.");
     }
 
     /// <summary>Registers the instruments of a worker's stores and replicas.</summary>
-    public static void ShowData(Meter meter, OriginStatusTable origins, Func<long> freeBytes)
+    public static void RegisterData(Meter meter, OriginStatusTable origins, Func<long> freeBytes)
     {
         meter.CreateObservableUpDownCounter<long>("clusteractors.data.origin.count", () => Origins(origins), "{origin}", "Stores that this worker is the primary of or that originated here, by state.");
-        meter.CreateObservableUpDownCounter<long>("clusteractors.data.replica.count", () => Copies(origins), "{replica}", "Replicas of the stores that this worker is the primary of, by state.");
-        meter.CreateObservableUpDownCounter("clusteractors.data.replica.desired", () => Owned(origins).Sum(origin => (long)origin.Wanted), "{replica}", "Desired number of replicas (backup.copies).");
+        meter.CreateObservableUpDownCounter<long>("clusteractors.data.replica.count", () => Replicas(origins), "{replica}", "Replicas of the stores that this worker is the primary of, by state.");
+        meter.CreateObservableUpDownCounter("clusteractors.data.replica.desired", () => Primaries(origins).Sum(origin => (long)origin.Wanted), "{replica}", "Desired number of replicas (backup.copies).");
         meter.CreateObservableGauge("clusteractors.data.replica.lag", () => Lag(origins), "s", "Replication lag of the slowest replica.");
         meter.CreateObservableUpDownCounter("clusteractors.data.filesystem.available", () => Free(() => origins.Disk.FreeBytes ?? freeBytes()), "By", "Free space on the data disk.");
         meter.CreateObservableGauge("clusteractors.data.disk.stalled", () => origins.Disk.Stall is null ? 0 : 1, unit: null, "1 while the data disk does not respond: store.stallTimeout.");
@@ -143,19 +143,19 @@ internal static class NodeInstruments
     private static IEnumerable<Measurement<long>> Totals(WorkerFigures worker, string attribute, (ClientCount Count, string Value)[] counts) =>
         counts.Select(each => Of(worker.Total(each.Count), attribute, each.Value));
 
-    private static IEnumerable<Measurement<long>> Failures(BusinessFailures failures) => failures.ByType.Select(
+    private static IEnumerable<Measurement<long>> Failures(HandlerFailures failures) => failures.ByType.Select(
         type => new Measurement<long>(type.Value, new("clusteractors.handler.name", failures.Handler), new("error.type", type.Key)));
 
-    private static IEnumerable<Measurement<long>> Servers(ManagerFigures manager) => manager.IsThere
+    private static IEnumerable<Measurement<long>> Servers(ManagerFigures manager) => manager.IsManager
         ? ServerStates.Select(each => Of(manager.ServersIn(each.State), State, each.Name))
         : [];
 
-    private static IEnumerable<Measurement<long>> Allocations(ManagerFigures manager) => manager.IsThere
+    private static IEnumerable<Measurement<long>> Allocations(ManagerFigures manager) => manager.IsManager
         ?
         [
             Of(manager.Granted, Result, "granted"),
             Of(manager.WithoutCapacity, Result, "no_capacity"),
-            Of(manager.Wrong, Result, "bad_request"),
+            Of(manager.Invalid, Result, "bad_request"),
             Of(manager.WithoutAuthority, Result, "not_authority"),
         ]
         : [];
@@ -170,23 +170,23 @@ internal static class NodeInstruments
             .Select(state => Of(counts.GetValueOrDefault(state), State, state.ToWord()));
     }
 
-    private static IEnumerable<Measurement<long>> Copies(OriginStatusTable origins)
+    private static IEnumerable<Measurement<long>> Replicas(OriginStatusTable origins)
     {
-        var counts = Owned(origins).SelectMany(origin => origin.Copies).CountBy(StateOf).ToDictionary();
-        return CopyStates.Select(each => Of(counts.GetValueOrDefault(each.State), State, each.Name));
+        var counts = Primaries(origins).SelectMany(origin => origin.Copies).CountBy(StateOf).ToDictionary();
+        return ReplicaStates.Select(each => Of(counts.GetValueOrDefault(each.State), State, each.Name));
     }
 
-    private static CopyState StateOf(CopyView copy) => copy switch
+    private static ReplicaHealth StateOf(CopyView copy) => copy switch
     {
-        { IsThere: false } => CopyState.Unreachable,
-        { Counts: true } => CopyState.InSync,
-        _ => CopyState.CatchingUp,
+        { IsThere: false } => ReplicaHealth.Unreachable,
+        { Counts: true } => ReplicaHealth.InSync,
+        _ => ReplicaHealth.CatchingUp,
     };
 
     private static double Lag(OriginStatusTable origins) =>
-        Owned(origins).SelectMany(origin => origin.Copies).Select(copy => copy.BehindMs).DefaultIfEmpty().Max() / 1000.0;
+        Primaries(origins).SelectMany(origin => origin.Copies).Select(copy => copy.BehindMs).DefaultIfEmpty().Max() / 1000.0;
 
-    private static IEnumerable<OriginView> Owned(OriginStatusTable origins) => origins.Current.Where(origin => origin.State != OriginState.Elsewhere);
+    private static IEnumerable<OriginView> Primaries(OriginStatusTable origins) => origins.Current.Where(origin => origin.State != OriginState.Elsewhere);
 
     private static IEnumerable<Measurement<long>> Free(Func<long> freeBytes)
     {
@@ -225,7 +225,7 @@ internal sealed record NodeFigures
     public required long InputLimit { get; init; }
 
     /// <summary>The earliest expiry of a client port's certificate; null without TLS.</summary>
-    public Func<DateTimeOffset>? CertificateEnd { get; init; }
+    public Func<DateTimeOffset>? CertificateExpiry { get; init; }
 }
 
 /// <summary>The sources of a worker's metrics. All may be read on any thread.</summary>
@@ -234,4 +234,4 @@ internal sealed record NodeFigures
 /// <param name="Threads">The worker threads.</param>
 /// <param name="Failures">The handler's exceptions.</param>
 /// <param name="Readiness">Whether new clients are wanted.</param>
-internal sealed record WorkerFigures(ConnectionLimit Clients, Func<ClientCount, long> Total, WorkerThreads Threads, BusinessFailures Failures, Readiness Readiness);
+internal sealed record WorkerFigures(ConnectionLimit Clients, Func<ClientCount, long> Total, WorkerThreads Threads, HandlerFailures Failures, Readiness Readiness);

@@ -98,7 +98,7 @@ internal sealed class NodeStart
         if (KeptChanges.FileOf(settings) is not { } file)
             return new Resources(settings, member, null, WorkerChanges.None);
         var changes = file.Load(SettingsMapping.ToLimits(settings.Worker), settings.ClustersSwitch ? settings.ClustersPort : 0);
-        settings = KeptChanges.Over(settings, changes, file, system.Log);
+        settings = KeptChanges.Apply(settings, changes, file, system.Log);
         startup.ExpectBusinessPorts(settings.Ports.Count);
         return new Resources(settings, member, file, changes);
     }
@@ -114,7 +114,7 @@ internal sealed class NodeStart
         system.ActorOf(HeapActor.Props(), "heap");
         if (gateway.BusinessTls is { All.Count: > 0 } tls)
             system.ActorOf(CertificateActor.Props(tls.All, time), "certificates");
-        NodeInstruments.ShowNode(metrics.Meter, SettingsMapping.ToFigures(loops, gateway.BusinessTls, time));
+        NodeInstruments.RegisterNode(metrics.Meter, SettingsMapping.ToFigures(loops, gateway.BusinessTls, time));
         return new StartContext(system, settings, gateway, startup, time, io);
     }
 
@@ -148,18 +148,18 @@ internal sealed class NodeStart
     {
         _leadership = System.ActorOf(LeadershipActor.Props(SettingsMapping.ToAuthority(Settings, _manager, _commands, _node.Gate)), "authority");
         _registry.Register<LeadershipActor>(_leadership);
-        NodeInstruments.ShowManager(_node.Metrics.Meter, ManagerFigures.Of(System));
-        NodeInstruments.ShowAuthority(_node.Metrics.Meter, _node.Gate);
+        NodeInstruments.RegisterManager(_node.Metrics.Meter, ManagerFigures.Of(System));
+        NodeInstruments.RegisterLeadership(_node.Metrics.Meter, _node.Gate);
     }
 
     private IActorRef StartGateway()
     {
         var links = new ConnectionLimit(Settings.Links.MaxCount) { RollCall = new RollCall(_node.Loops, _node.Time) };
         var portalClients = new ConnectionLimit(Settings.Worker.MaxClientCount) { RollCall = new RollCall(_node.Loops, _node.Time) };
-        var plan = new GatewayPlan(
+        var options = new GatewayOptions(
             _node.Gateway, _node.Io, _node.Loops, links, portalClients, _manager, _node.Startup, _node.Time, Random.Shared,
             _node.Gate, _leadership, _cluster, _worker?.Backup, _worker?.Exchange);
-        var gateway = System.ActorOf(GatewayActor.Props(plan), "gateway");
+        var gateway = System.ActorOf(GatewayActor.Props(options), "gateway");
         _registry.Register<GatewayActor>(gateway);
         _worker?.Backup?.Tell(new BackupCommands.Begin(gateway));
         _worker?.Exchange.Tell(new ExchangeCommands.Begin(gateway));

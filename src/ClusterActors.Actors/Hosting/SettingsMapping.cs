@@ -23,7 +23,7 @@ namespace ClusterActors.Actors.Hosting;
 /// <summary>Maps the node's settings to the options of each component.</summary>
 internal static class SettingsMapping
 {
-    private const long LeastTotal = 64 * 1024 * 1024;
+    private const long MinTotal = 64 * 1024 * 1024;
 
     // A manager replies within twice the command timeout: once in its queue, once waiting for the worker.
     private static readonly TimeSpan CommandAnswerMargin = TimeSpan.FromSeconds(5);
@@ -41,7 +41,7 @@ internal static class SettingsMapping
         CommandTimeout = settings.Manager.CommandTimeout,
     };
 
-    public static LeadershipPlan ToAuthority(NodeSettings settings, ManagerOnDemand manager, IActorRef? commands, LeadershipGate gate) => new()
+    public static LeadershipOptions ToAuthority(NodeSettings settings, ManagerOnDemand manager, IActorRef? commands, LeadershipGate gate) => new()
     {
         Node = settings.Node,
         Lease = settings.Authority.Lease,
@@ -55,7 +55,7 @@ internal static class SettingsMapping
         Random = Random.Shared,
     };
 
-    public static BackupPlan ToBackup(NodeSettings settings, OriginStores stores, OriginStatusTable origins, Startup startup, TimeProvider time) => new()
+    public static BackupActorOptions ToBackup(NodeSettings settings, OriginStores stores, OriginStatusTable origins, Startup startup, TimeProvider time) => new()
     {
         Node = settings.Node,
         Host = settings.ClustersHost,
@@ -65,14 +65,14 @@ internal static class SettingsMapping
         ReserveBytes = settings.Store.Reserve,
         StallTimeout = settings.Store.StallTimeout,
         KeepBytes = settings.Backup.Keep,
-        ScrubEvery = settings.Backup.ScrubEvery,
+        ScrubInterval = settings.Backup.ScrubEvery,
         Rules = new BackupRules
         {
             Lease = settings.Authority.Lease,
-            Copies = settings.Backup.Copies,
+            Replicas = settings.Backup.Copies,
             Acks = settings.Backup.Acks,
             Degrades = settings.Backup.Degrades,
-            IsAlone = !settings.ClustersSwitch,
+            IsStandalone = !settings.ClustersSwitch,
         },
         AdoptAfter = settings.Backup.AdoptAfter,
         Stores = stores,
@@ -104,7 +104,7 @@ internal static class SettingsMapping
         Input = () => loops.HeldInput,
         OutputLimit = loops.Settings.TotalOutputLimit,
         InputLimit = loops.Settings.TotalInputLimit,
-        CertificateEnd = tls is { All.Count: > 0 } ? () => tls.All.Min(each => each.Current.End) : null,
+        CertificateExpiry = tls is { All.Count: > 0 } ? () => tls.All.Min(each => each.Current.End) : null,
     };
 
     public static ReporterSettings ToReporter(NodeSettings settings) =>
@@ -161,7 +161,7 @@ internal static class SettingsMapping
 
     /// <summary>Defaults to an eighth of the memory, and to at least twice the limit of one connection.</summary>
     private static int Total(int configured, long memory, int ofOne) =>
-        configured > 0 ? configured : (int)Math.Clamp(memory / 8, Math.Max(LeastTotal, Math.Min(2L * ofOne, int.MaxValue)), int.MaxValue);
+        configured > 0 ? configured : (int)Math.Clamp(memory / 8, Math.Max(MinTotal, Math.Min(2L * ofOne, int.MaxValue)), int.MaxValue);
 
     public static int ReaderWriters(NodeSettings settings) => settings.Worker.ReaderWriters > 0
         ? settings.Worker.ReaderWriters

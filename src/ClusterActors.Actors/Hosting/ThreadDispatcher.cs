@@ -11,7 +11,7 @@ namespace ClusterActors.Actors.Hosting;
 internal sealed class ThreadDispatcher : MessageDispatcher
 {
     private readonly ConcurrentQueue<IRunnable> _queue = new();
-    private readonly WakeUpEvent _bell = new();
+    private readonly WakeUpEvent _wakeUp = new();
     private volatile bool _leaving;
     private volatile bool _ended;
 
@@ -22,7 +22,7 @@ internal sealed class ThreadDispatcher : MessageDispatcher
     protected override void ExecuteTask(IRunnable run)
     {
         _queue.Enqueue(run);
-        _bell.Ring();
+        _wakeUp.Signal();
 
         // After shutdown, tasks only produce dead letters, so the caller runs them.
         if (_ended)
@@ -33,16 +33,16 @@ internal sealed class ThreadDispatcher : MessageDispatcher
     protected override void Shutdown()
     {
         _leaving = true;
-        _bell.Ring();
+        _wakeUp.Signal();
     }
 
     private void Run()
     {
-        Func<bool> isNothing = () => _queue.IsEmpty && !_leaving;
+        Func<bool> isIdle = () => _queue.IsEmpty && !_leaving;
         while (!_leaving)
         {
             RunAll();
-            _bell.Wait(isNothing);
+            _wakeUp.Wait(isIdle);
         }
 
         _ended = true;

@@ -36,7 +36,7 @@ internal sealed class WorkerStart
     private readonly StartContext _node;
     private readonly IBusinessHandler _handler;
     private readonly ILoggingAdapter _log;
-    private readonly BusinessFailures _failures;
+    private readonly HandlerFailures _failures;
     private readonly WorkerThreads _threads = new();
     private readonly DeliveryCounters _delivery = new();
 
@@ -45,7 +45,7 @@ internal sealed class WorkerStart
         _node = node;
         _handler = handler;
         _log = Logging.GetLogger(node.System, handler.GetType());
-        _failures = new BusinessFailures(_log, handler.GetType().Name);
+        _failures = new HandlerFailures(_log, handler.GetType().Name);
     }
 
     private ActorSystem System => _node.System;
@@ -57,12 +57,12 @@ internal sealed class WorkerStart
     /// <summary>Starts everything that serves clients.</summary>
     public StartedWorker Start()
     {
-        NodeInstruments.ShowWorker(_node.Metrics.Meter, new WorkerFigures(Parts.Clients, Parts.Broadcaster.Total, _threads, _failures, Readiness.Of(System)));
-        NodeInstruments.ShowDelivery(_node.Metrics.Meter, _delivery);
+        NodeInstruments.RegisterWorker(_node.Metrics.Meter, new WorkerFigures(Parts.Clients, Parts.Broadcaster.Total, _threads, _failures, Readiness.Of(System)));
+        NodeInstruments.RegisterDelivery(_node.Metrics.Meter, _delivery);
         var backup = _handler.UsesData ? StartBackup() : null;
         var store = Parts.Host.Store = backup is null ? null : Parts.Stores.Own;
         var exchange = StartExchange(store);
-        var groups = Parts.Host.Door = StartGroups(exchange);
+        var groups = Parts.Host.GroupService = StartGroups(exchange);
         _handler.Start(Parts.Host);
 
         if (Settings.Worker.ProcessorsAwake)
@@ -89,14 +89,14 @@ internal sealed class WorkerStart
 
     private IActorRef StartBackup()
     {
-        var plan = SettingsMapping.ToBackup(Settings, Parts.Stores, _node.Origins, _node.Startup, _node.Time) with { Loop = new StoreLoop(_node.Io) };
-        NodeInstruments.ShowData(_node.Metrics.Meter, _node.Origins, () => plan.FreeBytes(plan.Directory));
-        return System.ActorOf(BackupActor.Props(plan), "backup");
+        var options = SettingsMapping.ToBackup(Settings, Parts.Stores, _node.Origins, _node.Startup, _node.Time) with { Loop = new StoreLoop(_node.Io) };
+        NodeInstruments.RegisterData(_node.Metrics.Meter, _node.Origins, () => options.FreeBytes(options.Directory));
+        return System.ActorOf(BackupActor.Props(options), "backup");
     }
 
     private IActorRef StartExchange(IDataStore? store)
     {
-        var plan = new ExchangePlan
+        var options = new ExchangeSettings
         {
             Node = Settings.Node,
             IsAlone = !Settings.ClustersSwitch,
@@ -111,22 +111,22 @@ internal sealed class WorkerStart
             ThreadProps = WorkerThreadActor.Props,
             Time = _node.Time,
         };
-        var exchange = System.ActorOf(ExchangeActor.Props(plan), "exchange");
-        Parts.Host.Exchange = new ExchangeDoor(exchange, plan.Budget, _delivery);
+        var exchange = System.ActorOf(ExchangeActor.Props(options), "exchange");
+        Parts.Host.Exchange = new ExchangeSender(exchange, options.Budget, _delivery);
         return exchange;
     }
 
-    private GroupDoor StartGroups(IActorRef exchange)
+    private GroupService StartGroups(IActorRef exchange)
     {
         var (limits, maxMessageBytes) = (Settings.Worker.Groups, Settings.Connection.MaxMessageBytes);
-        var plan = new GroupsPlan
+        var options = new GroupsSettings
         {
             Node = Settings.Node,
             Clients = new GroupLanes(_node.Loops, Parts.Broadcaster),
             IsAlone = !Settings.ClustersSwitch,
             Exchange = exchange,
-            TellsOldHandlers = _handler is ChatHandler,
-            MostBytes = maxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, maxMessageBytes / 2),
+            NotifiesOldHandlers = _handler is ChatHandler,
+            MaxBytes = maxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, maxMessageBytes / 2),
             KeptPerGroup = limits.KeepMessages,
             KeptBytes = limits.KeepMemory,
             ResendTimeout = limits.ResendTimeout,
@@ -135,9 +135,9 @@ internal sealed class WorkerStart
             Counters = _delivery,
             Time = _node.Time,
         };
-        var groups = System.ActorOf(GroupsActor.Props(plan), "groups");
+        var groups = System.ActorOf(GroupsActor.Props(options), "groups");
         Parts.Order.RunWithGroups = action => groups.Tell(new GroupCommands.RunInOrder(action), ActorRefs.NoSender);
-        return new GroupDoor(groups, new MembershipLimit(limits.PerClient, limits.Memberships), plan, Parts.Order);
+        return new GroupService(groups, new MembershipLimit(limits.PerClient, limits.Memberships), options, Parts.Order);
     }
 
     private Gatekeeper? StartGatekeeper()
@@ -151,7 +151,7 @@ internal sealed class WorkerStart
     }
 
     /// <summary>Returns the function with which the worker actor opens a client port.</summary>
-    private Func<IActorRef, int, Props> PortFactory(GroupDoor groups, HandlerWork calls)
+    private Func<IActorRef, int, Props> PortFactory(GroupService groups, HandlerWork calls)
     {
         var gatekeeper = StartGatekeeper();
         var dispatchers = ClientDispatcher.For(_handler, Settings.Worker.Execution);
@@ -179,7 +179,7 @@ internal sealed class WorkerStart
     private IActorRef StartWorkerActor(Func<IActorRef, int, Props> ports, IActorRef? backup)
     {
         var clients = Parts.Clients;
-        var plan = new WorkerPlan(
+        var options = new WorkerOptions(
             SettingsMapping.Threads(Settings),
             [.. Settings.Ports],
             ports,
@@ -193,6 +193,6 @@ internal sealed class WorkerStart
             MessageTotal = () => Parts.Broadcaster.Total(ClientCount.MessagesReceived),
             IsFull = () => clients.RollCall?.Start(clients, RollCall.IntervalWithoutNewcomers),
         };
-        return System.ActorOf(WorkerActor.Props(plan, _threads, _node.Startup), "worker");
+        return System.ActorOf(WorkerActor.Props(options, _threads, _node.Startup), "worker");
     }
 }

@@ -18,17 +18,17 @@ namespace ClusterActors.Actors.Leadership;
 /// </summary>
 internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnboundedStash
 {
-    private sealed record StandingDue : INoSerializationVerificationNeeded
+    private sealed record StatusDue : INoSerializationVerificationNeeded
     {
-        public static StandingDue Instance { get; } = new();
+        public static StatusDue Instance { get; } = new();
     }
 
     private const string TickKey = "tick";
-    private static readonly TimeSpan StandingEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StatusInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private readonly LeadershipPlan _plan;
+    private readonly LeadershipOptions _options;
     private readonly LeadershipRoutes _routes = new();
     private readonly LeadershipAnnouncements _announcements;
     private readonly LeadershipLog _notices;
@@ -44,33 +44,33 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
     private long? _epoch;
     private bool _busy;
 
-    public LeadershipActor(LeadershipPlan plan)
+    public LeadershipActor(LeadershipOptions options)
     {
-        _plan = plan;
-        _announcements = new LeadershipAnnouncements(plan, _routes, _log);
-        _notices = new LeadershipLog(_log, plan.Node);
+        _options = options;
+        _announcements = new LeadershipAnnouncements(options, _routes, _log);
+        _notices = new LeadershipLog(_log, options.Node);
         _orders = new WorkerOrders();
-        _commands = new AdmittedCommands(plan.Commands, _log, LogThrottle.Of(Context.System), plan.Node);
-        _requests = new OperatorRequests(_log, LogThrottle.Of(Context.System), Give, _announcements.Prepare);
+        _commands = new AdmittedCommands(options.Commands, _log, LogThrottle.Of(Context.System), options.Node);
+        _requests = new OperatorRequests(_log, LogThrottle.Of(Context.System), Submit, _announcements.Prepare);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     public IStash Stash { get; set; } = null!;
 
-    private LeadershipSnapshot Snapshot => new(_state, _plan.Node, _servers);
+    private LeadershipSnapshot Snapshot => new(_state, _options.Node, _servers);
 
-    private TimeSpan Now => _plan.Gate.Now;
+    private TimeSpan Now => _options.Gate.Now;
 
-    public static Props Props(LeadershipPlan plan) => Akka.Actor.Props.Create(() => new LeadershipActor(plan));
+    public static Props Props(LeadershipOptions options) => Akka.Actor.Props.Create(() => new LeadershipActor(options));
 
     // A failed child resumes with its state. The message is lost, which the protocol allows, and is sent again.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Resume));
 
     protected override void PreStart()
     {
-        _store = Context.ActorOf(LeadershipStoreActor.Props(_plan.Ballots, _plan.Fences), "store");
-        _registers = Context.ActorOf(RegistersActor.Props(_plan), "registers");
+        _store = Context.ActorOf(LeadershipStoreActor.Props(_options.Ballots, _options.Fences), "store");
+        _registers = Context.ActorOf(RegistersActor.Props(_options), "registers");
     }
 
     protected override void OnReceive(object message) => Waiting(message);
@@ -80,7 +80,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         if (message is LeadershipCommands.Open open)
         {
             _announcements.Gateway = Sender;
-            Become(TakingPart);
+            Become(Running);
             HandleOpen(open);
             Stash.UnstashAll();
         }
@@ -94,15 +94,15 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         }
     }
 
-    private void TakingPart(object message)
+    private void Running(object message)
     {
         switch (message)
         {
             case LeadershipInput input:
-                Give(input);
+                Submit(input);
                 break;
-            case LeadershipEvents.MessageCame { Message: RegisterReplicaRequest or RegisterReplicaReply } came:
-                _registers.Tell(came.Message);
+            case LeadershipEvents.MessageReceived { Message: RegisterReplicaRequest or RegisterReplicaReply } incoming:
+                _registers.Tell(incoming.Message);
                 break;
             case LeadershipQueries.Register:
                 _registers.Forward(message);
@@ -110,18 +110,18 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
             case RegisterCommands.Post post:
                 _routes.Find(post.To)?.Tell(new LinkCommands.Notify(post.Message));
                 break;
-            case LeadershipEvents.MessageCame came:
-                Give(new LeadershipInput.Received(came.Message));
+            case LeadershipEvents.MessageReceived incoming:
+                Submit(new LeadershipInput.Received(incoming.Message));
                 break;
-            case LeadershipEvents.StandingCame came:
-                HandleStanding(came);
+            case LeadershipEvents.StatusReceived incoming:
+                HandleStatus(incoming);
                 break;
             case LeadershipEvents.LinkOpened opened:
                 _routes.Add(opened.Name, Context.Watch(opened.Link), accepted: false);
                 _announcements.Introduce(opened.Link);
                 break;
             case LeadershipEvents.SelfLinked linked:
-                HandleStanding(new LeadershipEvents.StandingCame(linked.Link, Accepted: true, OwnStanding.Of(_state, _plan, Now)));
+                HandleStatus(new LeadershipEvents.StatusReceived(linked.Link, Accepted: true, OwnStatus.Of(_state, _options, Now)));
                 break;
             case LeadershipEvents.Moved moved:
                 HandleMoved(moved);
@@ -130,20 +130,20 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
                 Forget(ended.ActorRef);
                 break;
             case LeadershipCommands.Order order:
-                Give(_orders.Add(order, Sender, _routes.NameOf(order.Link), Now));
+                Submit(_orders.Add(order, Sender, _routes.NameOf(order.Link), Now));
                 break;
             case CommandEvents.Received received:
                 if (_commands.Admit(received, Sender, _state) is { } command)
-                    Give(new LeadershipInput.Received(command));
+                    Submit(new LeadershipInput.Received(command));
                 break;
-            case StandingDue:
-                _announcements.TellStanding();
+            case StatusDue:
+                _announcements.SendStatus();
                 break;
             case LeadershipCommands.Leave:
                 Leave();
                 break;
             case LeadershipQueries.Move or LeadershipQueries.Force or LeadershipQueries.Readmit:
-                _requests.Handle(message, Sender, Snapshot, _plan.Gate);
+                _requests.Handle(message, Sender, Snapshot, _options.Gate);
                 AnswerOperators();
                 break;
             default:
@@ -154,24 +154,24 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
 
     private void HandleOpen(LeadershipCommands.Open open)
     {
-        var step = LeadershipDecisions.Start(LeadershipBeginning.Of(_plan, open, _log), Now);
+        var step = LeadershipDecisions.Start(LeadershipLoader.Of(_options, open, _log), Now);
         _state = step.State;
         Publish();
         foreach (var effect in step.Effects)
-            Carry(effect);
-        if (_plan.Manager.Current is not null && open.Rank is null)
+            Execute(effect);
+        if (_options.Manager.Current is not null && open.Rank is null)
         {
             _log.Warning("{Name} is not in clustersServer ({Voters}): this manager does not vote and becomes leader only by a handover. Check whether its clustersHost or host is spelled differently there",
                 open.Name, string.Join(", ", open.Voters));
         }
 
-        Timers.StartPeriodicTimer(nameof(StandingDue), StandingDue.Instance, StandingEvery);
+        Timers.StartPeriodicTimer(nameof(StatusDue), StatusDue.Instance, StatusInterval);
         _announcements.DialVoters();
-        Give(LeadershipInput.Tick.Instance);
+        Submit(LeadershipInput.Tick.Instance);
     }
 
     /// <summary>Processes inputs in order. An input that another one produces on this node is queued after it.</summary>
-    private void Give(LeadershipInput input)
+    private void Submit(LeadershipInput input)
     {
         _inputs.Enqueue(input);
         if (_busy)
@@ -188,39 +188,39 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
             _busy = false;
         }
 
-        if (before.Holder?.Epoch != _state.Holder?.Epoch)
-            _announcements.TellHolder(_state.Holder!);
+        if (before.Leader?.Epoch != _state.Leader?.Epoch)
+            _announcements.AnnounceLeader(_state.Leader!);
         if (before.Voters.Id != _state.Voters.Id)
             _announcements.DialVoters();
-        if (before.Workers.Count != _state.Workers.Count && _plan.Manager.Current is not null)
-            _announcements.TellStanding();
-        if (_plan.Gate.Epoch is var epoch && epoch != _epoch)
+        if (before.Workers.Count != _state.Workers.Count && _options.Manager.Current is not null)
+            _announcements.SendStatus();
+        if (_options.Gate.Epoch is var epoch && epoch != _epoch)
         {
             _epoch = epoch;
-            _registers.Tell(RegisterCommands.Look.Instance);
+            _registers.Tell(RegisterCommands.EpochChanged.Instance);
         }
 
         AnswerOperators();
-        Plan();
+        ScheduleTick();
     }
 
     private void Decide(LeadershipInput input)
     {
-        var (step, taken) = (LeadershipDecisions.Step(_state, input, Now), _state.LeaderState?.Taken);
+        var (step, taken) = (LeadershipDecisions.Step(_state, input, Now), _state.LeaderState?.Claimed);
         _state = step.State;
         Publish();
         foreach (var effect in step.Effects)
-            Carry(effect);
+            Execute(effect);
         if (input is LeadershipInput.FenceFailed)
             _commands.Drop(_state);
-        if (input is LeadershipInput.Tick || taken != _state.LeaderState?.Taken)
+        if (input is LeadershipInput.Tick || taken != _state.LeaderState?.Claimed)
         {
-            foreach (var order in _orders.Again(_routes.NameOf))
+            foreach (var order in _orders.TakeRetries(_routes.NameOf))
                 _inputs.Enqueue(order);
         }
     }
 
-    private void Carry(LeadershipEffect effect)
+    private void Execute(LeadershipEffect effect)
     {
         switch (effect)
         {
@@ -246,21 +246,21 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
                 _commands.Admit(queue.Command);
                 break;
             case LeadershipEffect.RefuseOrder refused:
-                _orders.Refuse(refused, _plan.Gate);
+                _orders.Refuse(refused, _options.Gate);
                 break;
             case LeadershipEffect.RefuseRequest refused:
                 _requests.Refused(refused);
                 break;
-            case LeadershipEffect.Say said:
-                _notices.Write(said.Notice, Snapshot, Now);
-                _requests.Heard(said.Notice, Snapshot, Now);
-                if (said.Notice is LeadershipNotice.Dropped)
+            case LeadershipEffect.Log logged:
+                _notices.Write(logged.Notice, Snapshot, Now);
+                _requests.HandleNotice(logged.Notice, Snapshot, Now);
+                if (logged.Notice is LeadershipNotice.Dropped)
                     _commands.Drop(_state);
                 break;
         }
     }
 
-    private void Plan()
+    private void ScheduleTick()
     {
         var (own, request) = (LeadershipDecisions.DueAt(_state), _requests.DueAt);
         var due = own is null || request < own ? request : own;
@@ -270,45 +270,45 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         Timers.StartSingleTimer(TickKey, LeadershipInput.Tick.Instance, wait > ShortestWait ? wait : ShortestWait);
     }
 
-    private void Publish() => _plan.Gate.Publish(Snapshot);
+    private void Publish() => _options.Gate.Publish(Snapshot);
 
-    private void HandleStanding(LeadershipEvents.StandingCame came)
+    private void HandleStatus(LeadershipEvents.StatusReceived incoming)
     {
-        var standing = came.Standing;
-        if (!came.Accepted && _routes.NameOf(came.Link) is { } dialed && dialed != standing.Address)
-            _notices.CallsItselfOtherwise(dialed, standing.Address, Now);
+        var status = incoming.Status;
+        if (!incoming.Accepted && _routes.NameOf(incoming.Link) is { } dialed && dialed != status.Address)
+            _notices.WriteNameMismatch(dialed, status.Address, Now);
 
         // A server that changes its name must not be counted twice.
-        if (_routes.NameOf(came.Link) is { } before && before != standing.Address)
-            Forget(came.Link);
-        var isNew = _routes.Add(standing.Address, came.Link, came.Accepted);
+        if (_routes.NameOf(incoming.Link) is { } before && before != status.Address)
+            Forget(incoming.Link);
+        var isNew = _routes.Add(status.Address, incoming.Link, incoming.Accepted);
         if (isNew)
-            Context.Watch(came.Link);
-        if (standing.Address != _state.Self.Node)
-            _servers = _servers.SetItem(standing.Address, new KnownServer(standing, Now, IsLinked: true));
+            Context.Watch(incoming.Link);
+        if (status.Address != _state.Self.Node)
+            _servers = _servers.SetItem(status.Address, new KnownServer(status, Now, IsLinked: true));
         Publish();
-        if (isNew && came.Accepted)
+        if (isNew && incoming.Accepted)
         {
-            _announcements.Introduce(came.Link);
-            _announcements.TellHolder(came.Link, standing.Address);
-            if ((standing.Role & 1) != 0)
-                Give(new LeadershipInput.WorkerCame(standing.Address));
+            _announcements.Introduce(incoming.Link);
+            _announcements.AnnounceLeader(incoming.Link, status.Address);
+            if ((status.Role & 1) != 0)
+                Submit(new LeadershipInput.WorkerConnected(status.Address));
         }
 
-        if (standing.Voter is { Holder: { } holder, Epoch: > 0 and var epoch } voter && voter.Lease > TimeSpan.Zero)
-            Give(new LeadershipInput.Heard(holder, epoch));
+        if (status.Voter is { Leader: { } leader, Epoch: > 0 and var epoch } voter && voter.Lease > TimeSpan.Zero)
+            Submit(new LeadershipInput.LeaderReported(leader, epoch));
         AnswerOperators();
     }
 
     private void HandleMoved(LeadershipEvents.Moved moved)
     {
-        if (_state.Holder is { IsHearsay: false } known && moved.Epoch < known.Epoch)
+        if (_state.Leader is { IsSecondHand: false } known && moved.Epoch < known.Epoch)
             return;
-        if (moved.Holder == _state.Self.Node)
+        if (moved.Leader == _state.Self.Node)
             _announcements.BecomeManager();
         else
-            _announcements.Dial(moved.Holder);
-        Give(new LeadershipInput.Heard(moved.Holder, moved.Epoch));
+            _announcements.Dial(moved.Leader);
+        Submit(new LeadershipInput.LeaderReported(moved.Leader, moved.Epoch));
     }
 
     private void Forget(IActorRef link)
@@ -316,7 +316,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         if (_routes.Remove(link) is not { } name)
             return;
         if (!_routes.HasAccepted(name) && _state.Workers.Contains(name))
-            Give(new LeadershipInput.WorkerWent(name));
+            Submit(new LeadershipInput.WorkerLeft(name));
         if (_routes.Find(name) is not null || !_servers.TryGetValue(name, out var server))
             return;
         _servers = _state.Voters.Voters.Contains(name) ? _servers.SetItem(name, server with { IsLinked = false }) : _servers.Remove(name);
@@ -337,13 +337,13 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
     {
         _leaver = Sender;
         if (_state.MayAct(Now) && Successor.Of(Snapshot, Now) is { } successor)
-            Give(new LeadershipInput.HandOver(successor));
-        Give(LeadershipInput.Leave.Instance);
+            Submit(new LeadershipInput.HandOver(successor));
+        Submit(LeadershipInput.Leave.Instance);
     }
 }
 
 /// <summary>The settings and dependencies of the <see cref="LeadershipActor"/>.</summary>
-internal sealed record LeadershipPlan
+internal sealed record LeadershipOptions
 {
     public required string Node { get; init; }
 
@@ -373,40 +373,40 @@ internal sealed record LeadershipPlan
 }
 
 /// <summary>Builds a node's <see cref="LeadershipStart"/> from its files and new random ids.</summary>
-internal static class LeadershipBeginning
+internal static class LeadershipLoader
 {
     /// <summary>
     /// Reads the files. A damaged file is logged, and its content is never guessed. A damaged ballot is set aside.
     /// </summary>
-    public static LeadershipStart Of(LeadershipPlan plan, LeadershipCommands.Open open, ILoggingAdapter log)
+    public static LeadershipStart Of(LeadershipOptions options, LeadershipCommands.Open open, ILoggingAdapter log)
     {
-        var ballot = plan.Ballots.Load();
+        var ballot = options.Ballots.Load();
         if (ballot is Stored<Ballot>.Damaged damagedBallot)
         {
             log.Error("The ballot {File} cannot be used: {Reason}. This server does not vote until you run 'readmit {Node}' (or force-authority, if there are fewer than two other voters). The damaged file is kept in the same directory.",
-                plan.Ballots.FilePath, damagedBallot.Reason, plan.Node);
+                options.Ballots.FilePath, damagedBallot.Reason, options.Node);
             if (!damagedBallot.IsUnreadable)
-                SetAside(plan.Ballots, log);
+                SetAside(options.Ballots, log);
         }
 
-        var fence = plan.IsWorker ? plan.Fences.Load() : null;
+        var fence = options.IsWorker ? options.Fences.Load() : null;
         if (fence is Stored<Fence>.Damaged damagedFence)
         {
             log.Error("The fence {File} cannot be used: {Reason}. This worker rejects commands until a majority of the voters has reported the newest epoch.",
-                plan.Fences.FilePath, damagedFence.Reason);
+                options.Fences.FilePath, damagedFence.Reason);
         }
 
         return new LeadershipStart
         {
-            Self = new ManagerRun(open.Name, NewId(plan.Random)),
-            Voters = VoterSet.Create(open.Voters, plan.Lease),
+            Self = new ManagerRun(open.Name, NewId(options.Random)),
+            Voters = VoterSet.Create(open.Voters, options.Lease),
             Rank = open.Rank,
-            IsWorker = plan.IsWorker,
+            IsWorker = options.IsWorker,
             Ballot = (ballot as Stored<Ballot>.Found)?.Value,
             BallotDamaged = ballot is Stored<Ballot>.Damaged,
             Fence = (fence as Stored<Fence>.Found)?.Value,
-            FreshIncarnation = NewId(plan.Random),
-            Random = new RandomStream((ulong)plan.Random.NextInt64()),
+            FreshIncarnation = NewId(options.Random),
+            Random = new RandomStream((ulong)options.Random.NextInt64()),
         };
     }
 

@@ -8,12 +8,12 @@ namespace ClusterActors.Actors.Leadership;
 /// <summary>
 /// Announces the gate's newest state to other servers and to this node's gateway and manager. Used by one actor only.
 /// </summary>
-internal sealed class LeadershipAnnouncements(LeadershipPlan plan, LeadershipRoutes routes, ILoggingAdapter log)
+internal sealed class LeadershipAnnouncements(LeadershipOptions options, LeadershipRoutes routes, ILoggingAdapter log)
 {
     /// <summary>Dials other servers.</summary>
     public IActorRef Gateway { get; set; } = ActorRefs.Nobody;
 
-    private LeadershipSnapshot Newest => plan.Gate.Newest!;
+    private LeadershipSnapshot Newest => options.Gate.Newest!;
 
     private LeadershipState State => Newest.State;
 
@@ -39,50 +39,50 @@ internal sealed class LeadershipAnnouncements(LeadershipPlan plan, LeadershipRou
     /// <summary>Promotes this node to manager.</summary>
     public void BecomeManager()
     {
-        if (plan.Manager.Current is not null)
+        if (options.Manager.Current is not null)
             return;
-        plan.Manager.Begin();
-        log.Info("{Node} is now a manager, because leadership is being handed over to it. After a restart it returns to its configured role", plan.Node);
+        options.Manager.Begin();
+        log.Info("{Node} is now a manager, because leadership is being handed over to it. After a restart it returns to its configured role", options.Node);
         Dial(State.Self.Node);
-        TellStanding();
+        SendStatus();
     }
 
     /// <summary>
     /// Logs a new leader. On a manager, also notifies the manager actor and every server that dialed this node.
     /// </summary>
-    public void TellHolder(KnownLeader holder)
+    public void AnnounceLeader(KnownLeader leader)
     {
-        var isSelf = holder.Node == State.Self.Node;
+        var isSelf = leader.Node == State.Self.Node;
         log.Info("The leader is {Holder} ({Address}) at epoch {Epoch}{Self}",
-            Newest.NodeOf(holder.Node), holder.Node, holder.Epoch, isSelf ? ", which is this server" : "");
-        if (plan.Manager.Current is not { } manager)
+            Newest.NodeOf(leader.Node), leader.Node, leader.Epoch, isSelf ? ", which is this server" : "");
+        if (options.Manager.Current is not { } manager)
             return;
         foreach (var link in routes.Accepted)
-            link.Tell(new LinkCommands.Announce(holder.Node, holder.Epoch));
-        manager.Tell(new LeadershipEvents.LeaderChanged(holder.Node, holder.Epoch, isSelf));
+            link.Tell(new LinkCommands.Announce(leader.Node, leader.Epoch));
+        manager.Tell(new LeadershipEvents.LeaderChanged(leader.Node, leader.Epoch, isSelf));
     }
 
     /// <summary>
     /// Announces the leader to a newly connected server. Skipped if that server is the named leader, as after its restart,
     /// because it would take the announcement as an order to become a manager.
     /// </summary>
-    public void TellHolder(IActorRef link, string name)
+    public void AnnounceLeader(IActorRef link, string name)
     {
-        if (plan.Manager.Current is not null && State.HearsOfHolder(plan.Gate.Now) && State.Holder!.Node != name)
-            link.Tell(new LinkCommands.Announce(State.Holder.Node, State.Holder.Epoch));
+        if (options.Manager.Current is not null && State.HasLiveLeader(options.Gate.Now) && State.Leader!.Node != name)
+            link.Tell(new LinkCommands.Announce(State.Leader.Node, State.Leader.Epoch));
     }
 
     /// <summary>Sends this node's status to voters and managers. It is how non-voting managers learn of the leader.</summary>
-    public void TellStanding()
+    public void SendStatus()
     {
-        var standing = new LinkCommands.Introduce(OwnStanding.Of(State, plan, plan.Gate.Now));
-        var managers = Newest.Servers.Values.Where(server => server.IsManager).Select(server => server.Standing.Address);
+        var status = new LinkCommands.Introduce(OwnStatus.Of(State, options, options.Gate.Now));
+        var managers = Newest.Servers.Values.Where(server => server.IsManager).Select(server => server.Status.Address);
         foreach (var name in State.Voters.Voters.Union(managers).Where(name => name != State.Self.Node))
-            routes.Find(name)?.Tell(standing);
+            routes.Find(name)?.Tell(status);
     }
 
     /// <summary>Sends this node's status to the peer of a new link.</summary>
-    public void Introduce(IActorRef link) => link.Tell(new LinkCommands.Introduce(OwnStanding.Of(State, plan, plan.Gate.Now)));
+    public void Introduce(IActorRef link) => link.Tell(new LinkCommands.Introduce(OwnStatus.Of(State, options, options.Gate.Now)));
 }
 
 /// <summary>
@@ -139,14 +139,14 @@ internal sealed class LeadershipRoutes
 }
 
 /// <summary>Builds the status that this node sends to other servers.</summary>
-internal static class OwnStanding
+internal static class OwnStatus
 {
-    public static VoterStanding Of(LeadershipState state, LeadershipPlan plan, TimeSpan now) => new(
+    public static PeerStatus Of(LeadershipState state, LeadershipOptions options, TimeSpan now) => new(
         state.Self.Node,
         state.Self.Run,
         state.Voters.Id,
-        plan.Node,
-        (plan.IsWorker ? 1 : 0) | (plan.Manager.Current is null ? 0 : 2),
+        options.Node,
+        (options.IsWorker ? 1 : 0) | (options.Manager.Current is null ? 0 : 2),
         state.Workers.Count,
         state.Voter is { } voter ? Of(state, voter, now) : null);
 
@@ -154,7 +154,7 @@ internal static class OwnStanding
     {
         // Report the epoch only together with its leader, because a vote may have bound the voter to a candidate.
         var bound = voter.LeaseHolder?.Node;
-        var epoch = state.Holder is { } holder && holder.Node == bound ? holder.Epoch : 0;
+        var epoch = state.Leader is { } leader && leader.Node == bound ? leader.Epoch : 0;
         return new VoterReport(voter.Ballot.Promised, voter.Ballot.Admitted, Left(voter.SilentUntil, now), Left(voter.LeaseUntil, now), bound, epoch);
     }
 

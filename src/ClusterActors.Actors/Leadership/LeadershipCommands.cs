@@ -47,15 +47,15 @@ internal static class LeadershipEvents
     public sealed record SelfLinked(IActorRef Link) : INoSerializationVerificationNeeded;
 
     /// <summary>A server reported its status. <c>Accepted</c> is true if the peer dialed the link.</summary>
-    public sealed record StandingCame(IActorRef Link, bool Accepted, VoterStanding Standing) : INoSerializationVerificationNeeded;
+    public sealed record StatusReceived(IActorRef Link, bool Accepted, PeerStatus Status) : INoSerializationVerificationNeeded;
 
     /// <summary>A leadership message arrived on a link.</summary>
-    public sealed record MessageCame(IActorRef Link, LeadershipMessage Message) : INoSerializationVerificationNeeded;
+    public sealed record MessageReceived(IActorRef Link, LeadershipMessage Message) : INoSerializationVerificationNeeded;
 
     /// <summary>A manager announced a change of leader (action 6, PROTOCOL.md section 4.5).</summary>
-    /// <param name="Holder">The cluster address of the current or designated leader.</param>
+    /// <param name="Leader">The cluster address of the current or designated leader.</param>
     /// <param name="Epoch">The epoch at the time of the announcement.</param>
-    public sealed record Moved(string Holder, long Epoch) : INoSerializationVerificationNeeded;
+    public sealed record Moved(string Leader, long Epoch) : INoSerializationVerificationNeeded;
 
     /// <summary>Asks the gateway to keep a link to a server.</summary>
     /// <param name="Name">The server's cluster address. It is this node's own address after a promotion to manager.</param>
@@ -65,7 +65,7 @@ internal static class LeadershipEvents
     /// <summary>
     /// Gives the manager the new leader's cluster address, so that it can notify servers that have no other source.
     /// </summary>
-    public sealed record LeaderChanged(string Holder, long Epoch, bool IsSelf) : INoSerializationVerificationNeeded;
+    public sealed record LeaderChanged(string Leader, long Epoch, bool IsSelf) : INoSerializationVerificationNeeded;
 
     /// <summary>The handover has finished or timed out, or this node was not the leader.</summary>
     public sealed record Left : INoSerializationVerificationNeeded
@@ -113,14 +113,14 @@ internal static class LeadershipReplies
         if (gate.Newest is not { } newest)
             return Reply.Failed(FailureCode.NotAuthority, "this server has just started and does not know the leader yet; try again");
         var state = newest.State;
-        if (state.Holder is not { } holder || holder.Node == state.Self.Node || !HostAndPort.TryParse(holder.Node, out var address))
+        if (state.Leader is not { } leader || leader.Node == state.Self.Node || !HostAndPort.TryParse(leader.Node, out var address))
             return Reply.Failed(FailureCode.NotAuthority, $"{newest.Node} is not the leader: {NoLeader.Why(newest, gate.Now)}");
         return Reply.Failed(
             FailureCode.NotAuthority,
-            $"{newest.Node} is not the leader; send the request to {newest.NodeOf(holder.Node)} at {holder.Node}",
+            $"{newest.Node} is not the leader; send the request to {newest.NodeOf(leader.Node)} at {leader.Node}",
             new Parameter("ip", address.Host),
             new Parameter("port", address.Port.ToString(CultureInfo.InvariantCulture)),
-            new Parameter("epoch", holder.Epoch.ToString(CultureInfo.InvariantCulture)));
+            new Parameter("epoch", leader.Epoch.ToString(CultureInfo.InvariantCulture)));
     }
 
     /// <summary>
@@ -139,8 +139,8 @@ internal static class LeadershipReplies
         var reason = verdict switch
         {
             FenceVerdict.Unknown => "this server lost its fence and rejects commands until a majority of the voters has reported the newest epoch",
-            FenceVerdict.AnotherHolder => $"epoch {epoch} belongs to {fence?.Holder?.Node ?? "another server"} in another run",
-            _ => $"epoch {epoch} is stale; this server accepts commands from {fence?.Holder?.Node ?? "the leader"} at epoch {fence?.Epoch ?? 0}",
+            FenceVerdict.AnotherLeader => $"epoch {epoch} belongs to {fence?.Leader?.Node ?? "another server"} in another run",
+            _ => $"epoch {epoch} is stale; this server accepts commands from {fence?.Leader?.Node ?? "the leader"} at epoch {fence?.Epoch ?? 0}",
         };
         return Reply.Failed(
             FailureCode.StaleEpoch, reason, new Parameter("epoch", (fence?.Epoch ?? 0).ToString(CultureInfo.InvariantCulture)));
@@ -148,21 +148,21 @@ internal static class LeadershipReplies
 }
 
 /// <summary>Another server's newest status, when it arrived, and whether a link to the server is open.</summary>
-internal sealed record KnownServer(VoterStanding Standing, TimeSpan At, bool IsLinked)
+internal sealed record KnownServer(PeerStatus Status, TimeSpan At, bool IsLinked)
 {
-    public bool IsManager => (Standing.Role & 2) != 0;
+    public bool IsManager => (Status.Role & 2) != 0;
 
-    public bool IsWorker => (Standing.Role & 1) != 0;
+    public bool IsWorker => (Status.Role & 1) != 0;
 }
 
 /// <summary>A voter's self-reported status, for display.</summary>
 /// <param name="Promised">The highest epoch it has promised.</param>
 /// <param name="Admitted">Whether it may vote and acknowledge.</param>
 /// <param name="Silent">The rest of its silent period after a start, or zero.</param>
-/// <param name="Lease">The rest of the lease that it granted to <paramref name="Holder"/>, or zero.</param>
-/// <param name="Holder">The address to which it last granted a lease; null if it has granted none since it started.</param>
+/// <param name="Lease">The rest of the lease that it granted to <paramref name="Leader"/>, or zero.</param>
+/// <param name="Leader">The address to which it last granted a lease; null if it has granted none since it started.</param>
 /// <param name="Epoch">The epoch of the newest leader it knows, or 0.</param>
-internal sealed record VoterReport(long Promised, bool Admitted, TimeSpan Silent, TimeSpan Lease, string? Holder, long Epoch);
+internal sealed record VoterReport(long Promised, bool Admitted, TimeSpan Silent, TimeSpan Lease, string? Leader, long Epoch);
 
 /// <summary>The status that a node sends on every new link, and periodically to the voters. No decision depends on it.</summary>
 /// <param name="Address">Its advertised cluster address.</param>
@@ -172,18 +172,18 @@ internal sealed record VoterReport(long Promised, bool Admitted, TimeSpan Silent
 /// <param name="Role">1 worker, 2 manager, 3 both.</param>
 /// <param name="Workers">How many workers report to it.</param>
 /// <param name="Voter">Null if it is not a voter.</param>
-internal sealed record VoterStanding(string Address, string Run, VoterSetId Set, string Node, int Role, int Workers, VoterReport? Voter);
+internal sealed record PeerStatus(string Address, string Run, VoterSetId Set, string Node, int Role, int Workers, VoterReport? Voter);
 
 /// <summary>
 /// Chooses the successor of a leader that shuts down: the first connected, voting manager with a recent status.
 /// </summary>
 internal static class Successor
 {
-    private static readonly TimeSpan LatelyIs = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxStatusAge = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns the successor's cluster address, or null if there is none.</summary>
     public static string? Of(LeadershipSnapshot newest, TimeSpan now) => newest.State.Voters.Voters
         .Where(name => newest.Servers.GetValueOrDefault(name) is
-        { IsLinked: true, IsManager: true, Standing.Voter.Admitted: true } server && now - server.At < LatelyIs)
+        { IsLinked: true, IsManager: true, Status.Voter.Admitted: true } server && now - server.At < MaxStatusAge)
         .FirstOrDefault();
 }

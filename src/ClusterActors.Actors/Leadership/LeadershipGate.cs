@@ -31,7 +31,7 @@ internal sealed class LeadershipGate(TimeProvider clock)
     public string? Run => Newest?.State.Self.Run;
 
     /// <summary>The newest known leader; null if none is known.</summary>
-    public KnownLeader? Holder => Newest?.State.Holder;
+    public KnownLeader? Leader => Newest?.State.Leader;
 
     /// <summary>The newest epoch that this worker accepted; 0 before the first.</summary>
     public long FenceEpoch => Newest?.State.Fencing?.Fence?.Epoch ?? 0;
@@ -57,7 +57,7 @@ internal sealed class LeadershipGate(TimeProvider clock)
 internal sealed record LeadershipSnapshot(LeadershipState State, string Node, ImmutableDictionary<string, KnownServer> Servers)
 {
     /// <summary>Returns the node id for a cluster address, or the address if that server has not reported its id.</summary>
-    public string NodeOf(string name) => name == State.Self.Node ? Node : Servers.GetValueOrDefault(name)?.Standing.Node ?? name;
+    public string NodeOf(string name) => name == State.Self.Node ? Node : Servers.GetValueOrDefault(name)?.Status.Node ?? name;
 }
 
 /// <summary>Explains why there is no leader, as far as this node knows.</summary>
@@ -93,7 +93,7 @@ internal static class NoLeader
 
     private static bool IsAdmitted(LeadershipSnapshot newest, string name) => name == newest.State.Self.Node
         ? newest.State.Voter?.Ballot.Admitted == true
-        : newest.Servers.GetValueOrDefault(name)?.Standing.Voter?.Admitted == true;
+        : newest.Servers.GetValueOrDefault(name)?.Status.Voter?.Admitted == true;
 
     private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

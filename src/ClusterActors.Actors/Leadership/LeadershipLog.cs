@@ -8,27 +8,27 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    private const int MostComplaints = 100;
+    private const int MaxThrottleKeys = 100;
 
-    private readonly Dictionary<string, TimeSpan> _complaints = [];
+    private readonly Dictionary<string, TimeSpan> _loggedAt = [];
 
     public void Write(LeadershipNotice notice, LeadershipSnapshot newest, TimeSpan now)
     {
         switch (notice)
         {
-            case LeadershipNotice.Stood stood:
+            case LeadershipNotice.ElectionStarted stood:
                 log.Debug("{Node} starts an election at epoch {Epoch}", node, stood.Epoch);
                 break;
-            case LeadershipNotice.GaveUp gaveUp:
+            case LeadershipNotice.ElectionLost gaveUp:
                 log.Debug("{Node} was not elected at epoch {Epoch}", node, gaveUp.Epoch);
                 break;
             case LeadershipNotice.Won won:
                 log.Debug("{Node} won the election at epoch {Epoch}; it may act once a majority has acknowledged it", node, won.Epoch);
                 break;
-            case LeadershipNotice.Holds holds:
+            case LeadershipNotice.BecameLeader holds:
                 log.Info("{Node} is the leader: it holds management authority at epoch {Epoch}", node, holds.Epoch);
                 break;
-            case LeadershipNotice.Lapsed lapsed:
+            case LeadershipNotice.Expired lapsed:
                 log.Warning("{Node} is no longer the leader: it lost management authority at epoch {Epoch} because no majority of the voters acknowledged it in time", node, lapsed.Epoch);
                 break;
             case LeadershipNotice.Released released:
@@ -52,7 +52,7 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                 log.Info("{Node} can now vote in leader elections (ballot {Incarnation})", node, admitted.Incarnation);
                 break;
             default:
-                Complain(notice, newest, now);
+                WriteThrottled(notice, newest, now);
                 break;
         }
     }
@@ -60,7 +60,7 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
     /// <summary>
     /// Logs that a server was dialed under a name other than its own, so that it would not be recognized as a voter.
     /// </summary>
-    public void CallsItselfOtherwise(string dialed, string name, TimeSpan now)
+    public void WriteNameMismatch(string dialed, string name, TimeSpan now)
     {
         if (IsDue($"{dialed} {name}", now))
         {
@@ -71,7 +71,7 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
 
     private static string Name(VoterSet voters) => $"{string.Join(", ", voters.Voters)} with a lease of {voters.Lease.TotalSeconds:0.###} s";
 
-    private void Complain(LeadershipNotice notice, LeadershipSnapshot newest, TimeSpan now)
+    private void WriteThrottled(LeadershipNotice notice, LeadershipSnapshot newest, TimeSpan now)
     {
         if (!IsDue(notice.ToString(), now))
             return;
@@ -91,7 +91,7 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
             case LeadershipNotice.FenceNotWritten fence:
                 log.Error("The fence cannot be written, so {Node} rejects commands from a new leader{Readable}", node, fence.Readable ? "" : " and from the old one");
                 break;
-            case LeadershipNotice.FenceFound found:
+            case LeadershipNotice.FenceRestored found:
                 log.Info("This worker's fence is set to epoch {Epoch}, the highest that a majority of the voters reported", found.Epoch);
                 break;
             case LeadershipNotice.Dropped:
@@ -100,13 +100,13 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
         }
     }
 
-    private bool IsDue(string complaint, TimeSpan now)
+    private bool IsDue(string key, TimeSpan now)
     {
-        if (_complaints.TryGetValue(complaint, out var at) && now - at < Interval)
+        if (_loggedAt.TryGetValue(key, out var at) && now - at < Interval)
             return false;
-        if (_complaints.Count >= MostComplaints)
-            _complaints.Clear();
-        _complaints[complaint] = now;
+        if (_loggedAt.Count >= MaxThrottleKeys)
+            _loggedAt.Clear();
+        _loggedAt[key] = now;
         return true;
     }
 }

@@ -14,28 +14,28 @@ namespace ClusterActors.Actors.Leadership;
 /// </summary>
 /// <param name="log">The audit log.</param>
 /// <param name="throttle">Throttles repeated refusals.</param>
-/// <param name="give">Submits an input to the state machine.</param>
+/// <param name="submit">Submits an input to the state machine.</param>
 /// <param name="prepare">Promotes a server to manager.</param>
-internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle, Action<LeadershipInput> give, Action<string> prepare)
+internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle, Action<LeadershipInput> submit, Action<string> prepare)
 {
     private sealed record TakeOver(IActorRef Asker, TimeSpan Since);
 
     /// <summary>A request that changes the ballot. <c>Outcome</c> returns its reply, or null while it is pending.</summary>
-    private sealed record Deed(IActorRef Asker, TimeSpan Until, Func<LeadershipSnapshot, TimeSpan, Reply?> Outcome);
+    private sealed record VoterOperation(IActorRef Asker, TimeSpan Until, Func<LeadershipSnapshot, TimeSpan, Reply?> Outcome);
 
     // Shorter than a link's reply timeout. A voter's silent period may be longer than that.
-    private static readonly TimeSpan DeedLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(10);
 
     private (IActorRef Asker, Handover Handover)? _handover;
     private TakeOver? _takeOver;
-    private Deed? _deed;
+    private VoterOperation? _operation;
     private string? _refusal;
 
     // The request being handled. An immediate refusal shares one throttled audit line with its request.
     private (string Kind, string What, string By, string From)? _asked;
 
     /// <summary>The earliest deadline of a pending request.</summary>
-    public TimeSpan? DueAt => _deed is { } deed && !(_handover?.Handover.Until < deed.Until) ? deed.Until : _handover?.Handover.Until;
+    public TimeSpan? DueAt => _operation is { } operation && !(_handover?.Handover.Until < operation.Until) ? operation.Until : _handover?.Handover.Until;
 
     public void Handle(object request, IActorRef asker, LeadershipSnapshot newest, LeadershipGate gate)
     {
@@ -67,38 +67,38 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         {
             _refusal = refused.Reason;
         }
-        else if (_deed is { } deed)
+        else if (_operation is { } operation)
         {
-            _deed = null;
-            Answer(deed.Asker, Reply.Failed(FailureCode.BadRequest, refused.Reason));
+            _operation = null;
+            Answer(operation.Asker, Reply.Failed(FailureCode.BadRequest, refused.Reason));
         }
     }
 
     /// <summary>Completes a request if the notice is its outcome.</summary>
-    public void Heard(LeadershipNotice notice, LeadershipSnapshot newest, TimeSpan now)
+    public void HandleNotice(LeadershipNotice notice, LeadershipSnapshot newest, TimeSpan now)
     {
-        if (_takeOver is { } takeOver && notice is LeadershipNotice.Holds or LeadershipNotice.GaveUp)
+        if (_takeOver is { } takeOver && notice is LeadershipNotice.BecameLeader or LeadershipNotice.ElectionLost)
         {
             _takeOver = null;
-            Answer(takeOver!.Asker, notice is LeadershipNotice.Holds holds
+            Answer(takeOver!.Asker, notice is LeadershipNotice.BecameLeader holds
                 ? Handover.Done(newest.Node, newest.State.Self.Node, holds.Epoch, now - takeOver.Since)
                 : NotElected(newest, now));
         }
 
-        if (_deed is { } deed && notice is LeadershipNotice.BallotNotWritten)
+        if (_operation is { } operation && notice is LeadershipNotice.BallotNotWritten)
         {
-            _deed = null;
-            Answer(deed.Asker, Reply.Failed(FailureCode.Internal, "the ballot cannot be written to disk; nothing has changed"));
+            _operation = null;
+            Answer(operation.Asker, Reply.Failed(FailureCode.Internal, "the ballot cannot be written to disk; nothing has changed"));
         }
     }
 
     /// <summary>Replies to the requests that have finished and advances the others.</summary>
     public void AnswerSettled(LeadershipSnapshot newest, TimeSpan now)
     {
-        if (_deed is { } deed && Outcome(deed, newest, now) is { } done)
+        if (_operation is { } operation && Outcome(operation, newest, now) is { } done)
         {
-            _deed = null;
-            Answer(deed.Asker, done);
+            _operation = null;
+            Answer(operation.Asker, done);
         }
 
         // An election also ends without a notice when the voter set changes.
@@ -122,8 +122,8 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         var (state, now) = (newest.State, gate.Now);
         if (!state.MayAct(now))
         {
-            if (node == newest.Node && !IsHeld(state, now))
-                StandNow(asker, newest, now);
+            if (node == newest.Node && !HasOtherLeader(state, now))
+                StartElection(asker, newest, now);
             else
                 Answer(asker, LeadershipReplies.NotAuthority(gate));
         }
@@ -148,37 +148,37 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
     // A manager that votes already receives the reports of every worker.
     private void StartHandover(IActorRef asker, string node, KnownServer target, LeadershipState state, TimeSpan now)
     {
-        var name = target.Standing.Address;
+        var name = target.Status.Address;
         var isKnown = target.IsManager && state.Voters.Voters.Contains(name);
-        _handover = (asker, new Handover(node, name, now, now + Handover.PreparationLimit, isKnown ? 0 : state.Workers.Count));
+        _handover = (asker, new Handover(node, name, now, now + Handover.PreparationTimeout, isKnown ? 0 : state.Workers.Count));
         if (!isKnown)
             prepare(name);
     }
 
-    private static Reply? Outcome(Deed deed, LeadershipSnapshot newest, TimeSpan now)
+    private static Reply? Outcome(VoterOperation operation, LeadershipSnapshot newest, TimeSpan now)
     {
-        if (newest.State.Voter?.Pending is null && deed.Outcome(newest, now) is { } done)
+        if (newest.State.Voter?.Pending is null && operation.Outcome(newest, now) is { } done)
             return done;
-        return now < deed.Until ? null : Reply.Failed(FailureCode.Timeout, "the ballot has not been written yet; check the voters with status before you try again");
+        return now < operation.Until ? null : Reply.Failed(FailureCode.Timeout, "the ballot has not been written yet; check the voters with status before you try again");
     }
 
     // The state machine may still refuse the release.
     private void Release(IActorRef asker, Handover handover, LeadershipState state, TimeSpan now)
     {
-        if (state.LeaderState is not { } holding)
+        if (state.LeaderState is not { } leaderState)
         {
             End(Reply.Failed(FailureCode.Internal, $"this server lost leadership before it could hand over to {handover.Node}"));
             return;
         }
 
-        _handover = (asker, handover.Release(holding.Epoch, state.Settings, now));
+        _handover = (asker, handover.Release(leaderState.Epoch, state.Settings, now));
         _refusal = null;
-        give(new LeadershipInput.HandOver(handover.Target));
+        submit(new LeadershipInput.HandOver(handover.Target));
         if (_refusal is { } reason)
             End(Reply.Failed(FailureCode.Internal, reason));
     }
 
-    private void StandNow(IActorRef asker, LeadershipSnapshot newest, TimeSpan now)
+    private void StartElection(IActorRef asker, LeadershipSnapshot newest, TimeSpan now)
     {
         if (_takeOver is not null)
         {
@@ -187,7 +187,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         }
 
         _refusal = null;
-        give(LeadershipInput.TakeOver.Instance);
+        submit(LeadershipInput.TakeOver.Instance);
         if (_refusal is { } reason)
             Answer(asker, Reply.Failed(FailureCode.Internal, reason));
         else
@@ -213,23 +213,23 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
                 new Parameter("node", newest.Node),
                 new Parameter("epoch", ballot.Promised.ToString(CultureInfo.InvariantCulture)),
                 new Parameter("took", Milliseconds(now - since))),
-            { Readmission.AdmittedAt: { } at } when now - since >= DeedLimit => Reply.Failed(
+            { Readmission.AdmittedAt: { } at } when now - since >= OperationTimeout => Reply.Failed(
                 FailureCode.Timeout, $"the other voters have replied; {newest.Node} can vote in {Milliseconds(at - now)} ms"),
-            _ when now - since >= DeedLimit => Reply.Failed(
+            _ when now - since >= OperationTimeout => Reply.Failed(
                 FailureCode.Timeout, $"{newest.Node} keeps trying and will be readmitted once a majority of the voters, not counting itself, has replied: {NoLeader.Why(after, now)}"),
             _ => null,
         });
 
     private void Do(LeadershipInput input, IActorRef asker, TimeSpan now, Func<LeadershipSnapshot, TimeSpan, Reply?> outcome)
     {
-        if (_deed is not null)
+        if (_operation is not null)
         {
             Answer(asker, Reply.Failed(FailureCode.Internal, "another request to this voter is in progress; wait for its result"));
             return;
         }
 
-        _deed = new Deed(asker, now + DeedLimit, outcome);
-        give(input);
+        _operation = new VoterOperation(asker, now + OperationTimeout, outcome);
+        submit(input);
     }
 
     private void End(Reply reply)
@@ -267,16 +267,16 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
     }
 
     /// <summary>Whether another leader was seen so recently that the request must go to it.</summary>
-    private static bool IsHeld(LeadershipState state, TimeSpan now) =>
-        state.Holder is { } holder && holder.Node != state.Self.Node && now - holder.HeardAt < state.Settings.Validity;
+    private static bool HasOtherLeader(LeadershipState state, TimeSpan now) =>
+        state.Leader is { } leader && leader.Node != state.Self.Node && now - leader.LastSeenAt < state.Settings.Validity;
 
     private static KnownServer? Find(string node, LeadershipSnapshot newest) =>
-        newest.Servers.Values.FirstOrDefault(server => server.IsLinked && server.Standing.Node == node);
+        newest.Servers.Values.FirstOrDefault(server => server.IsLinked && server.Status.Node == node);
 
     private static string Unknown(string node, LeadershipSnapshot newest)
     {
         const int shown = 5;
-        var known = newest.Servers.Values.Where(server => server.IsLinked).Select(server => server.Standing.Node).Order(StringComparer.Ordinal).ToArray();
+        var known = newest.Servers.Values.Where(server => server.IsLinked).Select(server => server.Status.Node).Order(StringComparer.Ordinal).ToArray();
         var list = known.Length == 0 ? "no other server is connected" : $"connected servers: {string.Join(", ", known.Take(shown))}";
         return $"no server '{node}' that could become leader is connected to this one; {list}" + (known.Length > shown ? $" and {known.Length - shown} more" : "");
     }
@@ -300,11 +300,11 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
 internal sealed record Handover(string Node, string Target, TimeSpan Since, TimeSpan Until, int Workers, long? Released = null)
 {
     /// <summary>How long a new manager waits for the workers to connect. After that it takes over anyway.</summary>
-    public static readonly TimeSpan PreparationLimit = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan PreparationTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Whether the target can take over now.</summary>
     public bool IsReady(KnownServer? target, TimeSpan now) =>
-        Released is null && (now >= Until || (target is { IsManager: true } && target.Standing.Workers >= Workers));
+        Released is null && (now >= Until || (target is { IsManager: true } && target.Status.Workers >= Workers));
 
     /// <summary>The state after the release.</summary>
     public Handover Release(long epoch, LeadershipSettings settings, TimeSpan now) =>
@@ -315,11 +315,11 @@ internal sealed record Handover(string Node, string Target, TimeSpan Since, Time
     {
         if (Released is not { } released)
             return null;
-        if (newest.State.Holder is { } holder && holder.Epoch > released)
+        if (newest.State.Leader is { } leader && leader.Epoch > released)
         {
-            return holder.Node == Target
-                ? Done(Node, Target, holder.Epoch, now - Since)
-                : Reply.Failed(FailureCode.Internal, $"{newest.NodeOf(holder.Node)} took over instead of {Node}");
+            return leader.Node == Target
+                ? Done(Node, Target, leader.Epoch, now - Since)
+                : Reply.Failed(FailureCode.Internal, $"{newest.NodeOf(leader.Node)} took over instead of {Node}");
         }
 
         return now < Until

@@ -18,7 +18,7 @@ namespace ClusterActors.Actors.Leadership;
 internal sealed class WorkerOrders
 {
     // An acknowledgement takes one round trip and one disk write on the worker. The manager's default command timeout is 5 s.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<string, Open> _open = [];
     private readonly List<LeadershipInput.Order> _waiting = [];
@@ -31,19 +31,19 @@ internal sealed class WorkerOrders
     public LeadershipInput Add(LeadershipCommands.Order order, IActorRef manager, string? worker, TimeSpan now)
     {
         var token = (++_last).ToString(CultureInfo.InvariantCulture);
-        _open.Add(token, new Open(order, manager, now + Patience));
-        return Question(order, worker, token);
+        _open.Add(token, new Open(order, manager, now + ClaimTimeout));
+        return ToInput(order, worker, token);
     }
 
     /// <summary>
     /// Returns the waiting commands for another check. Called on each tick and after a possible acknowledgement.
     /// </summary>
     /// <param name="nameOf">Returns the name of a link's worker, or null if the worker has not sent it.</param>
-    public IReadOnlyList<LeadershipInput> Again(Func<IActorRef, string?> nameOf)
+    public IReadOnlyList<LeadershipInput> TakeRetries(Func<IActorRef, string?> nameOf)
     {
         if (_waiting.Count == 0)
             return [];
-        LeadershipInput[] again = [.. _waiting.Select(order => Question(_open[order.Token].Order, nameOf(_open[order.Token].Order.Link), order.Token))];
+        LeadershipInput[] again = [.. _waiting.Select(order => ToInput(_open[order.Token].Order, nameOf(_open[order.Token].Order.Link), order.Token))];
         _waiting.Clear();
         return again;
     }
@@ -60,20 +60,20 @@ internal sealed class WorkerOrders
     {
         if (!_open.TryGetValue(refused.Order.Token, out var open))
             return;
-        if (refused.Reason == OrderRefusal.NotTaken && gate.Now < open.Until)
+        if (refused.Reason == OrderRefusal.NotClaimed && gate.Now < open.Until)
         {
             _waiting.Add(refused.Order);
             return;
         }
 
         _open.Remove(refused.Order.Token);
-        var reply = refused.Reason == OrderRefusal.NotHolder
+        var reply = refused.Reason == OrderRefusal.NotLeader
             ? LeadershipReplies.NotAuthority(gate)
             : Reply.Failed(FailureCode.Unreachable, "the worker has not acknowledged this leader yet, so the command was not sent; try again");
         open.Manager.Tell(new ManagerEvents.CommandAnswered(open.Order.Id, reply with { Seq = open.Order.Request.Seq }));
     }
 
-    private static LeadershipInput.Order Question(LeadershipCommands.Order order, string? worker, string token) =>
+    private static LeadershipInput.Order ToInput(LeadershipCommands.Order order, string? worker, string token) =>
         new(order.Kind == PeerKind.CshBBrain ? null : worker ?? "", token);
 
     private sealed record Open(LeadershipCommands.Order Order, IActorRef Manager, TimeSpan Until);
@@ -99,7 +99,7 @@ internal sealed class AdmittedCommands(IActorRef? executor, ILoggingAdapter log,
         if (state.Fencing is null || executor is null)
             Answer(received, link, Reply.Failed(FailureCode.BadRequest, "this server is only a manager, not a worker"));
         else if (request is { Epoch: { } epoch, From: { } from, Run: { } run })
-            return Keep(received, link, new ManagerRun(from, run), epoch, state);
+            return Track(received, link, new ManagerRun(from, run), epoch, state);
         else if (!received.IsCshBBrain)
             Answer(received, link, Reply.Failed(FailureCode.BadRequest, "epoch, from and run are required: this worker accepts commands only from the leader"));
         else if (state.Fencing.Fence is { Epoch: > 0 })
@@ -142,7 +142,7 @@ internal sealed class AdmittedCommands(IActorRef? executor, ILoggingAdapter log,
     }
 
     // The sequence number is negative so that it cannot collide with that of another request.
-    private WorkerRequest.Command Keep(CommandEvents.Received received, IActorRef link, ManagerRun from, long epoch, LeadershipState state)
+    private WorkerRequest.Command Track(CommandEvents.Received received, IActorRef link, ManagerRun from, long epoch, LeadershipState state)
     {
         _open.Add(--_last, (received, link));
         return new WorkerRequest.Command(from, state.Voters.Id, _last, epoch, _last.ToString(CultureInfo.InvariantCulture));

@@ -72,7 +72,7 @@ internal sealed class ConsoleLogger : MinimalLogger
 internal sealed class LogFormatter : ILogMessageFormatter
 {
     /// <summary>The maximum length of one value.</summary>
-    public const int MostCharacters = 1000;
+    public const int MaxValueLength = 1000;
 
     // Properties that hold names and ids chosen by peers.
     private static readonly string[] Names = ["Node", "By", "Seq", "Origin", "Owner", "Informant"];
@@ -94,7 +94,7 @@ internal sealed class LogFormatter : ILogMessageFormatter
     {
         if (value is null or IFormattable)
             return value!;
-        var text = Wording.Shortened(value.ToString() ?? "", MostCharacters);
+        var text = Wording.Shortened(value.ToString() ?? "", MaxValueLength);
         return isName ? Wording.Name(text) : Wording.WithoutControls(text);
     }
 

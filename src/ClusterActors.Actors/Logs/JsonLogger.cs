@@ -45,7 +45,7 @@ internal sealed class JsonLogger : MinimalLogger
             json.WriteStartObject();
             json.WriteString("time", time.ToUniversalTime().ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
             json.WriteString("level", Word(level));
-            json.WriteString("source", Place(source));
+            json.WriteString("source", ActorPathOf(source));
             json.WriteString("message", message);
             if (template?.PropertyNames.Count > 0)
                 WriteValues(json, template);
@@ -81,7 +81,7 @@ internal sealed class JsonLogger : MinimalLogger
                     json.WriteNumberValue(time.TotalSeconds);
                     break;
                 default:
-                    json.WriteStringValue(Protocol.Wording.Shortened(Convert.ToString(value, CultureInfo.InvariantCulture) ?? "", LogFormatter.MostCharacters));
+                    json.WriteStringValue(Protocol.Wording.Shortened(Convert.ToString(value, CultureInfo.InvariantCulture) ?? "", LogFormatter.MaxValueLength));
                     break;
             }
         }
@@ -98,7 +98,7 @@ internal sealed class JsonLogger : MinimalLogger
     };
 
     /// <summary>The path of an actor, without the name of its actor system.</summary>
-    private static string Place(string source)
+    private static string ActorPathOf(string source)
     {
         const string scheme = "akka://";
         var path = source.StartsWith(scheme, StringComparison.Ordinal) ? source.IndexOf('/', scheme.Length) : -1;

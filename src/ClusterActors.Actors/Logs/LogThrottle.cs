@@ -23,10 +23,10 @@ internal sealed class LogThrottle : IExtension, IDisposable
     }
 
     /// <summary>Lines of one kind that were logged or counted since the last tick.</summary>
-    private sealed record Kind(ILoggingAdapter Log, LogLevel Level, string Template, object[] Values, int Untold);
+    private sealed record Kind(ILoggingAdapter Log, LogLevel Level, string Template, object[] Values, int Suppressed);
 
     /// <summary>Further kinds within a minute share one counter, so that new kinds cannot fill the log or the memory.</summary>
-    public const int MostKinds = 50;
+    public const int MaxKinds = 50;
 
     private const string Others = "";
 
@@ -50,14 +50,14 @@ internal sealed class LogThrottle : IExtension, IDisposable
     /// </summary>
     public void Log(ILoggingAdapter log, LogLevel level, string kind, string template, params object[] values)
     {
-        if (_kinds.Count >= MostKinds && !_kinds.ContainsKey(kind))
+        if (_kinds.Count >= MaxKinds && !_kinds.ContainsKey(kind))
             kind = Others;
         var noted = ImmutableInterlocked.AddOrUpdate(
             ref _kinds,
             kind,
-            _ => new Kind(log, level, template, values, Untold: 0),
-            (_, known) => new Kind(log, level, template, values, known.Untold + 1));
-        if (noted.Untold > 0)
+            _ => new Kind(log, level, template, values, Suppressed: 0),
+            (_, known) => new Kind(log, level, template, values, known.Suppressed + 1));
+        if (noted.Suppressed > 0)
             return;
         log.Log(level, null, template, values);
         StartTicking();
@@ -78,10 +78,10 @@ internal sealed class LogThrottle : IExtension, IDisposable
         ImmutableInterlocked.Update(ref _kinds, now =>
         {
             kinds = now;
-            return now.Clear().AddRange(now.Where(kind => kind.Value.Untold > 0).Select(kind => KeyValuePair.Create(kind.Key, kind.Value with { Untold = 0 })));
+            return now.Clear().AddRange(now.Where(kind => kind.Value.Suppressed > 0).Select(kind => KeyValuePair.Create(kind.Key, kind.Value with { Suppressed = 0 })));
         });
-        foreach (var kind in kinds.Values.Where(kind => kind.Untold > 0))
-            kind.Log.Log(kind.Level, null, kind.Template + " (the last of {Count} like it within a minute)", [.. kind.Values, kind.Untold]);
+        foreach (var kind in kinds.Values.Where(kind => kind.Suppressed > 0))
+            kind.Log.Log(kind.Level, null, kind.Template + " (the last of {Count} like it within a minute)", [.. kind.Values, kind.Suppressed]);
 
         Volatile.Write(ref _ticking, 0);
         if (!_kinds.IsEmpty)

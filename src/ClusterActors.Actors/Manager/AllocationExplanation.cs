@@ -17,13 +17,13 @@ internal static class AllocationExplanation
 
     public static string Why(Choice choice, ManagerSettings settings) => choice switch
     {
-        { Ground: ChoiceGround.OnlyOne } => "chosen: the only one with room",
-        { Ground: ChoiceGround.Trial } => "chosen: to test whether clients can reach it again",
-        { Ground: ChoiceGround.Origin } => "chosen: it serves the requested data",
-        { Ground: ChoiceGround.Key } => "chosen: first with room in the order of this key",
-        { Ground: ChoiceGround.Load, Other: { } other } => Invariant(
+        { Ground: ChoiceReason.OnlyOne } => "chosen: the only one with room",
+        { Ground: ChoiceReason.Trial } => "chosen: to test whether clients can reach it again",
+        { Ground: ChoiceReason.Origin } => "chosen: it serves the requested data",
+        { Ground: ChoiceReason.Key } => "chosen: first with room in the order of this key",
+        { Ground: ChoiceReason.Load, Other: { } other } => Invariant(
             $"chosen: lowest load of two picked ({choice.Chosen.Load(settings):0.00##} against {other.Load(settings):0.00##})"),
-        { Ground: ChoiceGround.Cpu, Other: { } other } => Invariant(
+        { Ground: ChoiceReason.Cpu, Other: { } other } => Invariant(
             $"chosen: lowest CPU of two picked with equal load ({choice.Chosen.Report.CpuUsage:0.##} % against {other.Report.CpuUsage:0.##} %)"),
         _ => "chosen: at random from two picked with equal load and CPU",
     };
@@ -50,19 +50,19 @@ internal static class AllocationExplanation
     private static string WhyEligible(ServerEntry server, ManagerState state, string? key, Choice choice, TimeSpan now)
     {
         var settings = state.Settings;
-        if (choice.Ground == ChoiceGround.Origin)
+        if (choice.Ground == ChoiceReason.Origin)
             return server.Node == choice.Chosen.Node ? Why(choice, settings) : "does not serve the requested data";
         if (server.Node == choice.Chosen.Node)
-            return key is null || choice.Ground == ChoiceGround.Trial ? Why(choice, settings) : WhyKey(server, state, key, now);
+            return key is null || choice.Ground == ChoiceReason.Trial ? Why(choice, settings) : WhyKey(server, state, key, now);
         if (key is not null)
             return "further down in the order of this key";
         if (server.Node != choice.Other?.Node)
             return "not picked by the draw";
         return choice.Ground switch
         {
-            ChoiceGround.Load => Invariant(
+            ChoiceReason.Load => Invariant(
                 $"picked, but its load is higher ({server.Load(settings):0.00##} against {choice.Chosen.Load(settings):0.00##})"),
-            ChoiceGround.Cpu => Invariant(
+            ChoiceReason.Cpu => Invariant(
                 $"picked, but its CPU is higher ({server.Report.CpuUsage:0.##} % against {choice.Chosen.Report.CpuUsage:0.##} %)"),
             _ => "picked, but lost the tie-break",
         };

@@ -63,7 +63,7 @@ internal static class AllocationPolicy
                 return (state, null);
         }
 
-        return (state, new Choice(worker, null, ChoiceGround.Trial));
+        return (state, new Choice(worker, null, ChoiceReason.Trial));
     }
 
     private static EligibleWorkers Workers(ManagerState state, bool isDoubtful, ImmutableArray<string> without) =>
@@ -80,7 +80,7 @@ internal static class AllocationPolicy
             {
                 var one = Find(next, workers[first]);
                 return (next, first == second
-                    ? new Choice(one, null, ChoiceGround.OnlyOne)
+                    ? new Choice(one, null, ChoiceReason.OnlyOne)
                     : Compare(one, Find(next, workers[second]), next.Settings, random));
             }
             state = next;
@@ -99,12 +99,12 @@ internal static class AllocationPolicy
     {
         var byLoad = one.Load(settings).CompareTo(two.Load(settings));
         if (byLoad != 0)
-            return Take(byLoad < 0, ChoiceGround.Load);
+            return Take(byLoad < 0, ChoiceReason.Load);
         if (one.Report.CpuUsage is { } cpuOfOne && two.Report.CpuUsage is { } cpuOfTwo && cpuOfOne != cpuOfTwo)
-            return Take(cpuOfOne < cpuOfTwo, ChoiceGround.Cpu);
-        return Take(random.Next(2) == 0, ChoiceGround.Lot);
+            return Take(cpuOfOne < cpuOfTwo, ChoiceReason.Cpu);
+        return Take(random.Next(2) == 0, ChoiceReason.TieBreak);
 
-        Choice Take(bool first, ChoiceGround ground) => first ? new(one, two, ground) : new(two, one, ground);
+        Choice Take(bool first, ChoiceReason ground) => first ? new(one, two, ground) : new(two, one, ground);
     }
 
     private static (ManagerState State, Choice? Choice) Prefer(
@@ -127,7 +127,7 @@ internal static class AllocationPolicy
             best = Find(state, worker.Node);
             highest = score;
         }
-        return (state, best is null ? null : new Choice(best, null, ChoiceGround.Key));
+        return (state, best is null ? null : new Choice(best, null, ChoiceReason.Key));
     }
 
     private static ManagerState Confirm(ManagerState state, string node, TimeSpan now) => state.Refresh(Find(state, node), now);
@@ -168,7 +168,7 @@ internal static class Allocation
             ? current.Claims.TakeMissed(request.From, now)
             : (current.Claims, []);
         var (next, choice) = request.Origin is { } origin
-            ? (current, DataOwners.Choose(current, origin, now))
+            ? (current, StorePrimaries.Choose(current, origin, now))
             : AllocationPolicy.Choose(current, key, request.Avoid.AddRange(skipped), impossible, now, random);
         if (request.IsSecure && choice is { Chosen.IsSecure: false })
             choice = null;
@@ -176,14 +176,14 @@ internal static class Allocation
             request.Explain ? AllocationExplanation.Of(next, key, choice, now) : [];
         if (choice is not { Chosen: var worker })
         {
-            var why = !impossible.IsEmpty ? NoTls(impossible) : request.Origin is null ? WhyNone(next.Registry) : DataOwners.WhyNone(next, request.Origin, now);
+            var why = !impossible.IsEmpty ? NoTls(impossible) : request.Origin is null ? WhyNone(next.Registry) : StorePrimaries.WhyNone(next, request.Origin, now);
             return new(next, new AllocationRefused("no-capacity", why, explain), null);
         }
 
         var token = newToken();
-        var (port, url) = worker.NextDoor(request.IsSecure);
+        var (port, url) = worker.NextEndpoint(request.IsSecure);
         var granted = new AllocationGranted(worker.Node, worker.Server.Ip, port, token, next.Settings.LeaseTime, explain) { Url = url };
-        return new((next with { Claims = claims }).Hold(worker, token, request.From, skipped, now), granted, choice);
+        return new((next with { Claims = claims }).Reserve(worker, token, request.From, skipped, now), granted, choice);
     }
 
     private static IEnumerable<string> WithoutTls(ServerRegistry registry) =>
@@ -213,14 +213,14 @@ internal sealed record AllocationDecision(ManagerState State, IAllocationAnswer 
 /// <param name="Chosen">The worker, as it was before the allocation.</param>
 /// <param name="Other">The other drawn worker. Null if there was none or a key decided.</param>
 /// <param name="Ground">The deciding criterion.</param>
-internal sealed record Choice(ServerEntry Chosen, ServerEntry? Other, ChoiceGround Ground)
+internal sealed record Choice(ServerEntry Chosen, ServerEntry? Other, ChoiceReason Ground)
 {
     /// <summary>Node ids of workers that the client could not reach. They were used only as a last resort.</summary>
     public ImmutableArray<string> Avoided { get; init; } = [];
 }
 
 /// <summary>The criterion that selected a worker.</summary>
-internal enum ChoiceGround
+internal enum ChoiceReason
 {
     /// <summary>No other worker was eligible.</summary>
     OnlyOne,
@@ -232,7 +232,7 @@ internal enum ChoiceGround
     Cpu,
 
     /// <summary>Random tie-break: the loads were equal, and the CPU usage was equal or unknown.</summary>
-    Lot,
+    TieBreak,
 
     /// <summary>It has the highest score for the key of all workers with room.</summary>
     Key,

@@ -48,7 +48,7 @@ internal sealed record ClaimWatch
     private ImmutableDictionary<string, ImmutableArray<MissedWorker>> Missed { get; init; } =
         ImmutableDictionary.Create<string, ImmutableArray<MissedWorker>>(StringComparer.Ordinal);
 
-    private TimeSpan? LastSign { get; init; }
+    private TimeSpan? LastReachedAt { get; init; }
 
     /// <summary>Total leases that were not claimed in time, on workers that report claims.</summary>
     public long UnclaimedCount { get; private init; }
@@ -78,16 +78,16 @@ internal sealed record ClaimWatch
                 watch = watch with { Open = watch.Open.Remove(token), Missed = Without(watch.Missed, from, entry.Node) };
         }
 
-        var hasSign = entry.Report.Leases.Count > 0 || HasNewClients(known, entry);
-        if (hasSign)
-            watch = watch with { LastSign = now };
+        var wasReached = entry.Report.Leases.Count > 0 || HasNewClients(known, entry);
+        if (wasReached)
+            watch = watch with { LastReachedAt = now };
         if (!ReferenceEquals(watch, state.Claims))
             state = state with { Claims = watch };
 
         // A restart or a new address may have fixed the problem.
-        if (entry.UnclaimedSince is null || !(hasSign || IsElsewhere(known, entry)))
+        if (entry.UnclaimedSince is null || !(wasReached || IsElsewhere(known, entry)))
             return (state, entry);
-        if (hasSign && entry.IsDoubtful)
+        if (wasReached && entry.IsDoubtful)
             state = state.Note(new ManagerNotice.ReachedAgain(entry.Node, entry.Server.Link));
         return (state, entry with { Unclaimed = 0, UnclaimedSince = null });
     }
@@ -127,7 +127,7 @@ internal sealed record ClaimWatch
     {
         state = state with { Claims = state.Claims.Remember(claim.From, claim.Skipped.Add(worker.Node), now) with { UnclaimedCount = state.Claims.UnclaimedCount + 1 } };
         var since = worker.UnclaimedSince ?? claim.GivenAt;
-        var others = state.Claims.LastSign is { } sign && sign > since;
+        var others = state.Claims.LastReachedAt is { } sign && sign > since;
         var next = worker with { UnclaimedSince = since, Unclaimed = worker.Unclaimed + (others ? 1 : 0) };
         if (next.IsDoubtful && !worker.IsDoubtful)
             state = state.Note(new ManagerNotice.Unreached(next.Node, next.Server.Link, next.Server.Ip, next.NextPort));

@@ -8,7 +8,7 @@ namespace ClusterActors.Actors.Manager;
 /// <summary>The recent fleet events that this manager saw (PROTOCOL.md section 4.3). They are for display only.</summary>
 internal sealed record FleetEvents
 {
-    public const int Most = 200;
+    public const int MaxEvents = 200;
 
     public static readonly FleetEvents Empty = new();
 
@@ -22,7 +22,7 @@ internal sealed record FleetEvents
         {
             if (EventOf(notice, at.ToUnixTimeMilliseconds()) is not { } happened)
                 continue;
-            events = events.Count < Most ? events.Add(happened) : events.RemoveAt(0).Add(happened);
+            events = events.Count < MaxEvents ? events.Add(happened) : events.RemoveAt(0).Add(happened);
         }
 
         return ReferenceEquals(events, Events) ? this : this with { Events = events };
@@ -33,7 +33,7 @@ internal sealed record FleetEvents
 
     private static FleetEvent? EventOf(ManagerNotice notice, long time) => notice switch
     {
-        ManagerNotice.StateChanged { From: null } came => new FleetEvent(time, FleetEventKind.Came, came.Node, $"{came.Node} reports to this manager: {came.Reason}"),
+        ManagerNotice.StateChanged { From: null } added => new FleetEvent(time, FleetEventKind.Came, added.Node, $"{added.Node} reports to this manager: {added.Reason}"),
         ManagerNotice.StateChanged changed => new FleetEvent(time, KindOf(changed.State), changed.Node, Sentence(changed)),
         ManagerNotice.Happened happened => new FleetEvent(time, happened.Kind, happened.Node, happened.Text) { By = happened.By },
         _ => null,
@@ -65,10 +65,10 @@ internal static class ReportedEvents
     public static ManagerState Note(ManagerState state, string node, ServerReport? before, ServerReport report)
     {
         // A worker may report only its own commands and refusals.
-        foreach (var told in report.Events)
+        foreach (var reported in report.Events)
         {
-            if (told.Kind is FleetEventKind.Command or FleetEventKind.Refused)
-                state = state.Note(new ManagerNotice.Happened(told.Kind, node, told.Text) { By = told.By });
+            if (reported.Kind is FleetEventKind.Command or FleetEventKind.Refused)
+                state = state.Note(new ManagerNotice.Happened(reported.Kind, node, reported.Text) { By = reported.By });
         }
 
         // A first report is not a change.
@@ -101,29 +101,29 @@ internal static class ReportedEvents
     private static string Why(OriginView data) => data.Why is { } why ? $": {Wording.WithoutControls(why)}" : "";
 }
 
-/// <summary>The most recent leader. <paramref name="IsThere"/> is whether it was still the leader at the last check.</summary>
-internal sealed record SeenLeader(string Node, long Epoch, bool IsThere)
+/// <summary>The most recent leader. <paramref name="IsCurrent"/> is whether it was still the leader at the last check.</summary>
+internal sealed record SeenLeader(string Node, long Epoch, bool IsCurrent)
 {
     /// <summary>Records an event if the leader has changed or is lost.</summary>
-    public static ManagerState Look(ManagerState state, LeadershipGate gate)
+    public static ManagerState Observe(ManagerState state, LeadershipGate gate)
     {
         if (gate.Newest is not { } newest)
             return state;
         var (now, known) = (gate.Now, state.Leader);
-        if (newest.State.HearsOfHolder(now))
+        if (newest.State.HasLiveLeader(now))
         {
-            var holder = newest.State.Holder!;
-            if (known is { IsThere: true } && known.Epoch == holder.Epoch)
+            var leader = newest.State.Leader!;
+            if (known is { IsCurrent: true } && known.Epoch == leader.Epoch)
                 return state;
-            var seen = new SeenLeader(newest.NodeOf(holder.Node), holder.Epoch, IsThere: true);
+            var seen = new SeenLeader(newest.NodeOf(leader.Node), leader.Epoch, IsCurrent: true);
             var after = known is null || known.Node == seen.Node ? "" : $", after {known.Node}";
             return (state with { Leader = seen }).Note(new ManagerNotice.Happened(
                 FleetEventKind.Authority, seen.Node, FormattableString.Invariant($"{seen.Node} is the leader at epoch {seen.Epoch}{after}")));
         }
 
-        return known is not { IsThere: true }
+        return known is not { IsCurrent: true }
             ? state
-            : (state with { Leader = known with { IsThere = false } }).Note(new ManagerNotice.Happened(
+            : (state with { Leader = known with { IsCurrent = false } }).Note(new ManagerNotice.Happened(
                 FleetEventKind.NoAuthority, known.Node, $"There is no leader: {NoLeader.Why(newest, now)}"));
     }
 }

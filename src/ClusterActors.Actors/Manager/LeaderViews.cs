@@ -20,9 +20,9 @@ internal static class LeaderViews
             return ("", 0, HolderView.None);
         var state = newest.State;
         var voters = state.Voters.Voters.Select(name => View(name, newest, now)).ToImmutableArray();
-        var epoch = state.Holder?.Epoch ?? 0;
-        return state.HearsOfHolder(now)
-            ? (newest.NodeOf(state.Holder!.Node), epoch, new HolderView(state.Holder.Node, Milliseconds(now - state.Holder.Since), null, voters))
+        var epoch = state.Leader?.Epoch ?? 0;
+        return state.HasLiveLeader(now)
+            ? (newest.NodeOf(state.Leader!.Node), epoch, new HolderView(state.Leader.Node, Milliseconds(now - state.Leader.Since), null, voters))
             : ("", epoch, new HolderView(null, null, NoLeader.Why(newest, now), voters));
     }
 
@@ -32,14 +32,14 @@ internal static class LeaderViews
             return Own(name, newest, now);
         if (newest.Servers.GetValueOrDefault(name) is not { } server)
             return new VoterView(name);
-        var view = new VoterView(name) { Node = server.Standing.Node, Role = server.Standing.Role, Linked = server.IsLinked, Seen = Milliseconds(now - server.At) };
-        return server.Standing.Voter is not { } voter ? view : view with
+        var view = new VoterView(name) { Node = server.Status.Node, Role = server.Status.Role, Linked = server.IsLinked, Seen = Milliseconds(now - server.At) };
+        return server.Status.Voter is not { } voter ? view : view with
         {
             Promised = voter.Promised,
             Admitted = voter.Admitted,
             Silent = Milliseconds(Left(voter.Silent, now - server.At)),
             Lease = Milliseconds(Left(voter.Lease, now - server.At)),
-            Holder = voter.Holder,
+            Holder = voter.Leader,
             Epoch = voter.Epoch,
         };
     }
@@ -55,7 +55,7 @@ internal static class LeaderViews
             Silent = Milliseconds(Left(voter.SilentUntil, now)),
             Lease = Milliseconds(Left(voter.LeaseUntil, now)),
             Holder = voter.LeaseHolder?.Node,
-            Epoch = state.Holder?.Epoch ?? 0,
+            Epoch = state.Leader?.Epoch ?? 0,
         };
     }
 
@@ -100,37 +100,37 @@ internal static class FleetViews
 }
 
 /// <summary>Finds the primary of a worker's local store in the latest reports.</summary>
-internal static class DataOwners
+internal static class StorePrimaries
 {
-    private sealed record Told(ServerEntry Server, OriginView Data);
+    private sealed record StoreReport(ServerEntry Server, OriginView Data);
 
     /// <summary>
     /// Returns the primary if it has room, otherwise null. Leases must have been expired up to <paramref name="now"/>.
     /// </summary>
     public static Choice? Choose(ManagerState state, string origin, TimeSpan now) =>
-        Tell(state, origin, now).FirstOrDefault(told => Serves(told) && TakesClients(told.Server, state.Settings, now)) is { } owner
-            ? new Choice(owner.Server, null, ChoiceGround.Origin)
+        ReportsOf(state, origin, now).FirstOrDefault(reported => Serves(reported) && TakesClients(reported.Server, state.Settings, now)) is { } owner
+            ? new Choice(owner.Server, null, ChoiceReason.Origin)
             : null;
 
     /// <summary>Explains why no worker was chosen, without a final period.</summary>
-    public static string WhyNone(ManagerState state, string origin, TimeSpan now) => Tell(state, origin, now).FirstOrDefault() switch
+    public static string WhyNone(ManagerState state, string origin, TimeSpan now) => ReportsOf(state, origin, now).FirstOrDefault() switch
     {
         null => $"this manager knows of no store named {origin}; 'backup status' lists the stores",
         { Data.State: OriginState.Elsewhere, Data.Owner: var owner } =>
             $"{owner ?? "another worker"} is the primary for {origin} but has not reported that to this manager; see 'backup status {origin}'",
-        var told when Serves(told) =>
-            $"{told.Server.Node} has the data of {origin} but accepts no clients now: {StandingReason.Of(told.Server, state.Settings, now)}"
-            + (IsSilent(told.Server, state.Settings, now) ? $"; 'backup adopt {origin} --by NODE' moves it to another worker" : ""),
-        var told => $"the data of {origin} is {told.Data.State.ToWord()} at {told.Server.Node}{(told.Data.Why is { } why ? $": {why}" : "")}; see 'backup status {origin}'",
+        var reported when Serves(reported) =>
+            $"{reported.Server.Node} has the data of {origin} but accepts no clients now: {StandingReason.Of(reported.Server, state.Settings, now)}"
+            + (IsSilent(reported.Server, state.Settings, now) ? $"; 'backup adopt {origin} --by NODE' moves it to another worker" : ""),
+        var reported => $"the data of {origin} is {reported.Data.State.ToWord()} at {reported.Server.Node}{(reported.Data.Why is { } why ? $": {why}" : "")}; see 'backup status {origin}'",
     };
 
     /// <summary>Lists the reports on a store: reachable servers that have it first, then by best state, then newest.</summary>
-    private static IEnumerable<Told> Tell(ManagerState state, string origin, TimeSpan now) =>
+    private static IEnumerable<StoreReport> ReportsOf(ManagerState state, string origin, TimeSpan now) =>
         from server in state.Registry.Servers
         from data in server.Report.Origins
         where data.Origin == origin
         orderby data.State == OriginState.Elsewhere, IsSilent(server, state.Settings, now), data.State, server.ReportedAt descending
-        select new Told(server, data);
+        select new StoreReport(server, data);
 
     /// <summary>
     /// Includes a worker that drains only because its own store is not served there, since the requested store is available
@@ -148,15 +148,15 @@ internal static class DataOwners
         server.Judge(settings, now) is Standing.Late or Standing.Unreachable or Standing.Gone;
 
     // A primary that rejects writes still serves reads.
-    private static bool Serves(Told told) =>
-        told.Data.State is OriginState.Serving or OriginState.Degraded || (told.Data.State == OriginState.Waiting && told.Data.Owner == told.Server.Node);
+    private static bool Serves(StoreReport reported) =>
+        reported.Data.State is OriginState.Serving or OriginState.Degraded || (reported.Data.State == OriginState.Waiting && reported.Data.Owner == reported.Server.Node);
 }
 
 /// <summary>Lists the live workers, from which a primary chooses its replicas (PROTOCOL.md section 4.9).</summary>
-internal static class LivingWorkers
+internal static class LiveWorkers
 {
     /// <summary>The maximum number of workers in a reply.</summary>
-    public const int Most = 256;
+    public const int MaxWorkers = 256;
 
     /// <summary>The uptime after which all workers have had time to connect to this manager.</summary>
     public static readonly TimeSpan SettledAfter = TimeSpan.FromSeconds(10);
@@ -173,7 +173,7 @@ internal static class LivingWorkers
                 .ThenByDescending(server => Rendezvous.Score(origin, server.Hash))
                 .Select(server => KeyValuePair.Create(server.Node, AddressOf(server, names)))
                 .Where(worker => worker.Value is not null)
-                .Take(Most)!,
+                .Take(MaxWorkers)!,
         ]);
     }
 
@@ -188,7 +188,7 @@ internal static class LivingWorkers
         IEnumerable<KeyValuePair<string, string>> names = gate.Newest is { } newest
             ? newest.Servers.Values
                 .OrderByDescending(server => server.IsLinked)
-                .Select(server => KeyValuePair.Create(server.Standing.Node, server.Standing.Address))
+                .Select(server => KeyValuePair.Create(server.Status.Node, server.Status.Address))
                 .Prepend(KeyValuePair.Create(newest.Node, newest.State.Self.Node))
             : [];
         return names.ToLookup(name => name.Key, name => name.Value, StringComparer.Ordinal);
@@ -197,8 +197,8 @@ internal static class LivingWorkers
     // If two servers share a node id, use the one in the registry. The other must not receive its data.
     private static string? AddressOf(ServerEntry server, ILookup<string, string> names)
     {
-        var (own, told) = (AddressOf(server.Server), names[server.Node]);
-        return own is not null && told.Contains(own) ? own : told.FirstOrDefault() ?? own;
+        var (own, reported) = (AddressOf(server.Server), names[server.Node]);
+        return own is not null && reported.Contains(own) ? own : reported.FirstOrDefault() ?? own;
     }
 
     // The address from a handshake may be invalid.

@@ -52,13 +52,13 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
     private readonly Random _random;
     private readonly long _startedAt;
     private readonly LeadershipGate _gate;
-    private readonly CommandRouter _post;
+    private readonly CommandRouter _router;
     private ManagerState _state;
 
     public ManagerActor(ManagerSettings settings, TimeProvider time, Random random, LeadershipGate gate, IActorRef authority)
     {
         _gate = gate;
-        _post = new CommandRouter(authority);
+        _router = new CommandRouter(authority);
         _time = time;
         _random = random;
         _startedAt = time.GetTimestamp();
@@ -116,19 +116,19 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
                 Sender.Tell(FleetViews.Of(_state, Now, _gate) with { Events = _state.Events.Newest(view.Events) });
                 break;
             case ListWorkers list:
-                Sender.Tell(_gate.Epoch is null ? NotAuthority.Instance : LivingWorkers.Of(_state, list, Now, _gate));
+                Sender.Tell(_gate.Epoch is null ? NotAuthority.Instance : LiveWorkers.Of(_state, list, Now, _gate));
                 break;
             case LeadershipEvents.LeaderChanged changed:
                 foreach (var notice in LeaderNews.Of(_state, changed))
                     ManagerLog.Write(_log, notice, _throttle);
-                if (_gate.Newest?.State.HearsOfHolder(_gate.Now) == true)
-                    Apply(SeenLeader.Look(_state, _gate));
+                if (_gate.Newest?.State.HasLiveLeader(_gate.Now) == true)
+                    Apply(SeenLeader.Observe(_state, _gate));
                 break;
             case CommandDue:
                 Advance(CommandAnswers.Expire(_state, Now));
                 break;
             case Tick:
-                Apply(SeenLeader.Look(Housekeeping.Tick(_state, Now), _gate));
+                Apply(SeenLeader.Observe(Housekeeping.Tick(_state, Now), _gate));
                 Advance(CommandAnswers.Expire(_state, Now));
                 break;
             default:
@@ -168,24 +168,24 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
         if (LeaderNews.Of(_state, reported, _gate) is { } stranded)
             ManagerLog.Write(_log, stranded, _throttle);
         var (next, receipt) = ReportIntake.Take(_state, reported, Now);
-        _post.Remember(reported.Server, link);
+        _router.Remember(reported.Server, link);
         Apply(next);
         return receipt;
     }
 
     private void HandleOrder(Command order)
     {
-        var ticket = _post.NextTicket();
+        var ticket = _router.NextTicket();
         var step = _gate.Epoch is null
             ? CommandOrders.Refuse(_state, order, ticket, LeadershipReplies.NotAuthority(_gate), Now)
             : CommandOrders.Enqueue(_state, order, ticket, Now, Lease.NewToken);
-        _post.Await(ticket, Sender);
+        _router.Await(ticket, Sender);
         Advance(step);
     }
 
     private void Close(LinkClosed closed)
     {
-        _post.Forget(closed.Link);
+        _router.Forget(closed.Link);
         Apply(Departures.Close(_state, closed, Now));
         Advance(CommandAnswers.Lose(_state, closed, Now));
     }
@@ -194,7 +194,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
     private void Advance(CommandStep step)
     {
         Apply(step.State);
-        _post.Deliver(step.Effects);
+        _router.Deliver(step.Effects);
         if (Timers.IsTimerActive(CommandKey) || CommandAnswers.NextDue(_state) is not { } due)
             return;
         var wait = due - Now;
@@ -293,7 +293,7 @@ internal static class ServerNotes
         if (server is { Presence: Presence.Linked, Server.Kind: PeerKind.CshBBrain } && gate.Epoch is null)
         {
             yield return "no clients: this CshBBrain (Java) server reports only to this manager, which is not the leader. "
-                + $"Configure the address of the leader, {gate.Holder?.Node ?? "not known yet"}, as its manager and restart it";
+                + $"Configure the address of the leader, {gate.Leader?.Node ?? "not known yet"}, as its manager and restart it";
         }
 
         if (server.Judge(settings, now) == Standing.Draining
@@ -301,7 +301,7 @@ internal static class ServerNotes
             yield return $"rejects writes: {waiting.Why}";
         if (Namesakes.Describe(server) is { } other)
             yield return $"duplicate: {other}";
-        else if (server.ContestLoggedAt is { } at && now - at < ReportIntake.ComplaintInterval)
+        else if (server.ContestLoggedAt is { } at && now - at < ReportIntake.WarningInterval)
             yield return $"duplicate: two servers use the node id {server.Node}, so their client counts are mixed up: give each a unique id (node)";
         if (server.IsDoubtful && server.Judge(settings, now) is Standing.Doubtful or Standing.Full)
             yield return $"unreached: {StandingReason.OfDoubt(server)}";

@@ -15,14 +15,14 @@ internal sealed class ManagerFigures : IExtension
     private ManagerState? _state;
     private long _granted;
     private long _withoutCapacity;
-    private long _wrong;
+    private long _invalid;
     private long _withoutAuthority;
 
     /// <summary>The figures of the node in an actor system.</summary>
     public static ManagerFigures Of(ActorSystem system) => new Id().Apply(system);
 
     /// <summary>Whether this node is a manager.</summary>
-    public bool IsThere => Volatile.Read(ref _state) is not null;
+    public bool IsManager => Volatile.Read(ref _state) is not null;
 
     /// <summary>Allocation requests that were granted.</summary>
     public long Granted => Volatile.Read(ref _granted);
@@ -31,7 +31,7 @@ internal sealed class ManagerFigures : IExtension
     public long WithoutCapacity => Volatile.Read(ref _withoutCapacity);
 
     /// <summary>Invalid requests.</summary>
-    public long Wrong => Volatile.Read(ref _wrong);
+    public long Invalid => Volatile.Read(ref _invalid);
 
     /// <summary>Requests that arrived while this node was not the leader.</summary>
     public long WithoutAuthority => Volatile.Read(ref _withoutAuthority);
@@ -62,7 +62,7 @@ internal sealed class ManagerFigures : IExtension
                 _withoutCapacity++;
                 break;
             default:
-                _wrong++;
+                _invalid++;
                 break;
         }
     }

@@ -61,7 +61,7 @@ internal static class ManagerLog
                 log.Warning(
                     "{Node} on link {Link} is a CshBBrain (Java) server and reports only to this manager, which is not the leader: it gets no clients and no commands. "
                     + "Configure the address of the leader, {Holder}, as its manager and restart it",
-                    stays.Node, stays.Link, stays.Holder ?? "not known yet");
+                    stays.Node, stays.Link, stays.Leader ?? "not known yet");
                 break;
             case ManagerNotice.SilentLinked silent:
                 log.Info("a CshBBrain (Java) server at {Ip} connected on link {Link}; it gets clients after its first report, which takes a minute", silent.Server.Ip, silent.Server.Link);
@@ -143,7 +143,7 @@ internal abstract record ManagerNotice
     /// <summary>
     /// A CshBBrain server reports to this manager and cannot follow the leader, whose address is null if unknown.
     /// </summary>
-    public sealed record CannotFollow(string Node, LinkId Link, string? Holder) : ManagerNotice;
+    public sealed record CannotFollow(string Node, LinkId Link, string? Leader) : ManagerNotice;
 
     /// <summary>A CshBBrain server has connected, and will report in a minute.</summary>
     public sealed record SilentLinked(LinkedServer Server) : ManagerNotice;

@@ -80,7 +80,7 @@ internal sealed record ManagerState
         (this with { Registry = Registry.Remove(entry) }).Note(new ManagerNotice.Dropped(entry.Node, entry.Server.Link));
 
     /// <summary>Reserves a connection slot on a worker, and starts tracking the lease (<see cref="AwaitedClaim"/>).</summary>
-    public ManagerState Hold(ServerEntry worker, string token, string from, ImmutableArray<string> skipped, TimeSpan now)
+    public ManagerState Reserve(ServerEntry worker, string token, string from, ImmutableArray<string> skipped, TimeSpan now)
     {
         var lease = new Lease(token, worker.Node, now + Settings.LeaseTime);
         return (this with { LeasesByExpiry = LeasesByExpiry.Enqueue(lease), Claims = Claims.Await(new AwaitedClaim(token, worker.Node, from, now, skipped)) })
@@ -186,11 +186,11 @@ internal static class LeaderNews
         : state.Registry.Servers
             .Where(server => server is { Presence: Presence.Linked, Server.Kind: PeerKind.CshBBrain })
             .OrderBy(server => server.Node, StringComparer.Ordinal)
-            .Select(server => new ManagerNotice.CannotFollow(server.Node, server.Server.Link, changed.Holder));
+            .Select(server => new ManagerNotice.CannotFollow(server.Node, server.Server.Link, changed.Leader));
 
     /// <summary>Warns if a CshBBrain server sends its first report to a manager that is not the leader.</summary>
     public static ManagerNotice? Of(ManagerState state, ManagerEvents.ServerReported reported, LeadershipGate gate) =>
         reported.Server.Kind == PeerKind.CshBBrain && state.Registry.NodeOf(reported.Server.Link) is null && gate.Epoch is null
-            ? new ManagerNotice.CannotFollow(ReportIntake.NodeOf(reported), reported.Server.Link, gate.Holder?.Node)
+            ? new ManagerNotice.CannotFollow(ReportIntake.NodeOf(reported), reported.Server.Link, gate.Leader?.Node)
             : null;
 }

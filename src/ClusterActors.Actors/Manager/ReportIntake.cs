@@ -18,7 +18,7 @@ internal static class ReportIntake
     public const int MaxNodeLength = 128;
 
     /// <summary>The minimum interval between repeats of a warning.</summary>
-    public static readonly TimeSpan ComplaintInterval = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private static readonly SearchValues<char> ControlCharacters = SearchValues.Create([.. Enumerable.Range(0, 0x100).Select(code => (char)code).Where(char.IsControl)]);
 
@@ -59,7 +59,7 @@ internal static class ReportIntake
         if (!isBound)
             next = next with { Registry = next.Registry.Bind(link, node) };
         next = ReportedEvents.Note(next, node, known?.Report, message.Report);
-        (entry, var receipt) = Namesakes.Tell(entry, now);
+        (entry, var receipt) = Namesakes.CreateReceipt(entry, now);
         return (next.Put(entry, now), receipt);
     }
 
@@ -113,5 +113,5 @@ internal static class ReportIntake
         return state.Note(new ManagerNotice.Contested(known.Node, link, before));
     }
 
-    private static bool IsDue(TimeSpan? loggedAt, TimeSpan now) => loggedAt is not { } at || now - at >= ComplaintInterval;
+    private static bool IsDue(TimeSpan? loggedAt, TimeSpan now) => loggedAt is not { } at || now - at >= WarningInterval;
 }

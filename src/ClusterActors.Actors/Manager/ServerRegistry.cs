@@ -163,12 +163,12 @@ internal sealed record ServerEntry
 
     /// <summary>Returns the port for the next client and its public URL, if it has one.</summary>
     /// <param name="isSecure">Whether TLS is required. If so, the server must have a TLS port.</param>
-    public (int Port, string? Url) NextDoor(bool isSecure)
+    public (int Port, string? Url) NextEndpoint(bool isSecure)
     {
         if (Report.Urls.Count == 0 || Report.Urls.Count != Report.Ports.Count)
             return (NextPort, null);
-        var doors = Report.Ports.Zip(Report.Urls).Where(door => !isSecure || ClientUrl.IsEncrypted(door.Second)).ToArray();
-        return doors[Rotation % doors.Length];
+        var endpoints = Report.Ports.Zip(Report.Urls).Where(endpoint => !isSecure || ClientUrl.IsEncrypted(endpoint.Second)).ToArray();
+        return endpoints[Rotation % endpoints.Length];
     }
 
     /// <summary>Age of the newest report.</summary>
@@ -257,7 +257,7 @@ internal sealed record Namesake(LinkedServer Server, string? Run, TimeSpan Since
     public TimeSpan? LoggedAt { get; init; }
 
     /// <summary>When the first server was last warned.</summary>
-    public TimeSpan? ToldAt { get; init; }
+    public TimeSpan? WarnedAt { get; init; }
 }
 
 /// <summary>
@@ -294,7 +294,7 @@ internal static class Namesakes
         if (known.ReportedAt <= namesake.Since)
             return (state.Put(known with { Namesake = namesake }, now), new ReportTaken(message.Server.Link));
 
-        if (namesake.LoggedAt is { } loggedAt && now - loggedAt < ReportIntake.ComplaintInterval)
+        if (namesake.LoggedAt is { } loggedAt && now - loggedAt < ReportIntake.WarningInterval)
             return (state.Put(known with { Namesake = namesake }, now), new ReportTaken(message.Server.Link) { IsSecond = true });
         return (
             state.Put(known with { Namesake = namesake with { LoggedAt = now } }, now).Note(new ManagerNotice.Duplicate(known.Node, known.Server, message.Server)),
@@ -306,7 +306,7 @@ internal static class Namesakes
     }
 
     /// <summary>Creates the receipt for the registered server, with a periodic warning about the duplicate.</summary>
-    public static (ServerEntry Entry, ReportTaken Receipt) Tell(ServerEntry entry, TimeSpan now)
+    public static (ServerEntry Entry, ReportTaken Receipt) CreateReceipt(ServerEntry entry, TimeSpan now)
     {
         // The duplicate has replaced the first server.
         if (entry.Namesake is { } former && former.Run == entry.Report.Run)
@@ -316,9 +316,9 @@ internal static class Namesakes
             return (entry, receipt);
         if (!IsFresh(namesake, now))
             return (entry with { Namesake = null }, receipt);
-        return namesake.ToldAt is { } toldAt && now - toldAt < ReportIntake.ComplaintInterval
+        return namesake.WarnedAt is { } warnedAt && now - warnedAt < ReportIntake.WarningInterval
             ? (entry, receipt)
-            : (entry with { Namesake = namesake with { ToldAt = now } }, receipt with { Warning = Describe(entry) });
+            : (entry with { Namesake = namesake with { WarnedAt = now } }, receipt with { Warning = Describe(entry) });
     }
 
     /// <summary>Returns the warning about a server's duplicate, or null if it has none.</summary>

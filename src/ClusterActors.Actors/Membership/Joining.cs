@@ -11,7 +11,7 @@ namespace ClusterActors.Actors.Membership;
 internal static class Joining
 {
     /// <summary>The maximum number of seed nodes in a join.</summary>
-    public const int MostSeeds = 10;
+    public const int MaxSeeds = 10;
 
     /// <summary>
     /// The delay before this node may form a cluster. It gives workers time to reconnect to a restarted manager and report
@@ -20,10 +20,10 @@ internal static class Joining
     public static readonly TimeSpan FormAfter = TimeSpan.FromSeconds(4);
 
     /// <summary>Older reports are ignored, because their sender may be gone.</summary>
-    public static readonly TimeSpan ToldFor = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(5);
 
     /// <summary>How long Akka retries a join before it gets other seed nodes.</summary>
-    public static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// How long two clusters must be separate before one is abandoned. This is longer than an unreachable member needs to
@@ -41,18 +41,18 @@ internal static class Joining
     /// <param name="members">Akka addresses. Those that cannot belong to this fleet are ignored.</param>
     /// <param name="forming">Whether the sender may be about to form a cluster.</param>
     /// <param name="now">The current time.</param>
-    public static (MembershipState State, MembershipEffect? Effect) Told(
+    public static (MembershipState State, MembershipEffect? Effect) HandleReport(
         MembershipState state, string source, IEnumerable<string> members, bool forming, TimeSpan now)
     {
         var addresses = Parse(members, state.Self);
         var isApart = state.IsMember && addresses.Length > 0 && !addresses.Contains(state.Self);
-        var since = isApart ? state.Tellings.GetValueOrDefault(source)?.ApartSince ?? now : (TimeSpan?)null;
-        var next = state with { Tellings = state.Tellings.SetItem(source, new Telling(addresses, forming, now, since)) };
+        var since = isApart ? state.Reports.GetValueOrDefault(source)?.ApartSince ?? now : (TimeSpan?)null;
+        var next = state with { Reports = state.Reports.SetItem(source, new ClusterReport(addresses, forming, now, since)) };
         if (next.HasEnded)
             return (next, null);
         if (!next.IsMember)
             return TryJoin(next, addresses, now);
-        return now - since >= ApartFor && GivesWay(next.Book.Living, addresses)
+        return now - since >= ApartFor && ShouldYield(next.Book.Living, addresses)
             ? (next with { HasEnded = true }, new MembershipEffect.GiveUp(next.Book.Living.Count, addresses.Length))
             : (next, null);
     }
@@ -65,7 +65,7 @@ internal static class Joining
         var next = state with
         {
             Ticks = state.Ticks + 1,
-            Tellings = state.Tellings.RemoveRange(state.Tellings.Where(told => now - told.Value.At > ToldFor).Select(told => told.Key)),
+            Reports = state.Reports.RemoveRange(state.Reports.Where(report => now - report.Value.At > ReportLifetime).Select(report => report.Key)),
         };
         MembershipEffect? move = null;
         if (!next.IsMember)
@@ -79,7 +79,7 @@ internal static class Joining
 
     private static (MembershipState State, MembershipEffect? Effect) Move(MembershipState state, TimeSpan now)
     {
-        var largest = state.Tellings.OrderBy(told => told.Key, StringComparer.Ordinal).Select(told => told.Value).MaxBy(told => told.Members.Length)?.Members ?? [];
+        var largest = state.Reports.OrderBy(report => report.Key, StringComparer.Ordinal).Select(report => report.Value).MaxBy(report => report.Members.Length)?.Members ?? [];
         if (Others(largest, state.Self).Any())
             return TryJoin(state, largest, now);
         return MayForm(state, now) && !IsTrying(state, now)
@@ -91,26 +91,26 @@ internal static class Joining
     /// Whether every reachable manager has replied to the newest query, and no node knows or is forming a cluster.
     /// </summary>
     private static bool MayForm(MembershipState state, TimeSpan now) =>
-        state.Holds
+        state.IsLeader
         && now >= FormAfter
         && state.Asked is { } asked
-        && asked.All(manager => state.Tellings.GetValueOrDefault(manager.ToString()) is { } told && told.At >= state.AskedAt)
-        && state.Tellings.Values.All(told => !told.Forming && !Others(told.Members, state.Self).Any());
+        && asked.All(manager => state.Reports.GetValueOrDefault(manager.ToString()) is { } report && report.At >= state.AskedAt)
+        && state.Reports.Values.All(report => !report.Forming && !Others(report.Members, state.Self).Any());
 
     private static (MembershipState State, MembershipEffect? Effect) TryJoin(MembershipState state, ImmutableArray<Address> members, TimeSpan now)
     {
-        ImmutableArray<Address> through = [.. Others(members, state.Self).Take(MostSeeds)];
+        ImmutableArray<Address> through = [.. Others(members, state.Self).Take(MaxSeeds)];
         return through.IsEmpty || IsTrying(state, now)
             ? (state, null)
             : (state with { TriedAt = now }, new MembershipEffect.Join(through));
     }
 
-    private static bool IsTrying(MembershipState state, TimeSpan now) => state.TriedAt is { } at && now - at < JoinPatience;
+    private static bool IsTrying(MembershipState state, TimeSpan now) => state.TriedAt is { } at && now - at < JoinTimeout;
 
     /// <summary>
     /// The smaller cluster yields, which disturbs fewer clients. On a tie, the one with the lowest address stays.
     /// </summary>
-    private static bool GivesWay(IReadOnlyList<string> own, ImmutableArray<Address> others) =>
+    private static bool ShouldYield(IReadOnlyList<string> own, ImmutableArray<Address> others) =>
         others.Length != own.Count
             ? others.Length > own.Count
             : string.CompareOrdinal(others.Select(member => member.ToString()).Min(StringComparer.Ordinal), own.Min(StringComparer.Ordinal)) < 0;

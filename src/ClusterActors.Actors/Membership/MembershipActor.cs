@@ -31,19 +31,19 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
     private readonly IActorRef _gateway;
     private readonly ManagerOnDemand _manager;
     private readonly LivingCluster _published;
-    private readonly Func<bool> _holdsAuthority;
+    private readonly Func<bool> _isLeader;
     private readonly TimeProvider _time;
     private readonly long _startedAt;
     private MembershipState _state;
-    private IActorRef? _told;
+    private IActorRef? _notifiedManager;
     private bool _hasWarned;
 
-    public MembershipActor(IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<bool> holdsAuthority, TimeProvider time)
+    public MembershipActor(IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<bool> isLeader, TimeProvider time)
     {
         _gateway = gateway;
         _manager = manager;
         _published = published;
-        _holdsAuthority = holdsAuthority;
+        _isLeader = isLeader;
         _time = time;
         _startedAt = time.GetTimestamp();
         _state = new MembershipState(_cluster.SelfAddress, KeyOf(_cluster.SelfUniqueAddress));
@@ -56,11 +56,11 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
     /// <param name="gateway">Queries the managers on <see cref="GatewayCommands.AskCluster"/>.</param>
     /// <param name="manager">This node's manager, if it has one. Receives <see cref="ManagerEvents.IMemberEvent"/>.</param>
     /// <param name="published">Receives the running cluster.</param>
-    /// <param name="holdsAuthority">Returns whether this node may act as leader now.</param>
+    /// <param name="isLeader">Returns whether this node may act as leader now.</param>
     /// <param name="time">Clock; only the timestamp is used.</param>
     public static Props Props(
-        IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<bool> holdsAuthority, TimeProvider time) =>
-        Akka.Actor.Props.Create(() => new MembershipActor(gateway, manager, published, holdsAuthority, time));
+        IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<bool> isLeader, TimeProvider time) =>
+        Akka.Actor.Props.Create(() => new MembershipActor(gateway, manager, published, isLeader, time));
 
     protected override void PreStart()
     {
@@ -92,10 +92,10 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
                 _state = Joining.Asked(_state, asked.Managers, Now);
                 break;
             case GatewayEvents.ClusterAnswered answered:
-                Hear(answered.Manager.ToString(), answered.Members, answered.Forming);
+                HandleReport(answered.Manager.ToString(), answered.Members, answered.Forming);
                 break;
-            case GatewayEvents.ClusterTold told:
-                Hear($"link {told.Link}", told.Members, forming: false);
+            case GatewayEvents.ClusterTold reported:
+                HandleReport($"link {reported.Link}", reported.Members, forming: false);
                 break;
             case ClusterEvent.MemberRemoved removed:
                 Change(removed.Member, _state.Book.Remove(KeyOf(removed.Member.UniqueAddress)));
@@ -123,23 +123,23 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
     {
         MemberStatus.Joining or MemberStatus.WeaklyUp => MemberPhase.Joining,
         MemberStatus.Up => MemberPhase.Up,
-        MemberStatus.Down => MemberPhase.PutOut,
+        MemberStatus.Down => MemberPhase.Down,
         _ => MemberPhase.Leaving,
     };
 
     private void OnTick()
     {
-        TellNewManager();
-        var (next, effects) = Joining.Tick(_state with { Holds = _holdsAuthority() }, Now);
+        NotifyNewManager();
+        var (next, effects) = Joining.Tick(_state with { IsLeader = _isLeader() }, Now);
         Apply(next);
         foreach (var effect in effects)
             Do(effect);
     }
 
-    private void Hear(string source, IReadOnlyList<string> members, bool forming)
+    private void HandleReport(string source, IReadOnlyList<string> members, bool forming)
     {
         WarnOfOthers(source, members);
-        var (next, effect) = Joining.Told(_state, source, members, forming, Now);
+        var (next, effect) = Joining.HandleReport(_state, source, members, forming, Now);
         Apply(next);
         if (effect is not null)
             Do(effect);
@@ -204,16 +204,16 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
         }
 
         Log(node!, member, was, now);
-        if (!TellNewManager())
+        if (!NotifyNewManager())
             _manager.Current?.Tell(EventOf(node!, now));
     }
 
     /// <summary>Sends all current members to a manager that has just been started by a handover.</summary>
-    private bool TellNewManager()
+    private bool NotifyNewManager()
     {
-        if (_manager.Current is not { } manager || manager.Equals(_told))
+        if (_manager.Current is not { } manager || manager.Equals(_notifiedManager))
             return false;
-        _told = manager;
+        _notifiedManager = manager;
         foreach (var node in _state.Book.Nodes)
             manager.Tell(EventOf(node, _state.Book.StateOf(node)));
         return true;

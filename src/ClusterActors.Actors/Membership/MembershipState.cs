@@ -17,7 +17,7 @@ internal sealed record MembershipState(Address Self, string SelfKey)
     public MemberBook Book { get; init; } = MemberBook.Empty;
 
     /// <summary>Whether this node is the leader.</summary>
-    public bool Holds { get; init; }
+    public bool IsLeader { get; init; }
 
     /// <summary>Whether this node has left or is leaving its cluster. It then joins no other.</summary>
     public bool HasEnded { get; init; }
@@ -32,8 +32,8 @@ internal sealed record MembershipState(Address Self, string SelfKey)
     public int Ticks { get; init; }
 
     /// <summary>The newest cluster report of each sender.</summary>
-    public ImmutableDictionary<string, Telling> Tellings { get; init; } =
-        ImmutableDictionary.Create<string, Telling>(StringComparer.Ordinal);
+    public ImmutableDictionary<string, ClusterReport> Reports { get; init; } =
+        ImmutableDictionary.Create<string, ClusterReport>(StringComparer.Ordinal);
 
     /// <summary>When this node last tried to join a cluster or to form one.</summary>
     public TimeSpan? TriedAt { get; init; }
@@ -44,13 +44,13 @@ internal sealed record MembershipState(Address Self, string SelfKey)
     /// <summary>The reply to a query for the running cluster.</summary>
     public ClusterAnswer Answer => HasEnded && !IsMember
         ? ClusterAnswer.None
-        : new ClusterAnswer(IsMember ? Book.Living : [], Forming: Holds && !IsMember);
+        : new ClusterAnswer(IsMember ? Book.Living : [], Forming: IsLeader && !IsMember);
 
     /// <summary>Replaces the member list, and sets <see cref="HasEnded"/> if this node is leaving or was removed.</summary>
     public MembershipState With(MemberBook book)
     {
         var next = this with { Book = book };
-        return next with { HasEnded = HasEnded || (IsMember && next.Book.Find(SelfKey) is null or { Phase: MemberPhase.Leaving or MemberPhase.PutOut }) };
+        return next with { HasEnded = HasEnded || (IsMember && next.Book.Find(SelfKey) is null or { Phase: MemberPhase.Leaving or MemberPhase.Down }) };
     }
 }
 
@@ -68,7 +68,7 @@ internal sealed record ClusterMember(string Address, string? Node, MemberPhase P
     /// <summary>The state that views show.</summary>
     public MemberState State => this switch
     {
-        { IsReachable: false } or { Phase: MemberPhase.PutOut } => MemberState.Unreachable,
+        { IsReachable: false } or { Phase: MemberPhase.Down } => MemberState.Unreachable,
         { Phase: MemberPhase.Leaving } => MemberState.Leaving,
         { Phase: MemberPhase.Up } => MemberState.Up,
         _ => MemberState.None,
@@ -88,7 +88,7 @@ internal enum MemberPhase
     Leaving,
 
     /// <summary>It was downed and will be removed.</summary>
-    PutOut,
+    Down,
 }
 
 /// <summary>An action that results from a decision of <see cref="Joining"/>.</summary>
@@ -121,7 +121,7 @@ internal abstract record MembershipEffect
 /// <param name="Forming">Whether the sender may be about to form a cluster.</param>
 /// <param name="At">When the report arrived.</param>
 /// <param name="ApartSince">Since when the sender has continuously reported a cluster other than this node's.</param>
-internal sealed record Telling(ImmutableArray<Address> Members, bool Forming, TimeSpan At, TimeSpan? ApartSince);
+internal sealed record ClusterReport(ImmutableArray<Address> Members, bool Forming, TimeSpan At, TimeSpan? ApartSince);
 
 /// <summary>
 /// This node's immutable view of the Akka.Cluster members. A key includes the member's incarnation, because the old and the

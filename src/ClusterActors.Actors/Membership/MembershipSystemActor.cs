@@ -17,12 +17,12 @@ namespace ClusterActors.Actors.Membership;
 internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
 {
     /// <summary>Leaves the Akka.Cluster permanently.</summary>
-    /// <param name="Done">Called when this node has left, or after <see cref="LeaveLimit"/>.</param>
+    /// <param name="Done">Called when this node has left, or after <see cref="LeaveTimeout"/>.</param>
     public sealed record Leave(Action Done) : INoSerializationVerificationNeeded;
 
-    private sealed record Look : INoSerializationVerificationNeeded
+    private sealed record CheckStartup : INoSerializationVerificationNeeded
     {
-        public static Look Instance { get; } = new();
+        public static CheckStartup Instance { get; } = new();
     }
 
     private sealed record Begin : INoSerializationVerificationNeeded, IDeadLetterSuppression
@@ -39,15 +39,15 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         public static Ended Instance { get; } = new();
     }
 
-    private sealed record TookTooLong : INoSerializationVerificationNeeded
+    private sealed record LeaveTimedOut : INoSerializationVerificationNeeded
     {
-        public static TookTooLong Instance { get; } = new();
+        public static LeaveTimedOut Instance { get; } = new();
     }
 
     /// <summary>The timeout for a graceful leave. After it, the other members detect the departure themselves.</summary>
-    public static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(8);
+    public static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(8);
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Startup _startup;
@@ -79,7 +79,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         var self = Self;
         _startup.Ready.ContinueWith(
             _ => self.Tell(Begin.Instance, ActorRefs.NoSender), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
-        Timers.StartPeriodicTimer(nameof(Look), Look.Instance, LookEvery);
+        Timers.StartPeriodicTimer(nameof(CheckStartup), CheckStartup.Instance, CheckInterval);
     }
 
     protected override void PostStop() => _system?.Terminate();
@@ -92,14 +92,14 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         {
             // Fetching data from other servers can take long, and they need to know the members meanwhile.
             case Begin:
-            case Look when _startup.WaitsFor is not null:
-                Timers.Cancel(nameof(Look));
+            case CheckStartup when _startup.WaitsFor is not null:
+                Timers.Cancel(nameof(CheckStartup));
                 Start();
                 break;
-            case Look:
+            case CheckStartup:
                 break;
             case Leave leave:
-                Go(leave.Done);
+                FinishLeaving(leave.Done);
                 break;
             default:
                 Unhandled(message);
@@ -138,10 +138,10 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
                 break;
             case Leave leave:
                 _left = leave.Done;
-                Timers.StartSingleTimer(nameof(TookTooLong), TookTooLong.Instance, LeaveLimit);
+                Timers.StartSingleTimer(nameof(LeaveTimedOut), LeaveTimedOut.Instance, LeaveTimeout);
                 break;
-            case TookTooLong:
-                Go(_left!);
+            case LeaveTimedOut:
+                FinishLeaving(_left!);
                 break;
             case Begin:
                 break;
@@ -160,7 +160,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
             _ => self.Tell(Ended.Instance, ActorRefs.NoSender), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
         Become(Living);
         if (_left is not null)
-            Part(system);
+            LeaveCluster(system);
     }
 
     private void Living(object message)
@@ -173,8 +173,8 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
                 break;
             case Leave leave:
                 _left = leave.Done;
-                Timers.StartSingleTimer(nameof(TookTooLong), TookTooLong.Instance, LeaveLimit);
-                Part(_system!);
+                Timers.StartSingleTimer(nameof(LeaveTimedOut), LeaveTimedOut.Instance, LeaveTimeout);
+                LeaveCluster(_system!);
                 break;
             case Begin:
                 break;
@@ -197,7 +197,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         _system = null;
         if (_left is not null)
         {
-            Go(_left);
+            FinishLeaving(_left);
             return;
         }
 
@@ -215,7 +215,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
                 Start();
                 break;
             case Leave leave:
-                Go(leave.Done);
+                FinishLeaving(leave.Done);
                 break;
             default:
                 Unhandled(message);
@@ -224,7 +224,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Leaves gracefully, so that the other members need not detect a failure.</summary>
-    private void Part(ActorSystem system)
+    private void LeaveCluster(ActorSystem system)
     {
         _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
         Become(Leaving);
@@ -232,13 +232,13 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
 
     private void Leaving(object message)
     {
-        if (message is Ended or TookTooLong)
-            Go(_left!);
+        if (message is Ended or LeaveTimedOut)
+            FinishLeaving(_left!);
         else
             Unhandled(message);
     }
 
-    private void Go(Action done)
+    private void FinishLeaving(Action done)
     {
         Timers.CancelAll();
         done();

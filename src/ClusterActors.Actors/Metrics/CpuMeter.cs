@@ -4,7 +4,7 @@ namespace ClusterActors.Actors.Metrics;
 internal sealed class CpuMeter
 {
     // Five ticks of the usual 100 Hz counters. In a shorter interval, rounding dominates the result.
-    private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly TimeProvider _time;
     private readonly Func<CpuCounters> _read;
@@ -25,11 +25,11 @@ internal sealed class CpuMeter
     public (double? Scope, double? Process) Usage()
     {
         var now = _time.GetTimestamp();
-        var passed = _time.GetElapsedTime(_earlierAt, now);
-        if (passed >= ShortestInterval)
+        var elapsed = _time.GetElapsedTime(_earlierAt, now);
+        if (elapsed >= MinInterval)
         {
             var counters = _read();
-            _usage = counters.UsageSince(_earlier, passed);
+            _usage = counters.UsageSince(_earlier, elapsed);
             (_earlier, _earlierAt) = (counters, now);
         }
 
@@ -48,14 +48,14 @@ internal readonly record struct CpuCounters(string Scope, TimeSpan? Busy, TimeSp
     private const double WholePercent = 100;
 
     /// <summary>Returns the usage of the scope and of this process in percent, or null if it is unknown.</summary>
-    public (double? Scope, double? Process) UsageSince(CpuCounters earlier, TimeSpan passed)
+    public (double? Scope, double? Process) UsageSince(CpuCounters earlier, TimeSpan elapsed)
     {
         if (Scope != earlier.Scope || Cores != earlier.Cores)
         {
             return (null, null);
         }
 
-        var whole = passed * Cores;
+        var whole = elapsed * Cores;
         return (
             Percent(Busy - earlier.Busy, Capacity is null ? whole : Capacity - earlier.Capacity),
             Percent(Process - earlier.Process, whole));

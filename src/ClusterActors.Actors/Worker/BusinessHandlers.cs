@@ -44,7 +44,7 @@ public static class BusinessHandlers
     {
         var type = Find(name);
         if (!typeof(IBusinessHandler).IsAssignableFrom(type))
-            throw Wrong(name, "it does not implement IBusinessHandler");
+            throw InvalidHandler(name, "it does not implement IBusinessHandler");
         try
         {
             return (IBusinessHandler)Activator.CreateInstance(type)!;
@@ -52,7 +52,7 @@ public static class BusinessHandlers
         catch (Exception failure) when (failure is MissingMethodException or MemberAccessException or TargetInvocationException)
         {
             var cause = failure.InnerException ?? failure;
-            throw Wrong(name, $"it cannot be created: {HandlerLoadContext.ExplainMissingAssembly(cause) ?? cause.Message}");
+            throw InvalidHandler(name, $"it cannot be created: {HandlerLoadContext.ExplainMissingAssembly(cause) ?? cause.Message}");
         }
     }
 
@@ -60,7 +60,7 @@ public static class BusinessHandlers
     {
         var comma = name.IndexOf(',', StringComparison.Ordinal);
         var (type, assembly) = comma < 0 ? (name, "") : (name[..comma].Trim(), name[(comma + 1)..].Trim());
-        return Find(name, type, assembly, out var why) ?? throw Wrong(name, $"no such type was found; {LookedFor(type, assembly)}{why}");
+        return Find(name, type, assembly, out var why) ?? throw InvalidHandler(name, $"no such type was found; {LookedFor(type, assembly)}{why}");
     }
 
     private static Type? Find(string name, string type, string assembly, out string? why)
@@ -97,7 +97,7 @@ public static class BusinessHandlers
         return $"looked for {type} in {file}, {(File.Exists(file) ? "which has no such type" : "which does not exist")}";
     }
 
-    private static ArgumentException Wrong(string name, string why) =>
+    private static ArgumentException InvalidHandler(string name, string why) =>
         new($"worker.handler = \"{name}\": {why}; use data, chat, echo, broadcast, or the name of a class that implements IAsyncBusinessHandler or IBusinessHandler, such as \"Shop.Orders, Shop\" or \"Shop.Orders, path/to/Shop.dll\"");
 }
 

@@ -166,5 +166,5 @@ internal interface ILocalGroups
 internal interface IExchangeWaiter
 {
     /// <summary>Called exactly once, on any thread. Must not block or throw.</summary>
-    void Told(ExchangeReply reply);
+    void OnReply(ExchangeReply reply);
 }

@@ -11,7 +11,7 @@ namespace ClusterActors.Actors.Worker;
 public sealed class ReceivedMessage
 {
     // A sentinel, compared by reference so that it differs from an empty message.
-    private static readonly byte[] Over = new byte[1];
+    private static readonly byte[] Ended = new byte[1];
 
     private readonly ArraySegment<byte> _received;
     private readonly int _thread;
@@ -72,7 +72,7 @@ public sealed class ReceivedMessage
     internal void Keep() => Own();
 
     /// <summary>Invalidates the message, so that a later read throws instead of seeing another message.</summary>
-    internal void End() => Volatile.Write(ref _own, Over);
+    internal void End() => Volatile.Write(ref _own, Ended);
 
     // Another thread may copy while the event loop continues. Its copy is used only if the message has not been copied or
     // ended before, because the buffer is unchanged until then.
@@ -85,7 +85,7 @@ public sealed class ReceivedMessage
             own = Interlocked.CompareExchange(ref _own, copy, null) ?? copy;
         }
 
-        return own != Over ? own : throw new InvalidOperationException(
+        return own != Ended ? own : throw new InvalidOperationException(
             "The message is no longer valid, because its OnMessageAsync call has completed. Await the code that uses it, or read Text or Memory during the call.");
     }
 }

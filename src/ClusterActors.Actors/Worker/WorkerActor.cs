@@ -20,18 +20,18 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
 
     private sealed record ThreadGone(IActorRef Thread) : INoSerializationVerificationNeeded;
 
-    private sealed record FinishedLongEnough(long Run) : INoSerializationVerificationNeeded;
+    private sealed record FinishTimedOut(long Run) : INoSerializationVerificationNeeded;
 
     /// <summary>A port command that waits for the port actor's reply.</summary>
-    private sealed record PortOrder(WorkerCommands.Execute Execute, IActorRef Asker, string Before);
+    private sealed record PendingPortCommand(WorkerCommands.Execute Execute, IActorRef ReplyTo, string Before);
 
-    private const int MostLeases = 10_000;
+    private const int MaxLeases = 10_000;
 
     // How long the reply to a removal waits for the threads to exit. They get no new work in the meantime.
-    private static readonly TimeSpan FinishPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FinishTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private readonly WorkerPlan _plan;
+    private readonly WorkerOptions _options;
     private readonly Startup _startup;
     private readonly WorkerThreadPool _threads;
     private readonly Readiness _readiness = Readiness.Of(Context.System);
@@ -40,38 +40,38 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private readonly List<IActorRef> _waitForThreads = [];
     private readonly HashSet<IActorRef> _starting = [];
     private readonly HashSet<IActorRef> _waitForStart = [];
-    private readonly Dictionary<IActorRef, PortOrder> _portOrders = [];
+    private readonly Dictionary<IActorRef, PendingPortCommand> _portCommands = [];
     private ImmutableList<Removal> _removals = [];
-    private PortBook _ports = PortBook.Empty;
+    private PortTable _ports = PortTable.Empty;
     private int _nextThread;
     private int _nextPort;
     private bool _waitsForStore;
-    private bool _takesNoWrites;
+    private bool _rejectsWrites;
     private string? _diskStall;
     private bool _draining;
     private bool _leaving;
 
-    public WorkerActor(WorkerPlan plan, WorkerThreads threads, Startup startup)
+    public WorkerActor(WorkerOptions options, WorkerThreads threads, Startup startup)
     {
-        _plan = plan;
+        _options = options;
         _startup = startup;
-        _threads = new WorkerThreadPool(threads, plan.ThreadsWithdrawn);
+        _threads = new WorkerThreadPool(threads, options.ThreadsWithdrawn);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(WorkerPlan plan, WorkerThreads threads, Startup startup) =>
-        Akka.Actor.Props.Create(() => new WorkerActor(plan, threads, startup));
+    public static Props Props(WorkerOptions options, WorkerThreads threads, Startup startup) =>
+        Akka.Actor.Props.Create(() => new WorkerActor(options, threads, startup));
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Stop));
 
     protected override void PreStart()
     {
-        for (var number = 0; number < _plan.Threads; number++)
+        for (var number = 0; number < _options.Threads; number++)
             StartThread();
-        _waitsForStore = _plan.Backup is not null;
+        _waitsForStore = _options.Backup is not null;
         if (_waitsForStore)
-            _plan.Backup.Tell(PrimaryCommands.Subscribe.Instance);
+            _options.Backup.Tell(PrimaryCommands.Subscribe.Instance);
         else
             StartPorts();
     }
@@ -80,12 +80,12 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case PrimaryEvents.Standing standing:
+            case PrimaryEvents.Status standing:
                 HandleStanding(standing);
                 break;
             case DiskStatus disk:
                 _diskStall = disk.Stall;
-                SayReadiness();
+                UpdateReadiness();
                 break;
             case WorkerQueries.Describe when (_waitsForStore && _waitForStart.Add(Sender)) || _starting.Count > 0:
                 // A status without ports would look like a worker that serves no clients, so the reply waits. If the store
@@ -102,7 +102,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
             case WorkerCommands.Execute execute:
                 Execute(execute);
                 break;
-            case FinishedLongEnough waited:
+            case FinishTimedOut waited:
                 Finish(_removals.FindAll(removal => removal.Run == waited.Run));
                 break;
             case PortEvents.Opened opened:
@@ -113,12 +113,12 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
                 break;
             case PortEvents.Closed:
                 _ports = _ports.Closed(Sender);
-                AnswerPortOrder(Sender, order => DonePort(order.Before));
+                AnswerPortCommand(Sender, order => DonePort(order.Before));
                 break;
             case PortGone gone:
                 _ports = _ports.Without(gone.Acceptor);
                 Started(gone.Acceptor);
-                AnswerPortOrder(gone.Acceptor, _ => new CommandOutcome.Refused(FailureCode.Internal, "the port's accept loop has failed"));
+                AnswerPortCommand(gone.Acceptor, _ => new CommandOutcome.Refused(FailureCode.Internal, "the port's accept loop has failed"));
                 Answer(_waitForPorts, _ports.IsEmpty, WorkerEvents.PortsClosed.Instance);
                 break;
             case ThreadGone gone:
@@ -153,7 +153,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         waiting.Clear();
     }
 
-    private static string Words(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string Format(int number) => number.ToString(CultureInfo.InvariantCulture);
 
     private void Execute(WorkerCommands.Execute execute)
     {
@@ -176,7 +176,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private CommandOutcome AddThreads(int count)
     {
         var before = _threads.Count;
-        if (ResizeRule.Threads(_plan.Limits).WhyNot(before, count) is { } refused)
+        if (ResizeRule.Threads(_options.Limits).WhyNot(before, count) is { } refused)
             return refused;
         for (var i = 0; i < count; i++)
             StartThread();
@@ -187,24 +187,24 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private CommandOutcome.Refused? RemoveThreads(WorkerCommands.Execute execute, int count)
     {
         var before = _threads.Count;
-        if (ResizeRule.Threads(_plan.Limits).WhyNot(before, -(long)count) is { } refused)
+        if (ResizeRule.Threads(_options.Limits).WhyNot(before, -(long)count) is { } refused)
             return refused;
         var retiring = _threads.Retire(count);
         _removals = _removals.Add(new Removal(execute.Run, Sender, DoneThreads(before), retiring));
-        Timers.StartSingleTimer((nameof(FinishedLongEnough), execute.Run), new FinishedLongEnough(execute.Run), FinishPatience);
+        Timers.StartSingleTimer((nameof(FinishTimedOut), execute.Run), new FinishTimedOut(execute.Run), FinishTimeout);
         return null;
     }
 
     private CommandOutcome.Done DoneThreads(int before) =>
-        new(Words(before), Words(_threads.Count)) { Change = new WorkerChanges(Threads: _threads.Count) };
+        new(Format(before), Format(_threads.Count)) { Change = new WorkerChanges(Threads: _threads.Count) };
 
     /// <returns><see langword="null"/> if the reply follows when the port has opened or failed.</returns>
     private CommandOutcome.Refused? OpenPort(WorkerCommands.Execute execute, int port)
     {
-        if (_ports.WhyNotOpen(port, _startup.ClusterPort, _plan.Limits.MaxPorts) is { } refused)
+        if (_ports.WhyNotOpen(port, _startup.ClusterPort, _options.Limits.MaxPorts) is { } refused)
             return refused;
-        var before = _ports.Words;
-        _portOrders[StartPort(port)] = new PortOrder(execute, Sender, before);
+        var before = _ports.Text;
+        _portCommands[StartPort(port)] = new PendingPortCommand(execute, Sender, before);
         return null;
     }
 
@@ -214,21 +214,21 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         if (_ports.WhyNotClose(port, drainSeconds, _draining) is { } refused)
             return refused;
         var acceptor = _ports.AcceptorOf(port)!;
-        _portOrders[acceptor] = new PortOrder(execute, Sender, _ports.Words);
+        _portCommands[acceptor] = new PendingPortCommand(execute, Sender, _ports.Text);
         _ports = _ports.Closing(acceptor);
         acceptor.Tell(new PortCommands.Close(drainSeconds is { } seconds ? TimeSpan.FromSeconds(seconds) : null));
         return null;
     }
 
     private CommandOutcome.Done DonePort(string before) =>
-        new(before, _ports.Words) { Change = new WorkerChanges(Ports: _ports.Asked) };
+        new(before, _ports.Text) { Change = new WorkerChanges(Ports: _ports.Requested) };
 
     private CommandOutcome.Done Drain(bool on)
     {
         var before = _draining;
         _draining = on;
-        SayReadiness();
-        return new CommandOutcome.Done(before ? "1" : "0", on ? "1" : "0") { Values = [new Parameter("clients", Words(_plan.ClientCount()))] };
+        UpdateReadiness();
+        return new CommandOutcome.Done(before ? "1" : "0", on ? "1" : "0") { Values = [new Parameter("clients", Format(_options.ClientCount()))] };
     }
 
     private static CommandOutcome SetLogLevel(string part, PartLogLevel level)
@@ -239,8 +239,8 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
             : new CommandOutcome.Refused(FailureCode.OutOfRange, $"this server has no log part {Wording.Name(part)}; use one of {string.Join(", ", levels.All.Keys)}");
     }
 
-    private void SayReadiness() => _readiness.WhyNot =
-        _diskStall ?? (_draining ? "this server is draining" : _takesNoWrites ? "this server is not accepting writes" : null);
+    private void UpdateReadiness() => _readiness.WhyNot =
+        _diskStall ?? (_draining ? "this server is draining" : _rejectsWrites ? "this server is not accepting writes" : null);
 
     private void StartThread()
     {
@@ -250,10 +250,10 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         _threads.Add(thread, actor);
     }
 
-    private void HandleStanding(PrimaryEvents.Standing standing)
+    private void HandleStanding(PrimaryEvents.Status standing)
     {
-        _takesNoWrites = standing.Refusal is not null || !standing.Serves;
-        SayReadiness();
+        _rejectsWrites = standing.Refusal is not null || !standing.Serves;
+        UpdateReadiness();
         if (!_waitsForStore)
             return;
 
@@ -268,14 +268,14 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
 
     private void StartPorts()
     {
-        foreach (var port in _plan.Ports)
+        foreach (var port in _options.Ports)
             _starting.Add(StartPort(port));
         Started();
     }
 
     private IActorRef StartPort(int port)
     {
-        var acceptor = Context.ActorOf(_plan.PortProps(Self, port), $"port-{_nextPort++}");
+        var acceptor = Context.ActorOf(_options.PortProps(Self, port), $"port-{_nextPort++}");
         Context.WatchWith(acceptor, new PortGone(acceptor));
         _ports = _ports.Opening(acceptor, port);
         return acceptor;
@@ -284,13 +284,13 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private void Opened(IActorRef acceptor, int port)
     {
         _ports = _ports.Opened(acceptor, port);
-        if (_portOrders.ContainsKey(acceptor))
+        if (_portCommands.ContainsKey(acceptor))
         {
-            AnswerPortOrder(acceptor, order => DonePort(order.Before));
+            AnswerPortCommand(acceptor, order => DonePort(order.Before));
             return;
         }
 
-        _startup.BusinessPortOpened(_ports.PlaceOf(acceptor), port);
+        _startup.BusinessPortOpened(_ports.IndexOf(acceptor), port);
         Started(acceptor);
     }
 
@@ -312,9 +312,9 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private void Failed(IActorRef acceptor, PortEvents.Failed failed)
     {
         _ports = _ports.Without(acceptor);
-        if (_portOrders.ContainsKey(acceptor))
+        if (_portCommands.ContainsKey(acceptor))
         {
-            AnswerPortOrder(acceptor, _ => new CommandOutcome.Refused(failed.Code, failed.Reason));
+            AnswerPortCommand(acceptor, _ => new CommandOutcome.Refused(failed.Code, failed.Reason));
             return;
         }
 
@@ -323,10 +323,10 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         Started(acceptor);
     }
 
-    private void AnswerPortOrder(IActorRef acceptor, Func<PortOrder, CommandOutcome> outcome)
+    private void AnswerPortCommand(IActorRef acceptor, Func<PendingPortCommand, CommandOutcome> outcome)
     {
-        if (_portOrders.Remove(acceptor, out var order))
-            order.Asker.Tell(new WorkerEvents.Executed(order.Execute.Run, outcome(order)));
+        if (_portCommands.Remove(acceptor, out var order))
+            order.ReplyTo.Tell(new WorkerEvents.Executed(order.Execute.Run, outcome(order)));
     }
 
     private void Gone(IActorRef thread)
@@ -340,7 +340,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     {
         foreach (var removal in removals)
         {
-            Timers.Cancel((nameof(FinishedLongEnough), removal.Run));
+            Timers.Cancel((nameof(FinishTimedOut), removal.Run));
             removal.Answer();
         }
 
@@ -350,21 +350,21 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private WorkerQueries.Status Describe()
     {
         var status = new WorkerQueries.Status(
-            _plan.ClientCount(), _plan.MaxClientCount, _threads.Count, _threads.Waiting, _ports.Open, [.. _leases], _draining || _takesNoWrites || _diskStall is not null)
+            _options.ClientCount(), _options.MaxClientCount, _threads.Count, _threads.Waiting, _ports.Open, [.. _leases], _draining || _rejectsWrites || _diskStall is not null)
         {
-            ClientTotal = _plan.ClientTotal(),
-            MessageTotal = _plan.MessageTotal(),
+            ClientTotal = _options.ClientTotal(),
+            MessageTotal = _options.MessageTotal(),
         };
         _leases.Clear();
-        if (status.ClientCount >= _plan.MaxClientCount)
-            _plan.IsFull();
+        if (status.ClientCount >= _options.MaxClientCount)
+            _options.IsFull();
         return status;
     }
 
     private void Remember(string lease)
     {
         // A lease dropped here expires at the manager.
-        if (_leases.Count == MostLeases)
+        if (_leases.Count == MaxLeases)
             _leases.Dequeue();
         _leases.Enqueue(lease);
     }
@@ -381,7 +381,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
 /// <param name="ThreadsWithdrawn">Notifies all clients that worker threads are retiring.</param>
 /// <param name="Backup">The store's actor, if any. Ports open after the store, and allocation stops while it rejects
 /// writes.</param>
-internal sealed record WorkerPlan(
+internal sealed record WorkerOptions(
     int Threads,
     ImmutableArray<int> Ports,
     Func<IActorRef, int, Props> PortProps,

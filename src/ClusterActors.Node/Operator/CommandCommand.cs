@@ -28,8 +28,8 @@ internal static class CommandCommand
         {
             verb.Validators.Add(result =>
             {
-                if (Mistake(CommandTarget.TextOf(result.GetResult(node)), result.GetValue(all), result.GetValue(seq)) is { } mistake)
-                    result.AddError(mistake);
+                if (Validate(CommandTarget.TextOf(result.GetResult(node)), result.GetValue(all), result.GetValue(seq)) is { } error)
+                    result.AddError(error);
             });
             command.Subcommands.Add(verb);
         }
@@ -65,14 +65,14 @@ internal static class CommandCommand
         }
     }
 
-    private static string? Mistake(string? node, bool all, string? seq)
+    private static string? Validate(string? node, bool all, string? seq)
     {
         if (all == node is not null)
             return all ? "Specify NODE or --all, not both." : "Specify a worker as NODE, or use --all.";
 
         // The parser does not validate the arguments of a parent command.
-        if (node is not null && CommandTarget.Mistake(node) is { } mistake)
-            return mistake;
+        if (node is not null && CommandTarget.Validate(node) is { } error)
+            return error;
         if (seq is null)
             return null;
         return all
@@ -96,7 +96,7 @@ internal static class CommandTarget
     public static string? TextOf(ArgumentResult? result) => result is { Tokens: [var token, ..] } ? token.Value : null;
 
     /// <summary>Returns the error for an invalid node id, or null. <paramref name="name"/> is the argument or option.</summary>
-    public static string? Mistake(string node, string name = "NODE")
+    public static string? Validate(string node, string name = "NODE")
     {
         // Treat this as a mistyped option. Ids such as ---9292 stay valid: version 0.5 generated them for non-Latin host names.
         if (node is ['-', '-', var first, ..] && char.IsAsciiLetter(first))
@@ -109,8 +109,8 @@ internal static class CommandTarget
     public static string? Parse(ArgumentResult result, string name)
     {
         var node = TextOf(result);
-        if (node is not null && Mistake(node, name) is { } mistake)
-            result.AddError(mistake);
+        if (node is not null && Validate(node, name) is { } error)
+            result.AddError(error);
         return node;
     }
 }

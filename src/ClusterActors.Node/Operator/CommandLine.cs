@@ -24,9 +24,9 @@ internal static class CommandLine
         var run = new RunCommand();
         var parsed = Parse(Tree(run, console, runNode), args);
         if (parsed.Action is ParseErrorAction)
-            return Misused(parsed, console, Misspelling.Explain(parsed));
+            return ReportUsageError(parsed, console, Misspelling.Explain(parsed));
         if (run.Misplaced(parsed) is { } option)
-            return Misused(parsed, console, [$"{option} applies to run, not to {parsed.CommandResult.Command.Name}."]);
+            return ReportUsageError(parsed, console, [$"{option} applies to run, not to {parsed.CommandResult.Command.Name}."]);
         var invocation = new InvocationConfiguration
         {
             Output = console.Out.Profile.Out.Writer,
@@ -52,7 +52,7 @@ internal static class CommandLine
             console.WriteError($"Cannot write the output: {failure.Message.TrimEnd('.')}.");
             return ExitCodes.Failed;
         }
-        catch (NobodyReadsException)
+        catch (OutputClosedException)
         {
             return ExitCodes.Failed;
         }
@@ -102,7 +102,7 @@ internal static class CommandLine
         return root;
     }
 
-    private static int Misused(ParseResult parsed, OperatorConsole console, IEnumerable<string> sentences)
+    private static int ReportUsageError(ParseResult parsed, OperatorConsole console, IEnumerable<string> sentences)
     {
         foreach (var sentence in sentences)
             console.WriteError(sentence);
@@ -119,14 +119,14 @@ internal static class CommandLine
 /// <summary>Suggests the closest command or option for a mistyped one.</summary>
 internal static class Misspelling
 {
-    private const int ShortestBeginning = 3;
+    private const int MinPrefixLength = 3;
 
     /// <summary>Returns the parse errors. If a typo explains one of them, the errors that follow from it are left out.</summary>
     public static IReadOnlyList<string> Explain(ParseResult parsed)
     {
         var sentences = parsed.Errors.Select(error => (Plain: error.Message, Explained: Explain(error.Message, parsed))).ToList();
-        var slips = sentences.Where(sentence => sentence.Plain != sentence.Explained).ToList();
-        return [.. (slips.Count > 0 ? slips : sentences).Select(sentence => sentence.Explained)];
+        var typos = sentences.Where(sentence => sentence.Plain != sentence.Explained).ToList();
+        return [.. (typos.Count > 0 ? typos : sentences).Select(sentence => sentence.Explained)];
     }
 
     /// <summary>Appends a suggestion to an error that quotes an unknown word.</summary>
@@ -152,12 +152,12 @@ internal static class Misspelling
 
     private static string? Nearest(string unknown, IEnumerable<string> known) => known
         .Select(name => (Name: name, Slips: EditDistance.Between(name, unknown)))
-        .Where(near => near.Slips <= Math.Max(1, unknown.TrimStart('-').Length / 3) || IsBeginning(unknown, near.Name))
+        .Where(near => near.Slips <= Math.Max(1, unknown.TrimStart('-').Length / 3) || IsPrefix(unknown, near.Name))
         .OrderBy(near => near.Slips)
         .FirstOrDefault().Name;
 
-    private static bool IsBeginning(string unknown, string name) =>
-        unknown.TrimStart('-').Length >= ShortestBeginning && name.StartsWith(unknown, StringComparison.OrdinalIgnoreCase);
+    private static bool IsPrefix(string unknown, string name) =>
+        unknown.TrimStart('-').Length >= MinPrefixLength && name.StartsWith(unknown, StringComparison.OrdinalIgnoreCase);
 
     private static IEnumerable<string> Options(CommandResult where)
     {
@@ -175,7 +175,7 @@ internal static class Misspelling
 }
 
 /// <summary>Asks the operator to type a word before an irreversible action.</summary>
-internal static class TypedWord
+internal static class Confirmation
 {
     /// <summary>Returns null if the operator confirmed, otherwise the message to print.</summary>
     /// <remarks><paramref name="otherwise"/> ends the message that is returned when there is no terminal.</remarks>

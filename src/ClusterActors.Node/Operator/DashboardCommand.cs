@@ -29,7 +29,7 @@ internal static class DashboardCommand
         {
             if (SecuritySettings.WhyNoSecret(parsed.GetValue(options.Secret)) is { } warning)
                 console.WriteError(warning);
-            var page = new LonePage(parsed.GetValue(options.Managers)!, options.Settings(parsed), console.By, console.Time);
+            var page = new StandaloneDashboard(parsed.GetValue(options.Managers)!, options.Settings(parsed), console.By, console.Time);
             await page.RunAsync(
                 parsed.GetValue(port),
                 address => console.WriteLine(parsed.GetValue(options.Json) ? $"{{\"url\":\"{address}\"}}" : $"Open {address} in a browser. Press Ctrl-C to stop."),

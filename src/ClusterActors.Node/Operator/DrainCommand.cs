@@ -150,7 +150,7 @@ internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, 
         string? shown = null;
         while (true)
         {
-            var (progress, words) = await LookAsync(cancellation);
+            var (progress, words) = await PollAsync(cancellation);
             last = progress ?? last;
             if (words != shown)
                 Show(show, words, isProgress: progress is not null);
@@ -159,14 +159,14 @@ internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, 
                 return null;
             if (last is { Ended: { } end })
                 return $"{node} {end}.";
-            if (limit is { } most && Elapsed >= most)
-                return $"{node} has {last?.Left ?? "an unknown number of clients"} left after {HumanUnits.Duration(most)}; {Undo}.";
+            if (limit is { } max && Elapsed >= max)
+                return $"{node} has {last?.Left ?? "an unknown number of clients"} left after {HumanUnits.Duration(max)}; {Undo}.";
             await console.PauseAsync(Pause(limit), cancellation);
         }
     }
 
     /// <returns>The progress, or null if no manager replied, and the text to show.</returns>
-    private async Task<(DrainProgress? Progress, string Words)> LookAsync(CancellationToken cancellation)
+    private async Task<(DrainProgress? Progress, string Words)> PollAsync(CancellationToken cancellation)
     {
         try
         {
@@ -189,7 +189,7 @@ internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, 
     }
 
     private TimeSpan Pause(TimeSpan? limit) =>
-        limit is { } most && most - Elapsed < console.WatchInterval ? most - Elapsed : console.WatchInterval;
+        limit is { } max && max - Elapsed < console.WatchInterval ? max - Elapsed : console.WatchInterval;
 }
 
 /// <summary>Counts results per worker.</summary>

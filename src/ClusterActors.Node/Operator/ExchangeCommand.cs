@@ -39,11 +39,11 @@ internal static class ExchangeCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             await using var client = options.Client(parsed, console);
-            var (giver, taker, json) = (parsed.GetValue(from)!, parsed.GetValue(to)!, parsed.GetValue(options.Json));
+            var (sender, receiver, json) = (parsed.GetValue(from)!, parsed.GetValue(to)!, parsed.GetValue(options.Json));
             if (parsed.GetValue(content) is { } text)
-                return await CommandCommand.RunOneAsync(client, console, giver, new ServerCommand.Exchange(taker, text), null, json, cancellation);
+                return await CommandCommand.RunOneAsync(client, console, sender, new ServerCommand.Exchange(receiver, text), null, json, cancellation);
             EntrySelection which = parsed.GetValue(keys) is { } named ? new EntrySelection.ByKeys(named) : new EntrySelection.ByPrefix(parsed.GetValue(data)!);
-            return await new EntryRun(client, console, json).RunAsync(giver, new ServerCommand.SendEntries(taker, which, ""), cancellation);
+            return await new EntryRun(client, console, json).RunAsync(sender, new ServerCommand.SendEntries(receiver, which, ""), cancellation);
         });
         return command;
     }
@@ -62,7 +62,7 @@ internal static class ExchangeCommand
 /// </summary>
 internal sealed class EntryRun(ManagerClient client, OperatorConsole console, bool json)
 {
-    private const int MostFailures = 5;
+    private const int MaxFailures = 5;
 
     /// <summary>Runs the transfer and returns the exit code. It also fails if the sender lacks a requested key.</summary>
     public async Task<int> RunAsync(string node, ServerCommand.SendEntries order, CancellationToken cancellation)
@@ -97,12 +97,12 @@ internal sealed class EntryRun(ManagerClient client, OperatorConsole console, bo
                     return Finish(node, missing);
                 order = order with { Position = outcome.After ?? "" };
             }
-            catch (RequestRefusedException refusal) when (IsFinal(refusal.Code) || ++failures >= MostFailures)
+            catch (RequestRefusedException refusal) when (IsFinal(refusal.Code) || ++failures >= MaxFailures)
             {
                 console.WriteError($"{CommandLines.Of(node, refusal)}; {CommandLines.Counted(done, "entry")} sent.");
                 return ExitCodes.Failed;
             }
-            catch (Exception failure) when (failure is RequestRefusedException || (failure is CommandUncertainException && ++failures < MostFailures))
+            catch (Exception failure) when (failure is RequestRefusedException || (failure is CommandUncertainException && ++failures < MaxFailures))
             {
                 console.WriteError($"{failure.Message} Retrying.");
                 await Task.Delay(console.WatchInterval, console.Time, cancellation);

@@ -10,7 +10,7 @@ namespace ClusterActors.Node.Operator;
 /// <remarks>Each sender has its own client, because a client handles one request at a time.</remarks>
 internal sealed class FleetCommand(Func<ManagerClient> connect, OperatorConsole console, bool json)
 {
-    private const int AtOnce = 8;
+    private const int MaxConcurrency = 8;
 
     /// <summary>Returns the exit code. Fails if a worker refused or did not reply, or if there is no worker.</summary>
     /// <exception cref="FleetException">No manager returned the list of workers.</exception>
@@ -18,8 +18,8 @@ internal sealed class FleetCommand(Func<ManagerClient> connect, OperatorConsole 
     {
         var workers = await FindAsync(cancellation);
         var width = workers.Count == 0 ? 0 : workers.Max(worker => worker.Node.Length);
-        var targets = new ConcurrentQueue<string>(workers.Where(worker => IsMeant(worker.State)).Select(worker => worker.Node));
-        foreach (var other in workers.Where(worker => !IsMeant(worker.State)))
+        var targets = new ConcurrentQueue<string>(workers.Where(worker => IsTarget(worker.State)).Select(worker => worker.Node));
+        foreach (var other in workers.Where(worker => !IsTarget(worker.State)))
             Skip(other, width);
         if (targets.IsEmpty)
         {
@@ -27,8 +27,8 @@ internal sealed class FleetCommand(Func<ManagerClient> connect, OperatorConsole 
             return ExitCodes.Failed;
         }
 
-        var lines = Channel.CreateBounded<(string Line, bool Done)>(AtOnce);
-        var senders = Enumerable.Range(0, Math.Min(AtOnce, targets.Count)).Select(_ => SendAsync(what, targets, width, lines.Writer, cancellation));
+        var lines = Channel.CreateBounded<(string Line, bool Done)>(MaxConcurrency);
+        var senders = Enumerable.Range(0, Math.Min(MaxConcurrency, targets.Count)).Select(_ => SendAsync(what, targets, width, lines.Writer, cancellation));
         var sending = CompleteAsync(senders, lines.Writer);
         var code = ExitCodes.Left;
         await foreach (var (line, done) in lines.Reader.ReadAllAsync(cancellation))
@@ -41,7 +41,7 @@ internal sealed class FleetCommand(Func<ManagerClient> connect, OperatorConsole 
         return code;
     }
 
-    private static bool IsMeant(ServerState state) => state is ServerState.Up or ServerState.Draining;
+    private static bool IsTarget(ServerState state) => state is ServerState.Up or ServerState.Draining;
 
     private static async Task CompleteAsync(IEnumerable<Task> senders, ChannelWriter<(string Line, bool Done)> lines)
     {

@@ -32,10 +32,10 @@ internal static class ForceAuthorityCommand
         {
             var server = parsed.GetValue(options.Managers)![0];
             await using var client = options.Client(parsed, console, settings => settings with { MaxRedirects = 0 });
-            var known = await LookAsync(client, cancellation);
+            var known = await GetVotersAsync(client, cancellation);
             ServerAddress[] chosen = parsed.GetValue(voters) is { Length: > 0 } given ? given : [known.Self ?? server];
             var others = known.Voters.Except(chosen.Select(voter => voter.ToString())).ToList();
-            if (!parsed.GetValue(yes) && await new ForceQuestion(console, server, chosen, others).AskAsync(cancellation) is { } no)
+            if (!parsed.GetValue(yes) && await new ForceConfirmation(console, server, chosen, others).AskAsync(cancellation) is { } no)
             {
                 console.WriteError(no);
                 return ExitCodes.Failed;
@@ -53,7 +53,7 @@ internal static class ForceAuthorityCommand
     }
 
     /// <summary>Gets the server's own voter address and the list of voters. The command also works without them.</summary>
-    private static async Task<(ServerAddress? Self, IReadOnlyList<string> Voters)> LookAsync(ManagerClient client, CancellationToken cancellation)
+    private static async Task<(ServerAddress? Self, IReadOnlyList<string> Voters)> GetVotersAsync(ManagerClient client, CancellationToken cancellation)
     {
         try
         {
@@ -86,7 +86,7 @@ internal static class ForceAuthorityCommand
 }
 
 /// <summary>Explains <c>force-authority</c> and asks for confirmation, because it cannot be undone.</summary>
-internal sealed class ForceQuestion(
+internal sealed class ForceConfirmation(
     OperatorConsole console, ServerAddress server, IReadOnlyList<ServerAddress> voters, IReadOnlyList<string> others)
 {
     private const string Word = "force";
@@ -99,6 +99,6 @@ internal sealed class ForceQuestion(
             $"Every other voter{(others.Count == 0 ? "" : $" ({string.Join(", ", others)})")} must be stopped now and must not restart with its old state. "
             + "Otherwise the fleet can have two leaders at the same time.");
         console.WriteError("Allocation and commands pause for a few seconds, until the new voters elect a leader. This cannot be undone.");
-        return await TypedWord.AskAsync(console, Word, "use --yes if every other voter is stopped", cancellation);
+        return await Confirmation.AskAsync(console, Word, "use --yes if every other voter is stopped", cancellation);
     }
 }

@@ -62,12 +62,12 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
     }
 
     /// <summary>Waits before the next poll.</summary>
-    /// <exception cref="NobodyReadsException">Standard output has no reader.</exception>
+    /// <exception cref="OutputClosedException">Standard output has no reader.</exception>
     public async Task PauseAsync(TimeSpan pause, CancellationToken cancellation)
     {
         await Task.Delay(pause, Time, cancellation);
         if (!IsRead())
-            throw new NobodyReadsException();
+            throw new OutputClosedException();
     }
 
     /// <summary>Prints a line to standard output without wrapping it.</summary>
@@ -120,7 +120,7 @@ internal sealed record OperatorConsole(IAnsiConsole Out, TextWriter Error, TimeP
 }
 
 /// <summary>Standard output has lost its reader, as after <c>status --watch | head</c>. The command exits silently.</summary>
-internal sealed class NobodyReadsException : Exception;
+internal sealed class OutputClosedException : Exception;
 
 /// <summary>Standard output cannot be written, because the disk is full or the stream is closed.</summary>
 internal sealed class OutputFailedException(Exception failure) : Exception(failure.GetBaseException().Message, failure);

@@ -62,10 +62,10 @@ internal static class CheckConfigCommand
                 console.WriteLine(line);
             return ExitCodes.Left;
         }
-        catch (ConfigurationException mistakes)
+        catch (ConfigurationException failure)
         {
-            foreach (var mistake in mistakes.Errors)
-                console.WriteError(mistake.Sentence);
+            foreach (var error in failure.Errors)
+                console.WriteError(error.Sentence);
             return ExitCodes.Configuration;
         }
     }

@@ -160,10 +160,10 @@ internal sealed record ServerRow
 /// <summary>
 /// A row of the voter table in <c>status</c>. <paramref name="Promised"/> is the voter's highest promised epoch.
 /// </summary>
-internal sealed record VoterRow(string Node, string Address, string Link, string Promised, string Notes, bool IsWell)
+internal sealed record VoterRow(string Node, string Address, string Link, string Promised, string Notes, bool IsHealthy)
 {
     // Voters send their state once a second.
-    private const long LongAgo = 3000;
+    private const long StaleAfterMs = 3000;
 
     /// <summary>Returns the voters in the order in which they stand for election.</summary>
     public static IReadOnlyList<VoterRow> Of(ViewReply view) => [.. view.Voters.Select(voter => Of(voter, view))];
@@ -184,7 +184,7 @@ internal sealed record VoterRow(string Node, string Address, string Link, string
             yield return $"bound to {NameOf(holder, view)} for {Duration(lease)}";
         if (voter.Silent is > 0 and var silent)
             yield return $"silent for {Duration(silent)}";
-        if (voter.Seen is > LongAgo and var seen)
+        if (voter.Seen is > StaleAfterMs and var seen)
             yield return $"last seen {Duration(seen)} ago";
         if (voter is { Seen: null, Linked: false })
             yield return "never seen";

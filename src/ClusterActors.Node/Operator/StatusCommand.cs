@@ -110,7 +110,7 @@ internal sealed class StatusWatch(ManagerClient client, OperatorConsole console,
             while (true)
             {
                 var before = state;
-                state = await LookAsync(before, cancellation);
+                state = await PollAsync(before, cancellation);
                 show(before, state);
                 await console.PauseAsync(console.WatchInterval, cancellation);
             }
@@ -119,13 +119,13 @@ internal sealed class StatusWatch(ManagerClient client, OperatorConsole console,
         {
             // Ctrl-C ends a watch normally.
         }
-        catch (NobodyReadsException)
+        catch (OutputClosedException)
         {
             // So does a closed pipe, as with | head.
         }
     }
 
-    private async Task<WatchState> LookAsync(WatchState state, CancellationToken cancellation)
+    private async Task<WatchState> PollAsync(WatchState state, CancellationToken cancellation)
     {
         try
         {

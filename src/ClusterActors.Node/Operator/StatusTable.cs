@@ -33,9 +33,9 @@ internal static class StatusTable
     /// <summary>Formats the leader and its tenure, or why there is none. Empty if the manager reports neither.</summary>
     private static string Authority(ViewReply view)
     {
-        var (node, told) = (view.Authority is { Length: > 0 } name ? name : null, view.Why is not null || view.Voters.Count > 0);
+        var (node, isReported) = (view.Authority is { Length: > 0 } name ? name : null, view.Why is not null || view.Voters.Count > 0);
         if (node is null && view.Holder is null)
-            return told ? $"  no leader: {view.Why?.TrimEnd('.') ?? "none is elected"}" : "";
+            return isReported ? $"  no leader: {view.Why?.TrimEnd('.') ?? "none is elected"}" : "";
         var address = (node, view.Holder) switch
         {
             (_, null) => "",
@@ -118,7 +118,7 @@ internal static class StatusTable
 
         foreach (var voter in voters)
         {
-            var style = voter.IsWell ? Style.Plain : new Style(PlainText.Warning);
+            var style = voter.IsHealthy ? Style.Plain : new Style(PlainText.Warning);
             string[] cells = [Shortened(voter.Node, nameLimit, unicode), voter.Address, voter.Link, voter.Promised, voter.Notes];
             _ = table.AddRow(cells.Select(cell => PlainText.Show(cell, style)));
         }

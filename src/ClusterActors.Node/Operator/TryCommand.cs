@@ -72,7 +72,7 @@ internal static class TryCommand
 /// <summary>Sends one message as a client and waits up to <paramref name="timeout"/> for the reply.</summary>
 internal sealed class WorkerTrial(FleetClient fleet, TimeSpan timeout, TimeProvider time)
 {
-    private const int MostGreetings = 10;
+    private const int MaxGreetings = 10;
 
     // Measured on the real clock, because it waits for another machine.
     private static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(150);
@@ -88,7 +88,7 @@ internal sealed class WorkerTrial(FleetClient fleet, TimeSpan timeout, TimeProvi
         var next = worker.ReceiveAsync(end.Token);
         try
         {
-            next = await PassGreetingsAsync(worker, next, end.Token);
+            next = await SkipGreetingsAsync(worker, next, end.Token);
             using var limit = new CancellationTokenSource(timeout, time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
             var start = time.GetTimestamp();
@@ -116,12 +116,12 @@ internal sealed class WorkerTrial(FleetClient fleet, TimeSpan timeout, TimeProvi
     /// Skips the messages that a worker sends on connect. The first call counts them, so that later calls need not wait.
     /// </summary>
     /// <returns>The pending receive of the next message.</returns>
-    private async Task<Task<WorkerMessage>> PassGreetingsAsync(WorkerConnection worker, Task<WorkerMessage> next, CancellationToken cancellation)
+    private async Task<Task<WorkerMessage>> SkipGreetingsAsync(WorkerConnection worker, Task<WorkerMessage> next, CancellationToken cancellation)
     {
         var passed = 0;
         var address = worker.Allocation.Worker;
-        var most = _greetings.GetValueOrDefault(address, MostGreetings);
-        while (passed < most && await Task.WhenAny(next, Task.Delay(Silence, cancellation)) == next && next.IsCompletedSuccessfully)
+        var max = _greetings.GetValueOrDefault(address, MaxGreetings);
+        while (passed < max && await Task.WhenAny(next, Task.Delay(Silence, cancellation)) == next && next.IsCompletedSuccessfully)
         {
             passed++;
             next = worker.ReceiveAsync(cancellation);

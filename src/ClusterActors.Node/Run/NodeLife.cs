@@ -36,7 +36,7 @@ internal static class NodeLife
             // Akka ignores the token, and a handler's hosted services can take long to start.
             await host.StartAsync(stop).WaitAsync(stop).ConfigureAwait(false);
             var system = host.Services.GetRequiredService<ActorSystem>();
-            using var hangup = StopSignals.HasTerminal ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => GoOn(signal, system.Log));
+            using var hangup = StopSignals.HasTerminal ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => IgnoreSignal(signal, system.Log));
             if (await StartWait.IsReadyAsync(
                 startup, system.WhenTerminated, StartNotice, reason => system.Log.Warning("Not ready yet, clients are not accepted: {Reason}", reason), stop).ConfigureAwait(false))
             {
@@ -66,7 +66,7 @@ internal static class NodeLife
     /// <summary>
     /// Ignores SIGHUP. Services receive it on log rotation or file changes, and exiting would disconnect the clients.
     /// </summary>
-    private static void GoOn(PosixSignalContext signal, ILoggingAdapter log)
+    private static void IgnoreSignal(PosixSignalContext signal, ILoggingAdapter log)
     {
         signal.Cancel = true;
         log.Info("SIGHUP is ignored: this server writes no log file and reads its configuration only at startup. Use SIGTERM to stop it");
@@ -140,14 +140,14 @@ internal sealed record RestartBackoff(TimeSpan Pause)
     public static readonly TimeSpan Max = TimeSpan.FromSeconds(30);
 
     /// <summary>A run of this length counts as healthy and resets the backoff.</summary>
-    public static readonly TimeSpan WellAfter = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan HealthyAfter = TimeSpan.FromMinutes(1);
 
     public static RestartBackoff First { get; } = new(Min);
 
     /// <summary>Returns the pause after a run of the given length, and the next state.</summary>
     public (TimeSpan Pause, RestartBackoff Next) After(TimeSpan lived)
     {
-        var pause = lived >= WellAfter ? Min : Pause;
+        var pause = lived >= HealthyAfter ? Min : Pause;
         return (pause, new RestartBackoff(pause * 2 < Max ? pause * 2 : Max));
     }
 }

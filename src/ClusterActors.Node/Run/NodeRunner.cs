@@ -11,7 +11,7 @@ internal static class NodeRunner
     /// The maximum time from the signal to process exit. The manual and the container files state the same value. The coordinated
     /// shutdown takes at most 18 s (reference-akka.hocon).
     /// </summary>
-    private static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>Runs a node until it stops, and returns one of <see cref="ExitCodes"/>.</summary>
     public static async Task<int> RunAsync(RunOptions options, CancellationToken cancellation)
@@ -22,7 +22,7 @@ internal static class NodeRunner
             var run = RunAsync(configuration, TimeProvider.System, cancellation);
             if (await Task.WhenAny(run, TakesTooLongAsync(cancellation)).ConfigureAwait(false) == run)
                 return await run.ConfigureAwait(false);
-            await Console.Error.WriteLineAsync($"The node did not shut down within {LeaveLimit.TotalSeconds:0} s. Exiting now.").ConfigureAwait(false);
+            await Console.Error.WriteLineAsync($"The node did not shut down within {ShutdownTimeout.TotalSeconds:0} s. Exiting now.").ConfigureAwait(false);
             return ExitCodes.Failed;
         }
         catch (Exception failure) when (failure is ConfigurationException or ArgumentException)
@@ -35,12 +35,12 @@ internal static class NodeRunner
     private static async Task TakesTooLongAsync(CancellationToken stop)
     {
         await Task.Delay(Timeout.InfiniteTimeSpan, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Task.Delay(LeaveLimit, CancellationToken.None).ConfigureAwait(false);
+        await Task.Delay(ShutdownTimeout, CancellationToken.None).ConfigureAwait(false);
     }
 
     private static async Task<int> RunAsync(LoadedConfiguration configuration, TimeProvider time, CancellationToken stop)
     {
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         var end = await NodeLife.RunAsync(configuration, isFirst: true, stop).ConfigureAwait(false);
         if (end is NodeEnd.NotStarted { Reason: var reason })
         {
@@ -52,12 +52,12 @@ internal static class NodeRunner
         var backoff = RestartBackoff.First;
         while (end is not (NodeEnd.Left or NodeEnd.StoreBroken) && !stop.IsCancellationRequested)
         {
-            (var pause, backoff) = backoff.After(time.GetElapsedTime(began));
-            Say(configuration.Settings, end, pause, time);
+            (var pause, backoff) = backoff.After(time.GetElapsedTime(startedAt));
+            LogRestart(configuration.Settings, end, pause, time);
             await Task.Delay(pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stop.IsCancellationRequested)
                 break;
-            began = time.GetTimestamp();
+            startedAt = time.GetTimestamp();
             end = await NodeLife.RunAsync(configuration, isFirst: false, stop).ConfigureAwait(false);
         }
 
@@ -68,7 +68,7 @@ internal static class NodeRunner
     }
 
     // No actor system is running, so write the log line directly.
-    private static void Say(NodeSettings settings, NodeEnd end, TimeSpan pause, TimeProvider time)
+    private static void LogRestart(NodeSettings settings, NodeEnd end, TimeSpan pause, TimeProvider time)
     {
         var what = end switch
         {

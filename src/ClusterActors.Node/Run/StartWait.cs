@@ -10,7 +10,7 @@ internal static class StartWait
 {
     /// <summary>Returns true when the node is ready, or false if it stops first.</summary>
     /// <remarks>After each <paramref name="pause"/>, reports what the node is waiting for.</remarks>
-    public static async Task<bool> IsReadyAsync(Startup startup, Task ended, TimeSpan pause, Action<string> say, CancellationToken stop)
+    public static async Task<bool> IsReadyAsync(Startup startup, Task ended, TimeSpan pause, Action<string> report, CancellationToken stop)
     {
         var first = Task.WhenAny(startup.Ready, ended);
         while (true)
@@ -21,7 +21,7 @@ internal static class StartWait
             }
             catch (TimeoutException)
             {
-                say(startup.WaitsFor ?? "its ports are not open yet; the machine may be busy or the disk slow");
+                report(startup.WaitsFor ?? "its ports are not open yet; the machine may be busy or the disk slow");
             }
         }
     }

@@ -19,7 +19,7 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
     private bool _begun;
 
     /// <summary>The first error so far; null if there is none.</summary>
-    public string? Wrong { get; private set; }
+    public string? Error { get; private set; }
 
     /// <summary>Whether every parameter has been read.</summary>
     public readonly bool IsAtEnd => _rest.IsEmpty;
@@ -34,7 +34,7 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
     }
 
     /// <summary>Records an error, unless there is an earlier one.</summary>
-    public void Fail(string reason) => Wrong ??= reason;
+    public void Fail(string reason) => Error ??= reason;
 
     /// <summary>Whether the next parameter has this name.</summary>
     public readonly bool IsNext(ReadOnlySpan<byte> name)
@@ -113,7 +113,7 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
     }
 
     /// <summary>Reads an optional human-readable text.</summary>
-    public string? Words(ReadOnlySpan<byte> name)
+    public string? Text(ReadOnlySpan<byte> name)
     {
         if (!IsNext(name))
             return null;
@@ -127,7 +127,7 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
     /// <summary>Reads a raw value. Fails and returns an empty value if the next parameter has another name.</summary>
     public ReadOnlySpan<byte> Value(ReadOnlySpan<byte> name)
     {
-        if (Wrong is not null)
+        if (Error is not null)
             return default;
         if (!IsNext(name))
         {
@@ -147,12 +147,12 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
     {
         var records = _body;
         _body = default;
-        return Wrong is null && !records.IsEmpty ? records.ToArray() : default;
+        return Error is null && !records.IsEmpty ? records.ToArray() : default;
     }
 
     public void Fail(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, string right)
     {
-        if (Wrong is null)
+        if (Error is null)
             Fail($"{System.Text.Encoding.ASCII.GetString(name)} {Wording.Quote(value)} must be {right}");
     }
 }

@@ -30,7 +30,7 @@ public sealed class BackupMessageReader
         var line = new BackupLine(parameters, body);
         var read = ReadMessage(ref line);
         line.End();
-        reason = line.Wrong;
+        reason = line.Error;
         if (reason is not null)
             return ReadStatus.Violation;
         message = read;
@@ -71,7 +71,7 @@ public sealed class BackupMessageReader
                 return new BackupMessage.Release(line.Term("term"u8), line.Store("store"u8, ref _store));
             case 45 when line.IsNext("store"u8):
                 return new BackupMessage.Scrubbed(
-                    line.Store("store"u8, ref _store), line.Point("point"u8), line.Key("after"u8), line.Flag("same"u8), line.Words("why"u8));
+                    line.Store("store"u8, ref _store), line.Point("point"u8), line.Key("after"u8), line.Flag("same"u8), line.Text("why"u8));
             case 45:
                 return new BackupMessage.Scrub(
                     line.Term("term"u8), line.Point("point"u8), line.Key("after"u8), line.Key("through"u8), line.Number("count"u8), line.Hash("hash"u8));
@@ -79,7 +79,7 @@ public sealed class BackupMessageReader
                 return new BackupMessage.Fenced(line.Store("store"u8, ref _store), line.Term("promised"u8), line.Point("last"u8), line.Number("commit"u8))
                 {
                     WaitMs = line.IsNext("wait"u8) ? line.Number("wait"u8) : null,
-                    Refused = line.Words("refused"u8),
+                    Refused = line.Text("refused"u8),
                 };
             case 46:
                 return new BackupMessage.Fence(line.Number("ownership"u8)) { By = line.IsNext("by"u8) ? line.Term("by"u8) : null };
@@ -101,7 +101,7 @@ public sealed class BackupMessageReader
                 Refused = ReadRefusal(ref line),
                 Promised = line.IsNext("promised"u8) ? line.Term("promised"u8) : null,
                 Last = line.IsNext("last"u8) ? line.Point("last"u8) : null,
-                Why = line.Words("why"u8),
+                Why = line.Text("why"u8),
             };
     }
 

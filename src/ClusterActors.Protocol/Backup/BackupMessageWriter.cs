@@ -79,7 +79,7 @@ public sealed class BackupMessageWriter
                 Add(ref line, "point"u8, scrubbed.Point);
                 line.AddUtf8("after"u8, scrubbed.After.Span);
                 line.Add("same"u8, scrubbed.IsSame ? 1 : 0);
-                AddWords(ref line, "why"u8, scrubbed.Why);
+                AddText(ref line, "why"u8, scrubbed.Why);
                 break;
             case BackupMessage.Fence fence:
                 line.Add("action"u8, 46);
@@ -95,7 +95,7 @@ public sealed class BackupMessageWriter
                 line.Add("commit"u8, fenced.Commit);
                 if (fenced.WaitMs is { } wait)
                     line.Add("wait"u8, wait);
-                AddWords(ref line, "refused"u8, fenced.Refused);
+                AddText(ref line, "refused"u8, fenced.Refused);
                 break;
             case BackupMessage.FetchEntries fetch:
                 line.Add("action"u8, 47);
@@ -131,7 +131,7 @@ public sealed class BackupMessageWriter
             Add(ref line, "promised"u8, promised);
         if (ack.Last is { } last)
             Add(ref line, "last"u8, last);
-        AddWords(ref line, "why"u8, ack.Why);
+        AddText(ref line, "why"u8, ack.Why);
     }
 
     private void WriteScrub(ParameterWriter line, BackupMessage.Scrub scrub)
@@ -159,15 +159,15 @@ public sealed class BackupMessageWriter
         point.Write(_line);
     }
 
-    private static void AddWords(ref ParameterWriter line, ReadOnlySpan<byte> name, string? words)
+    private static void AddText(ref ParameterWriter line, ReadOnlySpan<byte> name, string? text)
     {
-        if (words is null)
+        if (text is null)
             return;
-        var end = Math.Min(words.Length, BackupMessage.MaxWords);
+        var end = Math.Min(text.Length, BackupMessage.MaxWords);
 
         // Do not split a surrogate pair.
-        if (end < words.Length && char.IsHighSurrogate(words[end - 1]))
+        if (end < text.Length && char.IsHighSurrogate(text[end - 1]))
             end--;
-        line.Add(name, words.AsSpan(0, end));
+        line.Add(name, text.AsSpan(0, end));
     }
 }

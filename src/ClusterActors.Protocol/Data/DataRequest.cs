@@ -65,7 +65,7 @@ public ref struct DataRequest
         var body = end < 0 ? default : new OptionalBytes(payload[(end + 1)..]);
         var given = new DataParameters();
         var request = new DataRequest();
-        if (Walk(head, ref given) is { } malformed)
+        if (ParseParameters(head, ref given) is { } malformed)
             request.Fail(malformed);
         request.TakeSeq(given.Seq, head.Length);
         if (request.Failure is null)
@@ -81,7 +81,7 @@ public ref struct DataRequest
         _scratch = null;
     }
 
-    private static string? Walk(ReadOnlySpan<byte> head, ref DataParameters given)
+    private static string? ParseParameters(ReadOnlySpan<byte> head, ref DataParameters given)
     {
         var reader = new ParameterReader(head);
         while (reader.TryRead(out var name, out var value))

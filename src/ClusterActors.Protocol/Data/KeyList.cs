@@ -71,11 +71,11 @@ public sealed record KeyList
     {
         ImmutableArray<string> keys = [.. named.Distinct(StringComparer.Ordinal)];
         var text = string.Join(',', keys.Select(Encode));
-        reason = Mistake(keys, PercentCoding.EncodedLength(Encoding.UTF8.GetBytes(text)));
+        reason = Validate(keys, PercentCoding.EncodedLength(Encoding.UTF8.GetBytes(text)));
         return reason is null ? new KeyList(keys, text) : null;
     }
 
-    private static string? Mistake(ImmutableArray<string> keys, int bytes)
+    private static string? Validate(ImmutableArray<string> keys, int bytes)
     {
         if (keys.FirstOrDefault(key => Encoding.UTF8.GetByteCount(key) is 0 or > DataLimits.MaxKeyBytes) is { } wrong)
             return $"contains {Wording.Quote(wrong)}; a key must have 1-{DataLimits.MaxKeyBytes} bytes of UTF-8";

@@ -100,7 +100,7 @@ public sealed class FrameReader : IDisposable
     /// <summary>Releases the fragment buffer. The reader accepts no more input.</summary>
     public void Dispose()
     {
-        _fragments.GiveBack();
+        _fragments.Release();
         _state = State.Finished;
     }
 
@@ -110,7 +110,7 @@ public sealed class FrameReader : IDisposable
         consumed = 0;
         if (_state == State.HandedOut)
         {
-            _fragments.GiveBack();
+            _fragments.Release();
             _state = State.BetweenMessages;
         }
 
@@ -191,11 +191,11 @@ public sealed class FrameReader : IDisposable
         var code = payload.IsEmpty ? CloseCode.None : BinaryPrimitives.ReadUInt16BigEndian(payload);
         if (!payload.IsEmpty && !CloseCode.MayBeSent(code))
             return Fail(CloseCode.ProtocolError, $"{code} is not a valid close code");
-        var words = payload.Length > 2 ? payload[2..] : default;
-        if (!Utf8.IsValid(words))
+        var reasonBytes = payload.Length > 2 ? payload[2..] : default;
+        if (!Utf8.IsValid(reasonBytes))
             return Fail(CloseCode.InvalidPayload, "the close reason is not UTF-8");
         Dispose();
-        return FrameEvent.Close(code, words.IsEmpty ? null : Encoding.UTF8.GetString(words));
+        return FrameEvent.Close(code, reasonBytes.IsEmpty ? null : Encoding.UTF8.GetString(reasonBytes));
     }
 
     private FrameEvent ReadLast(Opcode opcode, ReadOnlySpan<byte> payload)
@@ -212,7 +212,7 @@ public sealed class FrameReader : IDisposable
         {
             var message = default(FragmentBuffer);
             var wrong = MessageDeflate.Inflate(payload, _rules.MaxMessageBytes, ref message, out var code);
-            _fragments.GiveBack();
+            _fragments.Release();
             (_fragments, _state) = (message, State.HandedOut);
             payload = _fragments.Written;
             if (wrong is not null)
@@ -422,7 +422,7 @@ internal struct FragmentBuffer
         {
             var larger = ArrayPool<byte>.Shared.Rent(Math.Max(total, Math.Min(Length * 2, 1 << 30)));
             Written.CopyTo(larger);
-            GiveBackBuffer();
+            ReturnBuffer();
             _buffer = larger;
         }
 
@@ -430,13 +430,13 @@ internal struct FragmentBuffer
         Length = total;
     }
 
-    public void GiveBack()
+    public void Release()
     {
-        GiveBackBuffer();
+        ReturnBuffer();
         Length = 0;
     }
 
-    private void GiveBackBuffer()
+    private void ReturnBuffer()
     {
         if (_buffer is { } buffer)
             ArrayPool<byte>.Shared.Return(buffer);

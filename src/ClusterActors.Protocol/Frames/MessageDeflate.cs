@@ -12,7 +12,7 @@ public static class MessageDeflate
     public const string Accepted = "permessage-deflate; server_no_context_takeover; client_no_context_takeover";
 
     // Shorter messages barely shrink, but cost as much to compress.
-    private const int Shortest = 128;
+    private const int MinCompressedPayload = 128;
     private const int ChunkSize = 16 * 1024;
     private const byte CompressedBit = 0x40;
     private const string Truncated = "a compressed message is truncated";
@@ -49,7 +49,7 @@ public static class MessageDeflate
     public static void Write(IBufferWriter<byte> writer, Opcode opcode, ReadOnlySpan<byte> payload)
     {
         ArgumentNullException.ThrowIfNull(writer);
-        if (payload.Length < Shortest)
+        if (payload.Length < MinCompressedPayload)
         {
             FrameWriter.Write(writer, opcode, payload);
             return;

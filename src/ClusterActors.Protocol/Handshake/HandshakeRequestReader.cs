@@ -39,24 +39,24 @@ public static class HandshakeRequestReader
     private static ReadStatus Read(ref HandshakeLineReader lines, out HandshakeRequest? request)
     {
         request = null;
-        var said = new HandshakeRequest(Host: "", Key: "", Protocol: "");
+        var parsed = new HandshakeRequest(Host: "", Key: "", Protocol: "");
         var status = lines.ReadFirstLine();
         while (status == ReadStatus.Done)
         {
             status = lines.ReadProtocol(KnownProtocols, out var isProtocol, out var protocol);
             if (isProtocol)
-                return status == ReadStatus.Done ? Complete(ref lines, said with { Protocol = protocol! }, out request) : status;
+                return status == ReadStatus.Done ? Complete(ref lines, parsed with { Protocol = protocol! }, out request) : status;
 
             status = lines.ReadHeader(out var name, out var value);
             if (status == ReadStatus.Done)
-                status = TakeHeader(ref lines, name, value, ref said);
+                status = TakeHeader(ref lines, name, value, ref parsed);
         }
 
         return status;
     }
 
     private static ReadStatus TakeHeader(
-        ref HandshakeLineReader lines, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, ref HandshakeRequest said)
+        ref HandshakeLineReader lines, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, ref HandshakeRequest parsed)
     {
         if (value.ContainsAnyExceptInRange((byte)0x20, (byte)0x7e))
             return lines.Refuse($"{Encoding.ASCII.GetString(name)} {Wording.Quote(value)} is not plain ASCII");
@@ -64,47 +64,47 @@ public static class HandshakeRequestReader
         {
             if (value.IsEmpty || value.Length > MaxHostLength || value.Contains((byte)' '))
                 return lines.Refuse($"Host {Wording.Quote(value)} is not an address; it must be host or host:port of the dialer");
-            said = said with { Host = Encoding.ASCII.GetString(value) };
+            parsed = parsed with { Host = Encoding.ASCII.GetString(value) };
         }
         else if (Ascii.EqualsIgnoreCase(name, "Key"u8))
         {
             if (value.Length != HandshakeRequest.KeyLength || value.Contains((byte)' '))
                 return lines.Refuse($"Key has {value.Length} characters; it must be {HandshakeRequest.KeyLength} random characters without spaces");
-            said = said with { Key = Encoding.ASCII.GetString(value) };
+            parsed = parsed with { Key = Encoding.ASCII.GetString(value) };
         }
         else if (Ascii.EqualsIgnoreCase(name, "Lease"u8))
         {
             if (!LeaseToken.IsValid(value))
                 return lines.Refuse($"Lease {Wording.Quote(value)} is invalid; it must be {LeaseToken.Form}");
-            said = said with { Lease = Encoding.ASCII.GetString(value) };
+            parsed = parsed with { Lease = Encoding.ASCII.GetString(value) };
         }
         else if (Ascii.EqualsIgnoreCase(name, "Token"u8))
         {
-            said = said with { Token = Encoding.ASCII.GetString(value) };
+            parsed = parsed with { Token = Encoding.ASCII.GetString(value) };
         }
         else if (Ascii.EqualsIgnoreCase(name, "Heartbeat"u8))
         {
-            said = said with { HeartbeatSeconds = Heartbeat.ReadSeconds(value) };
+            parsed = parsed with { HeartbeatSeconds = Heartbeat.ReadSeconds(value) };
         }
         else if (Ascii.EqualsIgnoreCase(name, "Auth"u8))
         {
             // Older servers send 1, from before other scopes had their own secrets.
-            said = said with { Auth = value.SequenceEqual("1"u8) ? AccessScope.Node : AccessScopeWords.Of(value) };
-            if (said.Auth == AccessScope.Anonymous)
+            parsed = parsed with { Auth = value.SequenceEqual("1"u8) ? AccessScope.Node : AccessScopeWords.Of(value) };
+            if (parsed.Auth == AccessScope.Anonymous)
                 return lines.Refuse($"Auth {Wording.Quote(value)} is not a scope; it must be {AccessScopeWords.All}");
         }
 
         return ReadStatus.Done;
     }
 
-    private static ReadStatus Complete(ref HandshakeLineReader lines, HandshakeRequest said, out HandshakeRequest? request)
+    private static ReadStatus Complete(ref HandshakeLineReader lines, HandshakeRequest parsed, out HandshakeRequest? request)
     {
         request = null;
-        if (said.Host.Length == 0)
+        if (parsed.Host.Length == 0)
             return lines.Refuse("there is no Host line; it must precede Protocol and contain the dialer's own address");
-        if (said.Key.Length == 0)
+        if (parsed.Key.Length == 0)
             return lines.Refuse($"there is no Key line; it must precede Protocol and contain {HandshakeRequest.KeyLength} random characters");
-        request = said;
+        request = parsed;
         return ReadStatus.Done;
     }
 }

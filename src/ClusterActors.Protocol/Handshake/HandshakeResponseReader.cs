@@ -40,14 +40,14 @@ public static class HandshakeResponseReader
     private static ReadStatus Read(ref HandshakeLineReader lines, HandshakeRequest sent, out HandshakeResponse? response)
     {
         response = null;
-        var said = new HandshakeResponse(Host: null, Protocol: "", IsCshBBrain: false);
+        var parsed = new HandshakeResponse(Host: null, Protocol: "", IsCshBBrain: false);
         var (accepted, nonce) = (false, "");
         var status = lines.ReadFirstLine();
         while (status == ReadStatus.Done)
         {
             status = lines.ReadProtocol([sent.Protocol], out var isProtocol, out var protocol);
             if (isProtocol && status == ReadStatus.Done)
-                return accepted ? Complete(said with { Protocol = protocol! }, sent, out response) : lines.Refuse("there is no Accept line; it must precede Protocol");
+                return accepted ? Complete(parsed with { Protocol = protocol! }, sent, out response) : lines.Refuse("there is no Accept line; it must precede Protocol");
             if (isProtocol)
                 return status;
 
@@ -57,11 +57,11 @@ public static class HandshakeResponseReader
             if (Ascii.EqualsIgnoreCase(name, "Error"u8))
                 return lines.Refuse($"refused by the peer: {Wording.WithoutControls(Encoding.UTF8.GetString(value))}");
             if (Ascii.EqualsIgnoreCase(name, "Host"u8))
-                said = said with { Host = Encoding.UTF8.GetString(value) };
+                parsed = parsed with { Host = Encoding.UTF8.GetString(value) };
             if (Ascii.EqualsIgnoreCase(name, "Nonce"u8))
                 nonce = Encoding.UTF8.GetString(value);
             if (Ascii.EqualsIgnoreCase(name, "Proof"u8))
-                said = said with { Challenge = new AccessChallenge(nonce, Encoding.UTF8.GetString(value)) };
+                parsed = parsed with { Challenge = new AccessChallenge(nonce, Encoding.UTF8.GetString(value)) };
             if (!Ascii.EqualsIgnoreCase(name, "Accept"u8))
                 continue;
             accepted = HandshakeKey.IsAcceptFor(sent.Key, value);
@@ -72,9 +72,9 @@ public static class HandshakeResponseReader
         return status;
     }
 
-    private static ReadStatus Complete(HandshakeResponse said, HandshakeRequest sent, out HandshakeResponse response)
+    private static ReadStatus Complete(HandshakeResponse parsed, HandshakeRequest sent, out HandshakeResponse response)
     {
-        response = said with { IsCshBBrain = said.Protocol != sent.Protocol && !said.Protocol.Any(char.IsAsciiLetterUpper) };
+        response = parsed with { IsCshBBrain = parsed.Protocol != sent.Protocol && !parsed.Protocol.Any(char.IsAsciiLetterUpper) };
         return ReadStatus.Done;
     }
 }

@@ -134,7 +134,7 @@ public static class Heartbeat
     private const int MinSeconds = 5;
     private const int MaxSeconds = 300;
 
-    private static ReadOnlySpan<byte> Words => "clusteractors:heartbeat="u8;
+    private static ReadOnlySpan<byte> Prefix => "clusteractors:heartbeat="u8;
 
     /// <summary>Parses a requested interval of 5 to 300 seconds.</summary>
     /// <returns><see langword="null"/> for any other value, which is ignored because applications may use the same
@@ -148,17 +148,17 @@ public static class Heartbeat
     /// <param name="spread">The period over which clients should spread their reconnects.</param>
     public static void Write(IBufferWriter<byte> writer, Opcode opcode, TimeSpan spread)
     {
-        Span<byte> payload = stackalloc byte[Words.Length + 20];
-        Words.CopyTo(payload);
-        _ = Utf8Formatter.TryFormat((long)Math.Min(spread.TotalMilliseconds, MaxSpread.TotalMilliseconds), payload[Words.Length..], out var digits);
-        FrameWriter.Write(writer, opcode, payload[..(Words.Length + digits)]);
+        Span<byte> payload = stackalloc byte[Prefix.Length + 20];
+        Prefix.CopyTo(payload);
+        _ = Utf8Formatter.TryFormat((long)Math.Min(spread.TotalMilliseconds, MaxSpread.TotalMilliseconds), payload[Prefix.Length..], out var digits);
+        FrameWriter.Write(writer, opcode, payload[..(Prefix.Length + digits)]);
     }
 
     /// <summary>Reads a payload and returns whether it is a heartbeat.</summary>
     public static bool TryRead(ReadOnlySpan<byte> payload, out TimeSpan spread)
     {
         spread = default;
-        if (!payload.StartsWith(Words) || !Utf8Parser.TryParse(payload[Words.Length..], out uint milliseconds, out var length) || length != payload.Length - Words.Length)
+        if (!payload.StartsWith(Prefix) || !Utf8Parser.TryParse(payload[Prefix.Length..], out uint milliseconds, out var length) || length != payload.Length - Prefix.Length)
             return false;
         spread = TimeSpan.FromMilliseconds(Math.Min(milliseconds, MaxSpread.TotalMilliseconds));
         return true;

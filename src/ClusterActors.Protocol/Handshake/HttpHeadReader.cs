@@ -19,8 +19,8 @@ internal ref struct HttpHeadReader(ReadOnlySpan<byte> head)
 
     /// <summary>Returns the length of the head including its blank line, 0 if it is incomplete, or -1 for a bad line ending.</summary>
     /// <param name="input">The received bytes.</param>
-    /// <param name="takesBareLf">Whether to accept LF without CR (RFC 9112 section 2.2).</param>
-    public static int LengthOf(ReadOnlySpan<byte> input, bool takesBareLf = false)
+    /// <param name="allowBareLf">Whether to accept LF without CR (RFC 9112 section 2.2).</param>
+    public static int LengthOf(ReadOnlySpan<byte> input, bool allowBareLf = false)
     {
         for (var at = 0; ;)
         {
@@ -29,7 +29,7 @@ internal ref struct HttpHeadReader(ReadOnlySpan<byte> head)
                 return 0;
             var isBlank = end == 0;
             end += at;
-            if (input[end] == '\n' && !takesBareLf)
+            if (input[end] == '\n' && !allowBareLf)
                 return -1;
             if (input[end] == '\r' && ++end == input.Length)
                 return 0;
@@ -87,7 +87,7 @@ internal ref struct HttpHeadReader(ReadOnlySpan<byte> head)
     }
 
     /// <summary>Whether a comma-separated list contains the token, ignoring case.</summary>
-    public static bool ListHolds(ReadOnlySpan<byte> list, ReadOnlySpan<byte> token)
+    public static bool ListContains(ReadOnlySpan<byte> list, ReadOnlySpan<byte> token)
     {
         foreach (var range in list.Split((byte)','))
         {
@@ -111,7 +111,7 @@ internal ref struct HttpHeadReader(ReadOnlySpan<byte> head)
 internal sealed class UpgradeHeaders
 {
     // Browsers cannot send custom headers, so applications pass access tokens as subprotocols. Tokens are longer than names.
-    private const int LongestSubprotocolName = 64;
+    private const int MaxSubprotocolLength = 64;
 
     public string? Host { get; private set; }
 
@@ -154,7 +154,7 @@ internal sealed class UpgradeHeaders
         else if (Ascii.EqualsIgnoreCase(name, "Sec-WebSocket-Extensions"u8))
             OffersDeflate |= MessageDeflate.IsOffered(value);
         else if (Ascii.EqualsIgnoreCase(name, "Upgrade"u8))
-            UpgradesToWebSocket |= HttpHeadReader.ListHolds(value, "websocket"u8);
+            UpgradesToWebSocket |= HttpHeadReader.ListContains(value, "websocket"u8);
         else if (Ascii.EqualsIgnoreCase(name, "Connection"u8))
             TakeConnection(value);
         else if (Ascii.EqualsIgnoreCase(name, "Transfer-Encoding"u8))
@@ -176,7 +176,7 @@ internal sealed class UpgradeHeaders
 
     private void TakeConnection(ReadOnlySpan<byte> value)
     {
-        ConnectionUpgrades |= HttpHeadReader.ListHolds(value, "upgrade"u8);
+        ConnectionUpgrades |= HttpHeadReader.ListContains(value, "upgrade"u8);
 
         // Browsers send "Upgrade". nginx sends the configured value, which is "upgrade" in every example configuration.
         IsForwarded |= value.SequenceEqual("upgrade"u8);
@@ -187,7 +187,7 @@ internal sealed class UpgradeHeaders
         foreach (var range in offered.Split((byte)','))
         {
             var name = offered[range].Trim(" \t"u8);
-            if (HttpHeadReader.IsToken(name) && (Subprotocol is null || (Subprotocol.Length > LongestSubprotocolName && name.Length <= LongestSubprotocolName)))
+            if (HttpHeadReader.IsToken(name) && (Subprotocol is null || (Subprotocol.Length > MaxSubprotocolLength && name.Length <= MaxSubprotocolLength)))
                 Subprotocol = Encoding.ASCII.GetString(name);
         }
     }

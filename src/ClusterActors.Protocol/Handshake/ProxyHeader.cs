@@ -70,12 +70,12 @@ public sealed record ProxyHeader(IPEndPoint? Source)
             return true;
         var family = words[0] switch { "TCP4" => AddressFamily.InterNetwork, "TCP6" => AddressFamily.InterNetworkV6, _ => AddressFamily.Unspecified };
         if (words.Length != 5
-            || FarAddressText.ReadAddress(words[1]) is not { } source || source.AddressFamily != family
-            || FarAddressText.ReadAddress(words[2]) is not { } target || target.AddressFamily != family
-            || FarAddressText.ReadPort(words[3]) is not { } port
-            || FarAddressText.ReadPort(words[4]) is null)
+            || ProxyAddressText.ReadAddress(words[1]) is not { } source || source.AddressFamily != family
+            || ProxyAddressText.ReadAddress(words[2]) is not { } target || target.AddressFamily != family
+            || ProxyAddressText.ReadPort(words[3]) is not { } port
+            || ProxyAddressText.ReadPort(words[4]) is null)
             return false;
-        header = new ProxyHeader(FarAddressText.EndPoint(source, port));
+        header = new ProxyHeader(ProxyAddressText.EndPoint(source, port));
         return true;
     }
 
@@ -102,8 +102,8 @@ public sealed record ProxyHeader(IPEndPoint? Source)
         // The fields after the addresses are not needed and are skipped.
         var content = input.Slice(FixedBytes, length);
         header = command == 0 || addresses == 0 ? WithoutSource
-            : family == 0x11 ? new ProxyHeader(FarAddressText.EndPoint(new IPAddress(content[..4]), BinaryPrimitives.ReadUInt16BigEndian(content[8..])))
-            : new ProxyHeader(FarAddressText.EndPoint(new IPAddress(content[..16]), BinaryPrimitives.ReadUInt16BigEndian(content[32..])));
+            : family == 0x11 ? new ProxyHeader(ProxyAddressText.EndPoint(new IPAddress(content[..4]), BinaryPrimitives.ReadUInt16BigEndian(content[8..])))
+            : new ProxyHeader(ProxyAddressText.EndPoint(new IPAddress(content[..16]), BinaryPrimitives.ReadUInt16BigEndian(content[32..])));
         consumed = FixedBytes + length;
         return ReadStatus.Done;
     }
@@ -140,7 +140,7 @@ public static class ForwardedFor
         var chain = ReadChain(opening, out var isStandard);
         var isTrusted = isStandard ? trustsForwarded : trustsXForwardedFor;
         IPEndPoint? client = null;
-        for (var i = chain.Count - 1; i >= 0 && isTrusted((client ?? from).Address) && FarAddressText.ReadEndPoint(chain[i]) is { } before; i--)
+        for (var i = chain.Count - 1; i >= 0 && isTrusted((client ?? from).Address) && ProxyAddressText.ReadEndPoint(chain[i]) is { } before; i--)
             client = before;
         return client;
     }
@@ -149,7 +149,7 @@ public static class ForwardedFor
     {
         isStandard = false;
         var start = OpeningDetector.BlankLinesOf(opening);
-        var length = HttpHeadReader.LengthOf(opening[start..], takesBareLf: true);
+        var length = HttpHeadReader.LengthOf(opening[start..], allowBareLf: true);
         if (length <= 0)
             return [];
         var head = new HttpHeadReader(opening.Slice(start, length));
@@ -177,7 +177,7 @@ public static class ForwardedFor
 }
 
 /// <summary>Parses addresses and ports from proxies strictly. .NET also accepts <c>1</c> and <c>010.0.0.1</c>.</summary>
-internal static class FarAddressText
+internal static class ProxyAddressText
 {
     public static IPAddress? ReadAddress(string text) =>
         IPAddress.TryParse(text, out var address)

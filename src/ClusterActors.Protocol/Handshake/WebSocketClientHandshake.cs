@@ -56,7 +56,7 @@ public static class WebSocketClientHandshake
         ArgumentNullException.ThrowIfNull(request);
         (isCshBBrain, consumed, reason) = (false, 0, null);
         var isHttp = input.StartsWith("HTTP/"u8) || "HTTP/"u8.StartsWith(input);
-        var length = isHttp ? HttpHeadReader.LengthOf(input[..Math.Min(input.Length, MaxBytes)], takesBareLf: true) : -1;
+        var length = isHttp ? HttpHeadReader.LengthOf(input[..Math.Min(input.Length, MaxBytes)], allowBareLf: true) : -1;
         if (length == 0 && input.Length < MaxBytes)
             return ReadStatus.NeedMore;
         if (length <= 0)
@@ -75,7 +75,7 @@ public static class WebSocketClientHandshake
         var lines = Encoding.UTF8.GetString(head).Split('\n', StringSplitOptions.TrimEntries);
         var status = lines[0];
         if (!status.StartsWith("HTTP/1.1 101", StringComparison.Ordinal))
-            return $"the server responded with {Wording.Quote(status)}{Words(body)}";
+            return $"the server responded with {Wording.Quote(status)}{RefusalText(body)}";
         var accepted = false;
         foreach (var line in lines)
         {
@@ -89,7 +89,7 @@ public static class WebSocketClientHandshake
     }
 
     // Our servers explain a refusal in one sentence of plain text.
-    private static string Words(ReadOnlySpan<byte> body)
+    private static string RefusalText(ReadOnlySpan<byte> body)
     {
         var text = Encoding.UTF8.GetString(body[..Math.Min(body.Length, MaxQuoted)]).Trim();
         return text.Length == 0 || text.StartsWith('<') ? "" : string.Create(CultureInfo.InvariantCulture, $": {Wording.WithoutControls(text)}");

@@ -32,7 +32,7 @@ public static class WebSocketUpgradeReader
         consumed = 0;
         var seen = input[..Math.Min(input.Length, maxBytes)];
         var start = OpeningDetector.BlankLinesOf(seen);
-        var length = HttpHeadReader.LengthOf(seen[start..], takesBareLf: true);
+        var length = HttpHeadReader.LengthOf(seen[start..], allowBareLf: true);
         if (length == 0 && input.Length < maxBytes)
             return ReadStatus.NeedMore;
         refusal = length switch
@@ -161,7 +161,7 @@ public enum Opening
 public static class OpeningDetector
 {
     // Registered methods have up to 17 letters.
-    private const int LongestMethod = 20;
+    private const int MaxMethodLength = 20;
 
     /// <summary>Inspects the first bytes of a connection without consuming them.</summary>
     /// <param name="input">Everything received so far. 25 bytes are always enough.</param>
@@ -171,8 +171,8 @@ public static class OpeningDetector
         if (line is [] or [(byte)'\r'])
             return Opening.NeedMore;
         var method = line.IndexOfAnyExceptInRange((byte)'A', (byte)'Z');
-        return method is > 0 and <= LongestMethod && line[method] == ' ' ? Opening.Http
-            : method < 0 && line.Length <= LongestMethod ? Opening.NeedMore
+        return method is > 0 and <= MaxMethodLength && line[method] == ' ' ? Opening.Http
+            : method < 0 && line.Length <= MaxMethodLength ? Opening.NeedMore
             : Opening.CshBBrain;
     }
 

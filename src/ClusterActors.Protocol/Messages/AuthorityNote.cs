@@ -60,9 +60,9 @@ public sealed record AuthorityMove : Message
 /// <summary>Reads actions 6, 71 and 72 (PROTOCOL.md section 4.6) from a well-formed message.</summary>
 internal ref struct AuthorityReader
 {
-    private const int Moves = 6;
-    private const int Forces = 71;
-    private const int Readmits = 72;
+    private const int MoveAction = 6;
+    private const int ForceAction = 71;
+    private const int ReadmitAction = 72;
 
     // The maximum length of a DNS name.
     private const int MaxHostBytes = 253;
@@ -77,7 +77,7 @@ internal ref struct AuthorityReader
     private bool _isConfirmed;
 
     /// <summary>Whether <see cref="Read"/> knows the action.</summary>
-    public static bool Knows(long action) => action is Moves or Forces or Readmits;
+    public static bool Knows(long action) => action is MoveAction or ForceAction or ReadmitAction;
 
     /// <summary>Returns the request, or an error message.</summary>
     public static (Message? Message, string? Reason) Read(long action, ReadOnlySpan<byte> payload)
@@ -92,8 +92,8 @@ internal ref struct AuthorityReader
 
         return action switch
         {
-            Moves => reader.BuildMove(),
-            Forces => reader.BuildForce(),
+            MoveAction => reader.BuildMove(),
+            ForceAction => reader.BuildForce(),
             _ => (new ReadmitRequest { By = reader._by }, null),
         };
     }
@@ -101,8 +101,8 @@ internal ref struct AuthorityReader
     private readonly (Message? Message, string? Reason) BuildMove()
     {
         var isOrder = _node is not null && _ip is null && _port is null && _epoch is null;
-        var isNews = _node is null && _ip is not null && _port is not null && _epoch is not null;
-        return isOrder || isNews
+        var isAnnouncement = _node is null && _ip is not null && _port is not null && _epoch is not null;
+        return isOrder || isAnnouncement
             ? (new AuthorityMove { Node = _node, Ip = _ip, Port = _port, Epoch = _epoch, By = _by }, null)
             : (null, "action 6 needs either node (the next leader) or ip, port and epoch (the current leader)");
     }
@@ -123,8 +123,8 @@ internal ref struct AuthorityReader
             return CommandReader.TakeName("by", value, ref _by);
         return action switch
         {
-            Moves => TakeOfMove(name, value),
-            Forces => TakeOfForce(name, value),
+            MoveAction => TakeOfMove(name, value),
+            ForceAction => TakeOfForce(name, value),
             _ => null,
         };
     }

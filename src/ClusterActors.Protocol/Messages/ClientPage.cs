@@ -106,7 +106,7 @@ internal static class ClientViewJson
         json.WriteNumber("id"u8, client.Id);
         json.WriteString("address"u8, client.Address);
         if (client.User is { } user)
-            json.WriteString("user"u8, Fitting(user));
+            json.WriteString("user"u8, Sanitize(user));
         json.WriteNumber("port"u8, client.Port);
         json.WriteNumber("since"u8, client.SinceMs);
         json.WriteBoolean("webSocket"u8, client.IsWebSocket);
@@ -132,7 +132,7 @@ internal static class ClientViewJson
         return members.Reason is null ? client : null;
     }
 
-    private static string Fitting(string user)
+    private static string Sanitize(string user)
     {
         const string Gap = "...";
         var plain = Wording.WithoutControls(user);
@@ -141,13 +141,13 @@ internal static class ClientViewJson
 }
 
 /// <summary>Reads the parameters specific to actions 12 and 13 (PROTOCOL.md section 4.12).</summary>
-internal ref struct ClientOrderReader
+internal ref struct ClientCommandReader
 {
     private long? _client;
     private string? _address;
     private string? _user;
     private long? _before;
-    private int? _most;
+    private int? _pageSize;
     private string? _reason;
 
     private readonly ClientFilter Which => new() { Id = _client, Address = _address, User = _user };
@@ -165,13 +165,13 @@ internal ref struct ClientOrderReader
         _ when name.SequenceEqual("address"u8) => CommandReader.TakeName("address", value, ref _address) ?? Which.WhyNot(),
         _ when name.SequenceEqual("user"u8) => CommandReader.TakeName("user", value, ref _user),
         _ when name.SequenceEqual("reason"u8) => TakeReason(value),
-        _ => CommandReader.TakeNumber("most", value, 1, ref _most) ?? (_most > ClientPage.MaxClients ? $"most {_most} must be a whole number from 1 to {ClientPage.MaxClients}" : null),
+        _ => CommandReader.TakeNumber("most", value, 1, ref _pageSize) ?? (_pageSize > ClientPage.MaxClients ? $"most {_pageSize} must be a whole number from 1 to {ClientPage.MaxClients}" : null),
     };
 
     /// <summary>Returns the command, or <see langword="null"/> if a parameter is missing.</summary>
     public readonly ServerCommand? Build(long action) => action switch
     {
-        12 => new ServerCommand.ListClients(Which, _before, _most ?? ClientPage.UsualClients),
+        12 => new ServerCommand.ListClients(Which, _before, _pageSize ?? ClientPage.UsualClients),
         _ when Which == ClientFilter.All => null,
         _ => new ServerCommand.Disconnect(Which, _reason),
     };
@@ -191,7 +191,7 @@ internal ref struct ClientOrderReader
 }
 
 /// <summary>Writes the parameters specific to actions 12 and 13 (PROTOCOL.md section 4.12).</summary>
-internal static class ClientOrderWriter
+internal static class ClientCommandWriter
 {
     public static void Write(ref ParameterWriter parameters, ServerCommand.ListClients list)
     {

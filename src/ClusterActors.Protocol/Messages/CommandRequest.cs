@@ -49,8 +49,8 @@ internal ref struct CommandReader
     private string? _origin;
     private string? _part;
     private PartLogLevel? _level;
-    private ExchangeOrderReader _exchange;
-    private ClientOrderReader _clients;
+    private ExchangeCommandReader _exchange;
+    private ClientCommandReader _clients;
 
     /// <summary>Whether <see cref="Read"/> knows the action.</summary>
     public static bool Knows(long action) => action is (>= 2 and <= 5) or 7 or 8 or (>= 10 and <= 14) or 32;
@@ -115,13 +115,13 @@ internal ref struct CommandReader
             return TakeName("origin", value, ref _origin);
         if (action == 11 && name.SequenceEqual("force"u8))
             return TakeSwitch("force", value, ref _force);
-        if (action is 12 or 13 && ClientOrderReader.Knows(name))
+        if (action is 12 or 13 && ClientCommandReader.Knows(name))
             return _clients.Take(name, value);
         if (action == 14 && name.SequenceEqual("part"u8))
             return TakeName("part", value, ref _part);
         if (action == 14 && name.SequenceEqual("level"u8))
             return TakeLevel(value);
-        if (action == 32 && ExchangeOrderReader.Knows(name))
+        if (action == 32 && ExchangeCommandReader.Knows(name))
             return _exchange.Take(name, value);
         if (name.SequenceEqual("epoch"u8))
             return TakeEpoch(value);
@@ -243,10 +243,10 @@ internal static class CommandWriter
                 parameters.Add("force"u8, force ? 1 : 0);
                 break;
             case ServerCommand.ListClients list:
-                ClientOrderWriter.Write(ref parameters, list);
+                ClientCommandWriter.Write(ref parameters, list);
                 break;
             case ServerCommand.Disconnect disconnect:
-                ClientOrderWriter.Write(ref parameters, disconnect);
+                ClientCommandWriter.Write(ref parameters, disconnect);
                 break;
             case ServerCommand.SetLogLevel(var part, var level):
                 parameters.Add("part"u8, part);

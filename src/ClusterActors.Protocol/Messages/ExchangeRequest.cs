@@ -65,7 +65,7 @@ public enum ExchangeUse
 }
 
 /// <summary>Reads the parameters that are specific to action 32 (PROTOCOL.md section 4.11).</summary>
-internal ref struct ExchangeOrderReader
+internal ref struct ExchangeCommandReader
 {
     private string? _to;
     private string? _ip;
@@ -144,7 +144,7 @@ public static class ExchangeCodec
     public const int MaxOverhead = 4096;
 
     // Text whose escapes add more bytes is sent in a binary message, so that text has the same size limit as other content.
-    private const int MostEscapes = 2048;
+    private const int MaxEscapeBytes = 2048;
 
     private static ReadOnlySpan<byte> Again => "again-"u8;
 
@@ -321,7 +321,7 @@ public static class ExchangeCodec
 
     private static bool End(IBufferWriter<byte> writer, ParameterWriter parameters, bool isText, ReadOnlySpan<byte> content)
     {
-        if (isText && PercentCoding.EncodedLength(content) <= content.Length + MostEscapes)
+        if (isText && PercentCoding.EncodedLength(content) <= content.Length + MaxEscapeBytes)
         {
             parameters.AddUtf8("content"u8, content);
             return false;

@@ -110,24 +110,24 @@ public static class FleetEventKindWords
 internal static class FleetEventJson
 {
     /// <summary>Writes an event for a view, with all members.</summary>
-    public static void Write(Utf8JsonWriter json, FleetEvent happened)
+    public static void Write(Utf8JsonWriter json, FleetEvent fleetEvent)
     {
-        json.WriteNumber("time"u8, happened.TimeMs);
-        json.WriteString("kind"u8, happened.Kind.ToWord());
-        json.WriteString("node"u8, happened.Node);
-        WriteWords(json, happened);
+        json.WriteNumber("time"u8, fleetEvent.TimeMs);
+        json.WriteString("kind"u8, fleetEvent.Kind.ToWord());
+        json.WriteString("node"u8, fleetEvent.Node);
+        WriteText(json, fleetEvent);
     }
 
     /// <summary>Writes an event for a report, without node and time: the manager knows the sender and uses its own clock.</summary>
-    public static void WriteReported(Utf8JsonWriter json, FleetEvent happened)
+    public static void WriteReported(Utf8JsonWriter json, FleetEvent fleetEvent)
     {
-        json.WriteString("kind"u8, happened.Kind.ToWord());
-        WriteWords(json, happened);
+        json.WriteString("kind"u8, fleetEvent.Kind.ToWord());
+        WriteText(json, fleetEvent);
     }
 
     public static FleetEvent? Read(JsonObjectReader members)
     {
-        var happened = new FleetEvent(
+        var fleetEvent = new FleetEvent(
             members.Whole("time", FleetEvent.MaxTimeMs, 0),
             FleetEventKindWords.FromWord(members.Text("kind")),
             members.TextIfAny("node") ?? "",
@@ -135,21 +135,21 @@ internal static class FleetEventJson
         {
             By = members.TextIfAny("by"),
         };
-        CheckName(members, "node", happened.Node.Length == 0 ? null : happened.Node);
-        CheckName(members, "by", happened.By);
-        if (happened.Text.Length > FleetEvent.MaxTextLength || happened.Text.Any(char.IsControl))
+        CheckName(members, "node", fleetEvent.Node.Length == 0 ? null : fleetEvent.Node);
+        CheckName(members, "by", fleetEvent.By);
+        if (fleetEvent.Text.Length > FleetEvent.MaxTextLength || fleetEvent.Text.Any(char.IsControl))
             members.Refuse($"text must have at most {FleetEvent.MaxTextLength} characters, none of them a control character");
-        return members.Reason is null ? happened : null;
+        return members.Reason is null ? fleetEvent : null;
     }
 
-    private static void WriteWords(Utf8JsonWriter json, FleetEvent happened)
+    private static void WriteText(Utf8JsonWriter json, FleetEvent fleetEvent)
     {
-        json.WriteString("text"u8, Fitting(happened.Text));
-        if (happened.By is { } by)
+        json.WriteString("text"u8, Sanitize(fleetEvent.Text));
+        if (fleetEvent.By is { } by)
             json.WriteString("by"u8, by);
     }
 
-    private static string Fitting(string text)
+    private static string Sanitize(string text)
     {
         const string Gap = "...";
         var plain = Wording.WithoutControls(text);

@@ -81,23 +81,23 @@ internal sealed class JsonObjectReader
         Find(name) is { ValueKind: JsonValueKind.String } member && TryGetText(member, out var text) ? MemberStateWords.FromWord(text) : null;
 
     /// <summary>Reads an array of objects; empty if it is absent.</summary>
-    public IReadOnlyList<T> Objects<T>(string name, Func<JsonObjectReader, T?> readMembers, int most)
+    public IReadOnlyList<T> Objects<T>(string name, Func<JsonObjectReader, T?> readMembers, int maxCount)
         where T : class
     {
         if (Find(name) is not { } member)
             return [];
-        if (JsonArrays.TryRead(name, member, readMembers, out var items, most) is { } reason)
+        if (JsonArrays.TryRead(name, member, readMembers, out var items, maxCount) is { } reason)
             Refuse(reason);
         return items;
     }
 
     /// <summary>Reads an array of strings; empty if it is absent. Elements beyond the limit are dropped.</summary>
-    public IReadOnlyList<string> Texts(string name, int most)
+    public IReadOnlyList<string> Texts(string name, int maxCount)
     {
         if (Find(name) is not { ValueKind: JsonValueKind.Array } member)
             return [];
         var texts = new List<string>();
-        foreach (var element in member.EnumerateArray().Take(most))
+        foreach (var element in member.EnumerateArray().Take(maxCount))
         {
             if (element.ValueKind == JsonValueKind.String && TryGetText(element, out var text))
                 texts.Add(text);
@@ -173,13 +173,13 @@ internal static class JsonArrays
 
     /// <summary>Reads an array of objects. Returns an error message if the array or an element is invalid.</summary>
     public static string? TryRead<T>(
-        string name, string text, Func<JsonObjectReader, T?> readMembers, out IReadOnlyList<T> items, int most = int.MaxValue)
+        string name, string text, Func<JsonObjectReader, T?> readMembers, out IReadOnlyList<T> items, int maxCount = int.MaxValue)
         where T : class
     {
         try
         {
             using var document = JsonDocument.Parse(text);
-            return TryRead(name, document.RootElement, readMembers, out items, most);
+            return TryRead(name, document.RootElement, readMembers, out items, maxCount);
         }
         catch (JsonException e)
         {
@@ -190,15 +190,15 @@ internal static class JsonArrays
 
     /// <summary>Reads an array that is nested in other JSON.</summary>
     public static string? TryRead<T>(
-        string name, JsonElement array, Func<JsonObjectReader, T?> readMembers, out IReadOnlyList<T> items, int most)
+        string name, JsonElement array, Func<JsonObjectReader, T?> readMembers, out IReadOnlyList<T> items, int maxCount)
         where T : class
     {
         var list = new List<T>();
         items = list;
         if (array.ValueKind != JsonValueKind.Array)
             return $"{name} must be a JSON array";
-        if (array.GetArrayLength() > most)
-            return $"{name} must have at most {most} elements";
+        if (array.GetArrayLength() > maxCount)
+            return $"{name} must have at most {maxCount} elements";
         foreach (var element in array.EnumerateArray())
         {
             var members = new JsonObjectReader(element);

@@ -29,7 +29,7 @@ public static class MessageReader
     {
         message = null;
         var report = new ReportReader();
-        var (code, reason) = (FailureCode.BadRequest, Walk(payload, ref report, out var envelope, out var wrongValue));
+        var (code, reason) = (FailureCode.BadRequest, ParseEnvelope(payload, ref report, out var envelope, out var wrongValue));
         if (reason is null)
         {
             (message, reason) = envelope.Action switch
@@ -68,7 +68,7 @@ public static class MessageReader
     /// <param name="envelope">Action and seq.</param>
     /// <param name="wrongValue">The first error in a report value. Relevant only if the syntax is valid.</param>
     /// <returns>The syntax error, if any.</returns>
-    private static string? Walk(
+    private static string? ParseEnvelope(
         ReadOnlySpan<byte> payload, ref ReportReader report, out MessageEnvelope envelope, out string? wrongValue)
     {
         var reader = new ParameterReader(payload);
@@ -77,7 +77,7 @@ public static class MessageReader
         while (reader.TryRead(out var name, out var value))
         {
             if (!envelope.TryTake(name, value) && envelope.MayBeReport && wrongValue is null)
-                _ = reader.HoldsEscapes ? TakeDecoded(ref report, name, value, out wrongValue) : report.TryTake(name, value, out wrongValue);
+                _ = reader.HasEscapes ? TakeDecoded(ref report, name, value, out wrongValue) : report.TryTake(name, value, out wrongValue);
         }
 
         if (reader.Error is null)

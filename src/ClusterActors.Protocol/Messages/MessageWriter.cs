@@ -162,7 +162,7 @@ internal struct MessageEnvelope()
 {
     private const long LastAction = 999_999_999;
 
-    private string? _wrong;
+    private string? _error;
 
     /// <summary>The action, -1 while none was found.</summary>
     public long Action { get; private set; } = -1;
@@ -177,7 +177,7 @@ internal struct MessageEnvelope()
     public readonly bool IsReply => Action is 1000 or 2000;
 
     /// <summary>The error in action or seq, if any.</summary>
-    public readonly string? Reason => _wrong ?? (Action < 0 ? "there is no action; every message must carry one" : null);
+    public readonly string? Reason => _error ?? (Action < 0 ? "there is no action; every message must carry one" : null);
 
     /// <summary>Finds action and seq in a malformed message, so that it still gets a reply.</summary>
     public static MessageEnvelope FindIn(ReadOnlySpan<byte> payload)
@@ -214,7 +214,7 @@ internal struct MessageEnvelope()
         if (NumberReading.TryReadWhole(value, LastAction, out var action))
             Action = action;
         else
-            _wrong ??= $"action {Wording.Quote(value)} must be a number from 0 to {LastAction}";
+            _error ??= $"action {Wording.Quote(value)} must be a number from 0 to {LastAction}";
     }
 
     private void TakeSeq(ReadOnlySpan<byte> value)
@@ -223,7 +223,7 @@ internal struct MessageEnvelope()
             return;
         Seq = ReadSeq(value);
         if (Seq is null)
-            _wrong ??= $"seq {Wording.Quote(value)} must be at most {Message.MaxSeqLength} characters of UTF-8";
+            _error ??= $"seq {Wording.Quote(value)} must be at most {Message.MaxSeqLength} characters of UTF-8";
     }
 
     private static string? ReadSeq(ReadOnlySpan<byte> value)

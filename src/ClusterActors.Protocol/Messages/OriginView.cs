@@ -125,7 +125,7 @@ internal static class OriginViewJson
         json.WriteString("origin"u8, origin.Origin);
         json.WriteString("state"u8, origin.State.ToWord());
         if (origin.Why is { } why)
-            json.WriteString("why"u8, Cut(why));
+            json.WriteString("why"u8, Truncate(why));
         if (origin.Owner is { } owner)
             json.WriteString("owner"u8, owner);
         if (origin.Acks is { } acks)
@@ -140,7 +140,7 @@ internal static class OriginViewJson
         if (origin.Copies.Count == 0)
             return;
         json.WritePropertyName("copies"u8);
-        JsonArrays.Write(json, Worst(origin.Copies, OriginView.MaxCopies, Trouble), WriteCopy);
+        JsonArrays.Write(json, Worst(origin.Copies, OriginView.MaxCopies, Trouble), WriteReplica);
     }
 
     public static OriginView? Read(JsonObjectReader members)
@@ -157,7 +157,7 @@ internal static class OriginViewJson
             Repaired = (int?)members.WholeIfAny("repaired", int.MaxValue),
             ProgressDone = members.WholeIfAny("done", long.MaxValue),
             ProgressAll = members.WholeIfAny("of", long.MaxValue),
-            Copies = members.Objects("copies", ReadCopy, OriginView.MaxCopies),
+            Copies = members.Objects("copies", ReadReplica, OriginView.MaxCopies),
         };
         CheckName(members, "origin", origin.Origin);
         CheckName(members, "owner", origin.Owner);
@@ -166,25 +166,25 @@ internal static class OriginViewJson
         return members.Reason is null ? origin : null;
     }
 
-    private static void WriteCopy(Utf8JsonWriter json, CopyView copy)
+    private static void WriteReplica(Utf8JsonWriter json, CopyView replica)
     {
-        json.WriteString("node"u8, copy.Node);
-        json.WriteBoolean("counts"u8, copy.Counts);
-        json.WriteBoolean("there"u8, copy.IsThere);
-        json.WriteNumber("behind"u8, copy.BehindEntries);
-        json.WriteNumber("behindMs"u8, copy.BehindMs);
+        json.WriteString("node"u8, replica.Node);
+        json.WriteBoolean("counts"u8, replica.Counts);
+        json.WriteBoolean("there"u8, replica.IsThere);
+        json.WriteNumber("behind"u8, replica.BehindEntries);
+        json.WriteNumber("behindMs"u8, replica.BehindMs);
     }
 
-    private static CopyView? ReadCopy(JsonObjectReader members)
+    private static CopyView? ReadReplica(JsonObjectReader members)
     {
-        var copy = new CopyView(
+        var replica = new CopyView(
             members.Text("node"),
             members.FlagIfAny("counts") ?? false,
             members.Whole("behind", long.MaxValue, 0),
             members.Whole("behindMs", long.MaxValue, 0),
             members.FlagIfAny("there") ?? false);
-        CheckName(members, "node", copy.Node);
-        return members.Reason is null ? copy : null;
+        CheckName(members, "node", replica.Node);
+        return members.Reason is null ? replica : null;
     }
 
     private static void CheckName(JsonObjectReader members, string member, string? name)
@@ -193,7 +193,7 @@ internal static class OriginViewJson
             members.Refuse($"{member} {Wording.Quote(name)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
     }
 
-    private static int Trouble(CopyView copy) => copy switch
+    private static int Trouble(CopyView replica) => replica switch
     {
         { IsThere: false } => 3,
         { Counts: false } => 2,
@@ -201,11 +201,11 @@ internal static class OriginViewJson
         _ => 0,
     };
 
-    private static IReadOnlyList<T> Worst<T>(IReadOnlyList<T> items, int most, Func<T, int> trouble) => items.Count <= most
+    private static IReadOnlyList<T> Worst<T>(IReadOnlyList<T> items, int max, Func<T, int> trouble) => items.Count <= max
         ? items
-        : [.. items.Index().OrderByDescending(item => trouble(item.Item)).Take(most).OrderBy(item => item.Index).Select(item => item.Item)];
+        : [.. items.Index().OrderByDescending(item => trouble(item.Item)).Take(max).OrderBy(item => item.Index).Select(item => item.Item)];
 
-    private static string Cut(string why)
+    private static string Truncate(string why)
     {
         if (why.Length <= OriginView.MaxWhyLength)
             return why;

@@ -19,7 +19,7 @@ public ref struct ParameterReader(ReadOnlySpan<byte> payload)
     private ulong _seen;
 
     /// <summary>Whether any value has an escape. Few messages do, and one scan is cheaper than one per value.</summary>
-    internal bool HoldsEscapes { get; } = payload.Contains((byte)'%');
+    internal bool HasEscapes { get; } = payload.Contains((byte)'%');
 
     /// <summary>The error after <see cref="TryRead"/> returns false; <see langword="null"/> at the end of the message.</summary>
     public string? Error { get; private set; }
@@ -40,7 +40,7 @@ public ref struct ParameterReader(ReadOnlySpan<byte> payload)
             Error = $"there are more than {MaxParameters} parameters";
         else if (status == ReadStatus.Violation)
             Error = $"{Wording.Quote(name)} is not name=value";
-        else if (HoldsEscapes && !PercentCoding.IsWellFormed(value))
+        else if (HasEscapes && !PercentCoding.IsWellFormed(value))
             Error = $"{Encoding.UTF8.GetString(name)} {Wording.Quote(value)} has a malformed escape; % must be followed by two hex digits";
         else if (IsDuplicate(name, start))
             Error = $"parameter {Wording.Quote(name)} appears twice; send it once";

@@ -45,7 +45,7 @@ public sealed class EntriesView : IDisposable
         byte[] last = [];
         var count = 0;
         using var cursor = new EntryCursor(_rocks, _options);
-        for (var found = EntryListing.SeekBehind(cursor, default, after); found; found = cursor.Next(EntriesOnly))
+        for (var found = EntryListing.SeekAfter(cursor, default, after); found; found = cursor.Next(EntriesOnly))
         {
             var stored = cursor.Value;
             var record = new LogRecord
@@ -96,7 +96,7 @@ public sealed class EntriesView : IDisposable
         byte[] last = [];
         Span<byte> lengths = stackalloc byte[2 * sizeof(int)];
         using var cursor = new EntryCursor(_rocks, _options);
-        for (var found = EntryListing.SeekBehind(cursor, default, after); found; found = cursor.Next(EntriesOnly))
+        for (var found = EntryListing.SeekAfter(cursor, default, after); found; found = cursor.Next(EntriesOnly))
         {
             var key = cursor.Key[1..];
             if (through is { } end && key.SequenceCompareTo(end.Span) > 0)

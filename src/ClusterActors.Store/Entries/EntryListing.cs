@@ -12,7 +12,7 @@ internal static class EntryListing
         var names = new List<EntryName>();
         var bytes = 0;
         Span<byte> within = [EntryLayout.Entries, .. prefix];
-        for (var found = SeekBehind(cursor, prefix, after); found; found = cursor.Next(within))
+        for (var found = SeekAfter(cursor, prefix, after); found; found = cursor.Next(within))
         {
             var expiry = EntryLayout.ReadExpiry(cursor.Value);
             if (expiry > 0 && isOver(EntryLayout.ReadVersion(cursor.Value), expiry))
@@ -30,8 +30,8 @@ internal static class EntryListing
     {
         var names = new List<EntryName>();
         Span<byte> buffer = stackalloc byte[EntryLayout.MaxKeyBytes];
-        Span<byte> behind = after is null ? [EntryLayout.Expiries] : [.. EntryLayout.WriteExpiryKey(buffer, after.Expiry, after.Key.Span), 0];
-        for (var found = cursor.Seek(behind, ExpiriesOnly); found && names.Count < limit; found = cursor.Next(ExpiriesOnly))
+        Span<byte> start = after is null ? [EntryLayout.Expiries] : [.. EntryLayout.WriteExpiryKey(buffer, after.Expiry, after.Key.Span), 0];
+        for (var found = cursor.Seek(start, ExpiriesOnly); found && names.Count < limit; found = cursor.Next(ExpiriesOnly))
         {
             var expiry = EntryLayout.ReadExpiryOfKey(cursor.Key);
             if (expiry > until)
@@ -48,13 +48,13 @@ internal static class EntryListing
         cursor.Seek(ExpiriesOnly, ExpiriesOnly) ? EntryLayout.ReadExpiryOfKey(cursor.Key) : null;
 
     /// <summary>Moves to the first entry that has the prefix and sorts after a key.</summary>
-    public static bool SeekBehind(EntryCursor cursor, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after)
+    public static bool SeekAfter(EntryCursor cursor, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after)
     {
         Span<byte> within = [EntryLayout.Entries, .. prefix];
         if (after.IsEmpty || after.SequenceCompareTo(prefix) < 0)
             return cursor.Seek(within, within);
-        Span<byte> behind = [EntryLayout.Entries, .. after, 0];
-        return cursor.Seek(behind, within);
+        Span<byte> start = [EntryLayout.Entries, .. after, 0];
+        return cursor.Seek(start, within);
     }
 }
 

@@ -30,17 +30,17 @@ internal sealed class ActiveSegment : IDisposable
     /// <param name="disk">The directory.</param>
     /// <param name="before">The last record of the log.</param>
     /// <param name="segmentBytes">The usual size.</param>
-    /// <param name="groupBytes">The size of the batch that must fit.</param>
+    /// <param name="batchBytes">The size of the batch that must fit.</param>
     /// <param name="previous">The active segment, which is closed once the new file has its space.</param>
     /// <exception cref="LogNoRoomException">There is no space for the segment. Nothing has changed.</exception>
     /// <exception cref="LogFailedException">A disk operation failed.</exception>
-    public static ActiveSegment Create(ILogDisk disk, LogPoint before, long segmentBytes, int groupBytes, ActiveSegment? previous = null)
+    public static ActiveSegment Create(ILogDisk disk, LogPoint before, long segmentBytes, int batchBytes, ActiveSegment? previous = null)
     {
         Span<byte> id = stackalloc byte[16];
         RandomNumberGenerator.Fill(id);
         var header = new SegmentHeader(before.Sequence + 1, before.Term, BinaryPrimitives.ReadUInt128LittleEndian(id));
         var unfinished = header.Name + Unfinished;
-        var file = Reserve(disk, unfinished, Math.Max(segmentBytes, (long)SegmentHeader.Bytes + groupBytes + SegmentMark.Bytes));
+        var file = Reserve(disk, unfinished, Math.Max(segmentBytes, (long)SegmentHeader.Bytes + batchBytes + SegmentMark.Bytes));
         try
         {
             file.Write(header.Write(), 0);
@@ -63,14 +63,14 @@ internal sealed class ActiveSegment : IDisposable
     public bool Fits(int bytes) => Segment.End + bytes + SegmentMark.Bytes <= _capacity;
 
     /// <summary>Appends a batch that fits. Readers of the file see it after <see cref="Flush"/>.</summary>
-    public void Write(RecordGroup group)
+    public void Write(RecordGroup batch)
     {
-        var bytes = group.Bytes.Span;
+        var bytes = batch.Bytes.Span;
         _file.Append(bytes, Segment.End);
 
         // The points inside a batch are needed only for the sparse offset index.
-        var sequence = group.First.Sequence;
-        var terms = group.Terms;
+        var sequence = batch.First.Sequence;
+        var terms = batch.Terms;
         var term = 0;
         while (!bytes.IsEmpty)
         {
@@ -119,7 +119,7 @@ internal sealed class Segment(SegmentHeader header)
     // A reader skips at most this many bytes to find a record. Each index entry costs 16 bytes.
     private const int Stride = 64 * 1024;
 
-    private readonly List<(long Sequence, long Offset)> _places = [(header.First, SegmentHeader.Bytes)];
+    private readonly List<(long Sequence, long Offset)> _offsets = [(header.First, SegmentHeader.Bytes)];
 
     public SegmentHeader Header { get; } = header;
 
@@ -136,8 +136,8 @@ internal sealed class Segment(SegmentHeader header)
     /// <summary>Indexes a record at the end of the segment.</summary>
     public void AddRecord(LogPoint point, int bytes)
     {
-        if (End - _places[^1].Offset >= Stride)
-            _places.Add((point.Sequence, End));
+        if (End - _offsets[^1].Offset >= Stride)
+            _offsets.Add((point.Sequence, End));
         Last = point;
         End += bytes;
     }
@@ -149,16 +149,16 @@ internal sealed class Segment(SegmentHeader header)
     public long Near(long sequence)
     {
         var low = 0;
-        for (var high = _places.Count; high - low > 1;)
+        for (var high = _offsets.Count; high - low > 1;)
         {
             var middle = (low + high) / 2;
-            if (_places[middle].Sequence <= sequence)
+            if (_offsets[middle].Sequence <= sequence)
                 low = middle;
             else
                 high = middle;
         }
 
-        return _places[low].Offset;
+        return _offsets[low].Offset;
     }
 }
 

@@ -60,7 +60,7 @@ public sealed record LogIndex
 /// <param name="disk">The directory.</param>
 /// <param name="maxBytes">Maximum bytes. The first record is read even if it is larger.</param>
 /// <param name="last">Sequence of the last record to read.</param>
-internal sealed class LogReading(ILogDisk disk, int maxBytes, long last)
+internal sealed class LogReader(ILogDisk disk, int maxBytes, long last)
 {
     private readonly ArrayBufferWriter<byte> _bytes = new();
     private readonly ImmutableArray<LogPoint>.Builder _terms = ImmutableArray.CreateBuilder<LogPoint>(1);
@@ -108,26 +108,26 @@ internal sealed class LogReading(ILogDisk disk, int maxBytes, long last)
 }
 
 /// <summary>Caches the most recently appended batches, so that reading them needs no disk access or checksum.</summary>
-internal sealed class NewestGroups
+internal sealed class RecentBatches
 {
-    private const int MostBytes = 1024 * 1024;
+    private const int MaxBytes = 1024 * 1024;
 
-    private readonly Queue<RecordGroup> _groups = new();
+    private readonly Queue<RecordGroup> _batches = new();
     private int _bytes;
 
     /// <summary>Adds the next batch.</summary>
-    public void Add(RecordGroup group)
+    public void Add(RecordGroup batch)
     {
-        _groups.Enqueue(group);
-        _bytes += group.Bytes.Length;
-        while (_bytes > MostBytes)
-            _bytes -= _groups.Dequeue().Bytes.Length;
+        _batches.Enqueue(batch);
+        _bytes += batch.Bytes.Length;
+        while (_bytes > MaxBytes)
+            _bytes -= _batches.Dequeue().Bytes.Length;
     }
 
     /// <summary>Empties the cache after a truncation.</summary>
     public void Clear()
     {
-        _groups.Clear();
+        _batches.Clear();
         _bytes = 0;
     }
 
@@ -136,15 +136,15 @@ internal sealed class NewestGroups
     /// </summary>
     public RecordGroup? From(long sequence, int maxBytes)
     {
-        if (!_groups.TryPeek(out var oldest) || oldest.First.Sequence > sequence)
+        if (!_batches.TryPeek(out var oldest) || oldest.First.Sequence > sequence)
             return null;
         var found = new List<RecordGroup>();
         var bytes = 0;
-        foreach (var group in _groups)
+        foreach (var batch in _batches)
         {
-            if (group.Last.Sequence < sequence)
+            if (batch.Last.Sequence < sequence)
                 continue;
-            var wanted = group.From(sequence);
+            var wanted = batch.From(sequence);
             bytes += wanted.Bytes.Length;
             if (bytes > maxBytes)
                 break;
@@ -154,19 +154,19 @@ internal sealed class NewestGroups
         return found.Count > 1 ? Join(found) : found.FirstOrDefault();
     }
 
-    private static RecordGroup Join(List<RecordGroup> groups)
+    private static RecordGroup Join(List<RecordGroup> batches)
     {
-        var bytes = new byte[groups.Sum(group => group.Bytes.Length)];
+        var bytes = new byte[batches.Sum(batch => batch.Bytes.Length)];
         var terms = ImmutableArray.CreateBuilder<LogPoint>(1);
         var (length, count) = (0, 0);
-        foreach (var group in groups)
+        foreach (var batch in batches)
         {
-            group.Bytes.CopyTo(bytes.AsMemory(length));
-            length += group.Bytes.Length;
-            count += group.Count;
-            terms.AddRange(terms.Count > 0 && terms[^1].Term == group.First.Term ? group.Terms.AsSpan()[1..] : group.Terms.AsSpan());
+            batch.Bytes.CopyTo(bytes.AsMemory(length));
+            length += batch.Bytes.Length;
+            count += batch.Count;
+            terms.AddRange(terms.Count > 0 && terms[^1].Term == batch.First.Term ? batch.Terms.AsSpan()[1..] : batch.Terms.AsSpan());
         }
 
-        return RecordGroup.Of(bytes, count, terms.DrainToImmutable(), groups[^1].Last);
+        return RecordGroup.Of(bytes, count, terms.DrainToImmutable(), batches[^1].Last);
     }
 }

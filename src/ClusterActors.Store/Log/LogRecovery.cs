@@ -83,7 +83,7 @@ internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long commit
         var header = headers[^1];
         var scan = SegmentScan.Run(file, header);
         var last = scan.Segment.Last;
-        var tail = SegmentTail.Look(file, header.Id, scan.Segment.End);
+        var tail = SegmentTail.Inspect(file, header.Id, scan.Segment.End);
         var reason = scan.Wrong ?? "data is missing";
         if (tail.Durable > last.Sequence)
             return Damaged(header.Name, scan.Segment.End, $"{reason}; records through {tail.Durable} were durable, but the file is readable only up to {last}");
@@ -140,7 +140,7 @@ public abstract record LogOpening
 /// Truncates a log so that a crash at any point leaves it valid, with all retained records. Later segments are deleted,
 /// newest first. The last retained segment is then replaced by a copy of its retained part, padded with zeros.
 /// </summary>
-internal sealed class LogCutting(ILogDisk disk)
+internal sealed class LogTruncator(ILogDisk disk)
 {
     private const int CopyBytes = 1024 * 1024;
 

@@ -12,8 +12,8 @@ public sealed class OriginLog : IDisposable
     private readonly ILogDisk _disk;
     private readonly LogOptions _options;
     private readonly List<Segment> _segments;
-    private readonly LogCutting _cutting;
-    private readonly NewestGroups _newest = new();
+    private readonly LogTruncator _truncator;
+    private readonly RecentBatches _newest = new();
     private ActiveSegment _active;
 
     internal OriginLog(ILogDisk disk, LogOptions options, List<Segment> segments, ActiveSegment active, LogIndex index)
@@ -22,7 +22,7 @@ public sealed class OriginLog : IDisposable
         _options = options;
         _segments = segments;
         _active = active;
-        _cutting = new LogCutting(disk);
+        _truncator = new LogTruncator(disk);
         Index = index;
     }
 
@@ -136,7 +136,7 @@ public sealed class OriginLog : IDisposable
             return newest;
         if (Failure is null)
             Flush();
-        var reading = new LogReading(_disk, maxBytes, Index.Last.Sequence);
+        var reading = new LogReader(_disk, maxBytes, Index.Last.Sequence);
         for (var i = SegmentOf(sequence); i < _segments.Count && !reading.IsDone; i++)
         {
             using var file = _disk.OpenRead(_segments[i].Name);
@@ -170,13 +170,13 @@ public sealed class OriginLog : IDisposable
             _active.Flush();
             _newest.Clear();
             var kept = Math.Max(0, SegmentOf(sequence));
-            var end = _cutting.EndOf(_segments[kept], sequence);
+            var end = _truncator.EndOf(_segments[kept], sequence);
             if (setAside is not null)
-                aside = LogCutting.SetAside(setAside, From(sequence + 1));
+                aside = LogTruncator.SetAside(setAside, From(sequence + 1));
             var newer = _segments.Skip(kept + 1).Select(segment => segment.Name).Reverse().ToArray();
             _active.Dispose();
-            _cutting.Delete(newer);
-            _active = _cutting.Shorten(_segments[kept], end);
+            _truncator.Delete(newer);
+            _active = _truncator.Shorten(_segments[kept], end);
             _segments.RemoveRange(kept, _segments.Count - kept);
             _segments.Add(_active.Segment);
             Index = Index.CutAfter(sequence) with { Durable = sequence };
@@ -192,7 +192,7 @@ public sealed class OriginLog : IDisposable
     {
         while (_segments.Count > 1 && _segments[0].Last.Sequence < sequence)
         {
-            _cutting.Delete([_segments[0].Name]);
+            _truncator.Delete([_segments[0].Name]);
             Index = Index.DropThrough(_segments[0].Last);
             _segments.RemoveAt(0);
         }

@@ -122,10 +122,10 @@ public sealed class RecordGroup
 /// <param name="expectedBytes">The expected size. A good estimate avoids growing the buffer.</param>
 public sealed class GroupWriter(LogTerm term, long first, int expectedBytes = 0)
 {
-    private const int FewestBytes = 1024;
-    private const int MostExpected = 64 * 1024;
+    private const int MinInitialBytes = 1024;
+    private const int MaxInitialBytes = 64 * 1024;
 
-    private readonly ArrayBufferWriter<byte> _bytes = new(Math.Clamp(expectedBytes, FewestBytes, MostExpected));
+    private readonly ArrayBufferWriter<byte> _bytes = new(Math.Clamp(expectedBytes, MinInitialBytes, MaxInitialBytes));
     private int _count;
 
     /// <summary>Records written.</summary>

@@ -40,7 +40,7 @@ internal sealed class SegmentReader(ILogFile file, UInt128 id, long offset) : ID
         while (true)
         {
             var window = _window.AsSpan(_start, _end - _start);
-            var item = Look(window, out record, out durable, out reason, out var isWhole);
+            var item = Inspect(window, out record, out durable, out reason, out var isWhole);
             if (isWhole)
                 return item;
             if (_isAtEnd)
@@ -51,7 +51,7 @@ internal sealed class SegmentReader(ILogFile file, UInt128 id, long offset) : ID
 
     public void Dispose() => ArrayPool<byte>.Shared.Return(_window);
 
-    private SegmentItem Look(ReadOnlySpan<byte> window, out LogRecord record, out long durable, out string? reason, out bool isWhole)
+    private SegmentItem Inspect(ReadOnlySpan<byte> window, out LogRecord record, out long durable, out string? reason, out bool isWhole)
     {
         record = default;
         durable = 0;
@@ -329,7 +329,7 @@ internal readonly record struct SegmentTail(long End, long Durable)
     private const int Overlap = SegmentMark.Bytes - 1;
 
     /// <summary>Scans all bytes from an offset on.</summary>
-    public static SegmentTail Look(ILogFile file, UInt128 id, long from)
+    public static SegmentTail Inspect(ILogFile file, UInt128 id, long from)
     {
         var window = new byte[(int)Math.Clamp(file.Length - from + 1, SegmentMark.Bytes, Window)];
         var end = from;

@@ -19,7 +19,7 @@ internal sealed partial class TailWriter(SafeFileHandle file, long size) : IDisp
 {
     private const int Block = 4096;
     private const int FirstBytes = 16 * Block;
-    private const int MostKept = 256 * Block;
+    private const int MaxRetainedBytes = 256 * Block;
     private const int ZerosAhead = 64 * Block;
     private const int Interrupted = 4;
     private const int InvalidArgument = 22;
@@ -221,7 +221,7 @@ internal sealed partial class TailWriter(SafeFileHandle file, long size) : IDisp
     {
         var whole = _count / Block * Block;
         var rest = _bytes.Span[whole.._count];
-        if (_bytes.Length > MostKept)
+        if (_bytes.Length > MaxRetainedBytes)
             _bytes = Blocks(FirstBytes);
         rest.CopyTo(_bytes.Span);
         _start += whole;

@@ -10,45 +10,45 @@ namespace ClusterActors.Transport.Connections;
 /// </summary>
 internal static class Buffers
 {
-    private const int LargestSmall = 128 * 1024;
-    private const int LargestKept = 4 * 1024 * 1024;
+    private const int MaxSharedPoolLength = 128 * 1024;
+    private const int MaxPooledLength = 4 * 1024 * 1024;
     private const int KeptOfEachSize = 8;
 
     // The thread-local cache holds buffers of 1, 2, 4 and 8 KiB, up to NearBytes per size.
-    private const int SmallestNearLog2 = 10;
-    private const int NearSizes = 4;
-    private const int NearBytes = 256 * 1024;
+    private const int MinThreadCacheLog2 = 10;
+    private const int ThreadCacheSizes = 4;
+    private const int ThreadCacheBytes = 256 * 1024;
 
-    private static readonly ArrayPool<byte> Large = ArrayPool<byte>.Create(LargestKept, KeptOfEachSize);
+    private static readonly ArrayPool<byte> Large = ArrayPool<byte>.Create(MaxPooledLength, KeptOfEachSize);
 
     private static readonly WeakReference<byte[]>?[] Largest = new WeakReference<byte[]>?[2];
 
     [ThreadStatic]
-    private static Stack<byte[]>[]? _near;
+    private static Stack<byte[]>[]? _threadCache;
 
     /// <summary>
     /// Enables a cache of small buffers for the calling thread. A loop needs one buffer per connection in a round, but the
     /// shared pool caches only one per thread and takes a lock for the rest.
     /// </summary>
-    public static void KeepOnThisThread() => _near = [.. Enumerable.Range(0, NearSizes).Select(_ => new Stack<byte[]>())];
+    public static void EnableThreadCache() => _threadCache = [.. Enumerable.Range(0, ThreadCacheSizes).Select(_ => new Stack<byte[]>())];
 
     /// <summary>Rents an uninitialized array of at least the given length.</summary>
     public static byte[] Rent(int length)
     {
-        if (NearOf(length) is { } near && near.TryPop(out var buffer))
+        if (ThreadCacheFor(length) is { } cache && cache.TryPop(out var buffer))
             return buffer;
-        return length > LargestKept ? RentLargest(length) : PoolOf(length).Rent(length);
+        return length > MaxPooledLength ? RentLargest(length) : PoolOf(length).Rent(length);
     }
 
     public static void Return(byte[] buffer)
     {
-        if (NearOf(buffer.Length) is { } near && near.Count * buffer.Length < NearBytes)
+        if (ThreadCacheFor(buffer.Length) is { } cache && cache.Count * buffer.Length < ThreadCacheBytes)
         {
-            near.Push(buffer);
+            cache.Push(buffer);
             return;
         }
 
-        if (buffer.Length <= LargestKept)
+        if (buffer.Length <= MaxPooledLength)
         {
             PoolOf(buffer.Length).Return(buffer);
             return;
@@ -77,8 +77,8 @@ internal static class Buffers
         return GC.AllocateUninitializedArray<byte>(size);
     }
 
-    private static Stack<byte[]>? NearOf(int length) =>
-        BitOperations.Log2((uint)length - 1) + 1 - SmallestNearLog2 is >= 0 and < NearSizes and var size ? _near?[size] : null;
+    private static Stack<byte[]>? ThreadCacheFor(int length) =>
+        BitOperations.Log2((uint)length - 1) + 1 - MinThreadCacheLog2 is >= 0 and < ThreadCacheSizes and var size ? _threadCache?[size] : null;
 
-    private static ArrayPool<byte> PoolOf(int length) => length > LargestSmall ? Large : ArrayPool<byte>.Shared;
+    private static ArrayPool<byte> PoolOf(int length) => length > MaxSharedPoolLength ? Large : ArrayPool<byte>.Shared;
 }

@@ -27,8 +27,8 @@ public sealed class Connection : IChannelHandler
     private TcpProbe? _probe;
     private ConnectionStage _stage = ConnectionStage.New;
     private ConnectionEnd _end = ConnectionEnd.ClosedHere;
-    private bool _farEndClosed;
-    private bool _tellsOfLowOutput;
+    private bool _peerClosed;
+    private bool _notifyOnLowOutput;
     private ArrivingMessage _arriving;
 
     internal Connection(ConnectionId id, Lane lane, Socket socket, LoopGroup group)
@@ -160,7 +160,7 @@ public sealed class Connection : IChannelHandler
     }
 
     /// <summary>Calls back on the event loop after all currently queued output of that loop has had its turn to be sent.</summary>
-    public void AfterOutput(Action call) => Loop.QueueBehind(call);
+    public void AfterOutput(Action call) => Loop.QueueAfterDeferred(call);
 
     /// <summary>Reports that a message is complete, which restarts the message timeout for the remaining bytes.</summary>
     public void MessageArrived() => _arriving.End();
@@ -180,7 +180,7 @@ public sealed class Connection : IChannelHandler
     internal bool DiscardsInput => _reader.IsDiscarding;
 
     /// <summary>Requests one <see cref="ConnectionEvents.OutputRanLow"/> when <see cref="IsOutputLow"/> becomes true.</summary>
-    public void TellWhenOutputIsLow() => _tellsOfLowOutput = true;
+    public void TellWhenOutputIsLow() => _notifyOnLowOutput = true;
 
     /// <summary>Stops reading until <see cref="ResumeReading"/>, which redelivers any unconsumed bytes.</summary>
     public void PauseReading() => _reader.Pause();
@@ -189,7 +189,7 @@ public sealed class Connection : IChannelHandler
     public void ResumeReading()
     {
         if (_reader.Resume())
-            ListensAgain();
+            OnReadingResumed();
     }
 
     /// <summary>
@@ -252,7 +252,7 @@ public sealed class Connection : IChannelHandler
     /// Called on the event loop when the peer closes its side or resets the connection, even while reading is paused.
     /// Earlier input may still be unread. Only epoll reports this without a read.
     /// </summary>
-    internal Action? WhenFarEndEnds { get; set; }
+    internal Action? OnPeerClosed { get; set; }
 
     /// <summary>
     /// Whether the end of the peer's stream only pauses reading, because a reply is still due. The connection ends when reading is
@@ -329,7 +329,7 @@ public sealed class Connection : IChannelHandler
         _reader.Delivered(received, consumed, needed);
         CountInput();
         if (_writer.Length > 0)
-            _writer.FlushAnswers();
+            _writer.FlushReplies();
     }
 
     /// <summary>Checks the timeouts; called about twice a second.</summary>
@@ -352,7 +352,7 @@ public sealed class Connection : IChannelHandler
     }
 
     /// <summary>Restarts the idle timer, after input arrived or reading resumed.</summary>
-    internal void Heard() => _clock.Heard(Loop.Now);
+    internal void ResetIdleTimer() => _clock.ResetIdleTimer(Loop.Now);
 
     /// <summary>Called when some output has been sent.</summary>
     internal void Progressed()
@@ -361,10 +361,10 @@ public sealed class Connection : IChannelHandler
         if (!_writer.IsBelowLowWater)
             return;
         if (_reader.Unchoke())
-            ListensAgain();
-        if (!_tellsOfLowOutput)
+            OnReadingResumed();
+        if (!_notifyOnLowOutput)
             return;
-        _tellsOfLowOutput = false;
+        _notifyOnLowOutput = false;
         Actor.Tell(ConnectionEvents.OutputRanLow.Instance, ActorRefs.NoSender);
     }
 
@@ -389,7 +389,7 @@ public sealed class Connection : IChannelHandler
         if (_stage != ConnectionStage.Flushing)
             return;
         _stage = ConnectionStage.Lingering;
-        if (_farEndClosed)
+        if (_peerClosed)
             Disconnect(_end, SocketError.Success);
         else
             _channel!.ShutdownSend();
@@ -398,7 +398,7 @@ public sealed class Connection : IChannelHandler
     /// <summary>Handles the end of the peer's stream. Pending output is still sent before the connection closes.</summary>
     internal void EndOfStream(bool insideFrame)
     {
-        _farEndClosed = true;
+        _peerClosed = true;
         if (_stage == ConnectionStage.Open)
             _end = insideFrame ? ConnectionEnd.EndOfStreamInsideFrame : ConnectionEnd.EndOfStream;
         if (_stage == ConnectionStage.Lingering || _writer.Length == 0)
@@ -411,14 +411,14 @@ public sealed class Connection : IChannelHandler
         Disconnect(IsClosing ? _end : ConnectionEnd.Broken, _stage == ConnectionStage.Lingering ? SocketError.Success : error);
 
     /// <summary>Measures its share of total output or input memory. The weight is 0 if it uses none or has its own limit.</summary>
-    internal EvictionActor.Holder Weigh(bool isOutput)
+    internal EvictionActor.Candidate Weigh(bool isOutput)
     {
         if (!Settings.CountsInTotals || _stage == ConnectionStage.Ended)
             return default;
 
         // Only blocked connections are slow readers. The others are just waiting for their turn to send.
         if (isOutput)
-            return IsStuck ? new EvictionActor.Holder(this, _writer.OwnLength, _writer.Length - _writer.OwnLength, _writer.Length) : default;
+            return IsStuck ? new EvictionActor.Candidate(this, _writer.OwnLength, _writer.Length - _writer.OwnLength, _writer.Length) : default;
 
         return IsClosing ? default : _arriving.Weigh(this, Loop);
     }
@@ -441,10 +441,10 @@ public sealed class Connection : IChannelHandler
     }
 
     // Time in which reading was paused does not count against the peer.
-    private void ListensAgain()
+    private void OnReadingResumed()
     {
-        Heard();
-        _arriving.BeginAgain(Loop.Now);
+        ResetIdleTimer();
+        _arriving.RestartTimeout(Loop.Now);
     }
 
     private void CountInput() => _arriving.Hold(

@@ -9,7 +9,7 @@ internal struct ConnectionClock(long now)
     private long _stuckSince = Never;
     private long _deadline = Never;
     private long _idleLimit = Never;
-    private bool _idleTold;
+    private bool _idleReported;
     private long _sentAt = now;
     private long _quietLimit = Never;
 
@@ -21,13 +21,13 @@ internal struct ConnectionClock(long now)
     public void SetIdleLimit(long limit)
     {
         _idleLimit = limit;
-        _idleTold = false;
+        _idleReported = false;
     }
 
-    public void Heard(long now)
+    public void ResetIdleTimer(long now)
     {
         _quietSince = now;
-        _idleTold = false;
+        _idleReported = false;
     }
 
     /// <summary>Records that output is blocked.</summary>
@@ -72,9 +72,9 @@ internal struct ConnectionClock(long now)
     /// <summary>Returns true once for each period without input that reaches the idle limit.</summary>
     public bool TakeIdle(long now)
     {
-        if (_idleTold || _idleLimit == Never || now - _quietSince < _idleLimit)
+        if (_idleReported || _idleLimit == Never || now - _quietSince < _idleLimit)
             return false;
-        _idleTold = true;
+        _idleReported = true;
         return true;
     }
 }

@@ -50,7 +50,7 @@ internal sealed class ConnectionReader(Connection connection)
         _readable = true;
         _ending |= ending;
         if (ending)
-            connection.WhenFarEndEnds?.Invoke();
+            connection.OnPeerClosed?.Invoke();
         Read();
     }
 
@@ -105,7 +105,7 @@ internal sealed class ConnectionReader(Connection connection)
         if (_ended)
             return;
         if (_discarding)
-            ReceiveAndForget();
+            ReceiveAndDiscard();
         else if (!IsListening)
             return;
         else if (_redeliver)
@@ -172,7 +172,7 @@ internal sealed class ConnectionReader(Connection connection)
         Deliver(ahead ? connection.Loop.ReadBuffer : _held.Array, length);
     }
 
-    private void ReceiveAndForget()
+    private void ReceiveAndDiscard()
     {
         if (_readable && Receive(connection.Loop.ReadBuffer) > 0)
             Queue();
@@ -213,7 +213,7 @@ internal sealed class ConnectionReader(Connection connection)
         if (connection.DefersEnd && !_discarding)
         {
             _paused = true;
-            connection.WhenFarEndEnds?.Invoke();
+            connection.OnPeerClosed?.Invoke();
             return;
         }
 
@@ -227,14 +227,14 @@ internal sealed class ConnectionReader(Connection connection)
     {
         _delivering = true;
         _pausedInDelivery = false;
-        connection.Heard();
+        connection.ResetIdleTimer();
         var received = connection.Loop.TakeReceived();
         received.Fill(connection, buffer, length);
         connection.Tell(received);
         if (received.Handled)
         {
             received.Release();
-            connection.Loop.GiveBack(received);
+            connection.Loop.ReturnReceived(received);
         }
         else if (_ended)
         {
@@ -293,7 +293,7 @@ internal struct ArrivingMessage
     public void End() => _hasBegun = false;
 
     /// <summary>Restarts the message timeout.</summary>
-    public void BeginAgain(long now) => _since = now;
+    public void RestartTimeout(long now) => _since = now;
 
     /// <summary>Whether the message has timed out. Each MiB received extends the timeout by its original length.</summary>
     public readonly bool IsLate(TimeSpan? timeout, IoLoop loop, long now) =>
@@ -301,8 +301,8 @@ internal struct ArrivingMessage
 
     /// <summary>Computes the eviction weight. It grows with age, because an old partial message is less likely to complete.</summary>
     /// <returns>Weight 0 if the connection is not counted or is about to close.</returns>
-    public readonly EvictionActor.Holder Weigh(Connection connection, IoLoop loop) =>
-        _isGivenUp ? default : new EvictionActor.Holder(connection, _counted, 0, _counted * (1 + loop.Seconds(loop.Now - _since)));
+    public readonly EvictionActor.Candidate Weigh(Connection connection, IoLoop loop) =>
+        _isGivenUp ? default : new EvictionActor.Candidate(connection, _counted, 0, _counted * (1 + loop.Seconds(loop.Now - _since)));
 
     /// <summary>Abandons the message. Returns true on the first call.</summary>
     public bool GiveUp()

@@ -53,7 +53,7 @@ internal sealed class ConnectionWriter(Connection connection)
     private const int CopyUpTo = 4 * 1024;
 
     /// <summary>Output up to this size waits for the end of the poller's batch, so that the whole batch fits in the CPU cache.</summary>
-    private const int ShortAnswers = 8 * 1024;
+    private const int MaxBatchedBytes = 8 * 1024;
 
     private readonly OutputBuffer _waiting = new();
     private LinkedList<Part>? _parts;
@@ -62,7 +62,7 @@ internal sealed class ConnectionWriter(Connection connection)
     private int _counted;
     private IChannel? _channel;
     private bool _queued;
-    private bool _queuedBehind;
+    private bool _deferred;
     private bool _overflowing;
 
     public OutputBuffer Buffer => _waiting;
@@ -104,7 +104,7 @@ internal sealed class ConnectionWriter(Connection connection)
         if (connection.IsStuck)
             Stuck();
         else
-            QueueBehind();
+            Defer();
     }
 
     /// <summary>Adds a source. Only the piece of it that is being sent counts as waiting output.</summary>
@@ -122,8 +122,8 @@ internal sealed class ConnectionWriter(Connection connection)
     {
         if (_queued)
             connection.Loop.QueueFlush(connection);
-        if (_queuedBehind)
-            connection.Loop.QueueFlushBehind(connection);
+        if (_deferred)
+            connection.Loop.QueueDeferredFlush(connection);
     }
 
     public void OnWritable(int sent)
@@ -138,9 +138,9 @@ internal sealed class ConnectionWriter(Connection connection)
     }
 
     /// <summary>Sends the actor's replies to one read: short ones with the poller's batch, all others immediately.</summary>
-    public void FlushAnswers()
+    public void FlushReplies()
     {
-        if (Length <= ShortAnswers && _channel is not null && !connection.IsStuck && connection.Loop.TryFlushWithBatch(connection))
+        if (Length <= MaxBatchedBytes && _channel is not null && !connection.IsStuck && connection.Loop.TryFlushWithBatch(connection))
             _channel.Prepare(Next);
         else
             Flush();
@@ -158,7 +158,7 @@ internal sealed class ConnectionWriter(Connection connection)
             return;
         }
 
-        QueueBehind();
+        Defer();
         Count();
         if (Length > connection.Settings.OutputHighWater)
             connection.Choke();
@@ -167,7 +167,7 @@ internal sealed class ConnectionWriter(Connection connection)
     /// <summary>Sends as much as the socket accepts and returns the number of bytes sent.</summary>
     public int FlushAll()
     {
-        _queuedBehind = false;
+        _deferred = false;
         var before = Length;
         if (_channel is not null)
             SendAll();
@@ -273,12 +273,12 @@ internal sealed class ConnectionWriter(Connection connection)
             _parts = null;
     }
 
-    private void QueueBehind()
+    private void Defer()
     {
-        if (_queuedBehind)
+        if (_deferred)
             return;
-        _queuedBehind = true;
-        connection.Loop.QueueFlushBehind(connection);
+        _deferred = true;
+        connection.Loop.QueueDeferredFlush(connection);
     }
 
     private void Stuck()

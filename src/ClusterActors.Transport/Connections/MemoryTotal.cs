@@ -24,7 +24,7 @@ internal sealed class MemoryTotal(int limit)
     public void Add(long count)
     {
         if (Interlocked.Add(ref _held, count) > Limit && count > 0)
-            Tell();
+            NotifyWatcher();
     }
 
     /// <summary>Notifies an actor once when the limit is exceeded, or immediately if it already is.</summary>
@@ -32,8 +32,8 @@ internal sealed class MemoryTotal(int limit)
     {
         Interlocked.Exchange(ref _watcher, watcher);
         if (Held > Limit)
-            Tell();
+            NotifyWatcher();
     }
 
-    private void Tell() => Interlocked.Exchange(ref _watcher, null)?.Tell(Exceeded.Instance, ActorRefs.NoSender);
+    private void NotifyWatcher() => Interlocked.Exchange(ref _watcher, null)?.Tell(Exceeded.Instance, ActorRefs.NoSender);
 }

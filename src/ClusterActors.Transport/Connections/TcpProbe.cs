@@ -19,7 +19,7 @@ public sealed class TcpProbe
     private const int InfoBytes = NotSent + sizeof(int);
 
     // Probe once a second, with enough retries that the kernel does not close the connection itself.
-    private static readonly (SocketOptionName Name, int Value)[] Often =
+    private static readonly (SocketOptionName Name, int Value)[] ProbeOptions =
         [(SocketOptionName.TcpKeepAliveRetryCount, 100), (SocketOptionName.TcpKeepAliveInterval, 1), (SocketOptionName.TcpKeepAliveTime, 1)];
 
     private readonly Socket _socket;
@@ -32,8 +32,8 @@ public sealed class TcpProbe
     {
         if (_before is not null)
             return;
-        _before = [.. Often.Select(option => (option.Name, (int)_socket.GetSocketOption(SocketOptionLevel.Tcp, option.Name)!))];
-        Set(Often);
+        _before = [.. ProbeOptions.Select(option => (option.Name, (int)_socket.GetSocketOption(SocketOptionLevel.Tcp, option.Name)!))];
+        Set(ProbeOptions);
     }
 
     /// <summary>Restores the previous keep-alive settings.</summary>

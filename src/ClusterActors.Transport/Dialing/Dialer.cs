@@ -11,7 +11,7 @@ namespace ClusterActors.Transport.Dialing;
 /// </remarks>
 public sealed class Dialer(ListenSettings settings, TimeProvider time)
 {
-    private const int LongestPauseMilliseconds = 32;
+    private const int MaxPauseMilliseconds = 32;
 
     /// <summary>Returns the addresses of a host, in the order in which to try them.</summary>
     internal Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = AddressRace.ResolveAsync;
@@ -63,7 +63,7 @@ public sealed class Dialer(ListenSettings settings, TimeProvider time)
             Begin(socket, endpoint);
 
             // Use the system clock, because the network does not follow a test's fake clock.
-            for (var pause = 1; !socket.Poll(0, SelectMode.SelectWrite) && !socket.Poll(0, SelectMode.SelectError); pause = Math.Min(pause * 2, LongestPauseMilliseconds))
+            for (var pause = 1; !socket.Poll(0, SelectMode.SelectWrite) && !socket.Poll(0, SelectMode.SelectError); pause = Math.Min(pause * 2, MaxPauseMilliseconds))
                 await Task.Delay(pause, cancellation).ConfigureAwait(false);
             if (socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is int error and not 0)
                 throw new SocketException(error);

@@ -136,29 +136,29 @@ public sealed class AcceptLoop : IDisposable
         }
 
         if (_scarce)
-            TellPaused(DescriptorReserve.Reason);
+            ReportPaused(DescriptorReserve.Reason);
         else
-            TellResumed();
+            ReportResumed();
     }
 
     private void Recover(Exception failure)
     {
         if (failure is SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.ConnectionAborted })
             return;
-        TellPaused(failure.Message);
+        ReportPaused(failure.Message);
         Wait();
     }
 
     private void Wait() => _closing.Token.WaitHandle.WaitOne(Pause);
 
-    private void TellPaused(string reason)
+    private void ReportPaused(string reason)
     {
         if (!_paused)
             _owner.Tell(new AcceptEvents.Paused(Endpoint.Port, reason), ActorRefs.NoSender);
         _paused = true;
     }
 
-    private void TellResumed()
+    private void ReportResumed()
     {
         if (_paused)
             _owner.Tell(new AcceptEvents.Resumed(Endpoint.Port), ActorRefs.NoSender);

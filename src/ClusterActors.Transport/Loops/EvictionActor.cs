@@ -16,18 +16,18 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
     public sealed record Weigh(bool IsOutput) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The connections of a lane that use memory.</summary>
-    public sealed record Weighed(IReadOnlyList<Holder> Holders) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record Weighed(IReadOnlyList<Candidate> Candidates) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The memory use of one connection.</summary>
     /// <param name="Connection">The connection.</param>
     /// <param name="Bytes">The bytes that closing it frees.</param>
     /// <param name="Shared">Its pending shared output, which is freed when the last connection that needs it closes.</param>
     /// <param name="Weight">The connection with the highest weight is closed first.</param>
-    public readonly record struct Holder(Connection? Connection, long Bytes, long Shared, double Weight);
+    public readonly record struct Candidate(Connection? Connection, long Bytes, long Shared, double Weight);
 
-    private sealed record WeighedEnough : INoSerializationVerificationNeeded
+    private sealed record WeighTimedOut : INoSerializationVerificationNeeded
     {
-        public static WeighedEnough Instance { get; } = new();
+        public static WeighTimedOut Instance { get; } = new();
     }
 
     private sealed record WatchAgain : INoSerializationVerificationNeeded
@@ -43,7 +43,7 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
     private const int PartFreed = 8;
 
     // A loop that has not replied by then is blocked by a handler. Eviction proceeds without it.
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(1);
 
     // Gives connections that are not blocked time to free their memory.
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -52,7 +52,7 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
     private readonly LoopGroup _group;
     private readonly bool _isOutput;
     private readonly MemoryTotal _total;
-    private readonly List<Holder> _holders = [];
+    private readonly List<Candidate> _candidates = [];
     private int _unanswered;
     private long _heldWhenAsked;
     private int _closed;
@@ -69,21 +69,21 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
     public static Props Props(LoopGroup group, bool isOutput) => Akka.Actor.Props.Create(() => new EvictionActor(group, isOutput));
 
     /// <summary>Chooses the connections to close, given the total bytes in use and their limit.</summary>
-    public static ImmutableArray<Holder> Choose(IEnumerable<Holder> holders, long held, int limit)
+    public static ImmutableArray<Candidate> Choose(IEnumerable<Candidate> candidates, long held, int limit)
     {
-        var chosen = ImmutableArray.CreateBuilder<Holder>();
+        var chosen = ImmutableArray.CreateBuilder<Candidate>();
         if (held <= limit)
             return [];
-        var ordered = holders.OrderByDescending(holder => holder.Weight).ToList();
-        var shared = ordered.Count == 0 ? 0 : ordered.Max(holder => holder.Shared);
+        var ordered = candidates.OrderByDescending(candidate => candidate.Weight).ToList();
+        var shared = ordered.Count == 0 ? 0 : ordered.Max(candidate => candidate.Shared);
         var tooMuch = held - (limit - (limit / PartFreed));
-        foreach (var holder in ordered)
+        foreach (var candidate in ordered)
         {
             // Shared output is freed once no remaining connection needs it, and the remaining ones have read further.
-            if (tooMuch <= shared - holder.Shared)
+            if (tooMuch <= shared - candidate.Shared)
                 break;
-            chosen.Add(holder);
-            tooMuch -= holder.Bytes;
+            chosen.Add(candidate);
+            tooMuch -= candidate.Bytes;
         }
 
         return chosen.ToImmutable();
@@ -98,23 +98,23 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
             case MemoryTotal.Exceeded:
                 _heldWhenAsked = _total.Held;
                 _unanswered = _group.AskLanes(new Weigh(_isOutput), Self);
-                Timers.StartSingleTimer(nameof(WeighedEnough), WeighedEnough.Instance, AnswerLimit);
+                Timers.StartSingleTimer(nameof(WeighTimedOut), WeighTimedOut.Instance, ReplyTimeout);
                 break;
             case Weighed weighed when _unanswered > 0:
-                _holders.AddRange(weighed.Holders);
+                _candidates.AddRange(weighed.Candidates);
                 if (--_unanswered == 0)
                     Evict();
                 break;
-            case WeighedEnough when _unanswered > 0:
+            case WeighTimedOut when _unanswered > 0:
                 Evict();
                 break;
-            case Weighed or WeighedEnough:
+            case Weighed or WeighTimedOut:
                 break;
             case WatchAgain:
                 _total.Watch(Self);
                 break;
             case MinuteOver:
-                Say();
+                LogEvictions();
                 break;
             default:
                 Unhandled(message);
@@ -125,21 +125,21 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
     private void Evict()
     {
         // Do not evict for memory that was added since the lanes were queried, or that is already being freed.
-        var held = _isOutput ? Math.Min(_heldWhenAsked, _total.Held) : _holders.Sum(holder => holder.Bytes);
-        var chosen = Choose(_holders, held, _total.Limit);
+        var held = _isOutput ? Math.Min(_heldWhenAsked, _total.Held) : _candidates.Sum(candidate => candidate.Bytes);
+        var chosen = Choose(_candidates, held, _total.Limit);
         foreach (var (connection, _, _, _) in chosen)
             connection!.Post(new ActionRunnable(() => connection.Evict(_isOutput)));
         _closed += chosen.Length;
         _unanswered = 0;
-        _holders.Clear();
-        Timers.Cancel(nameof(WeighedEnough));
+        _candidates.Clear();
+        Timers.Cancel(nameof(WeighTimedOut));
         if (!Timers.IsTimerActive(nameof(MinuteOver)))
-            Say();
+            LogEvictions();
         Timers.StartSingleTimer(nameof(WatchAgain), WatchAgain.Instance, Pause);
     }
 
     // Thousands may be evicted together, so log the first eviction immediately and then once a minute.
-    private void Say()
+    private void LogEvictions()
     {
         if (_closed == 0)
             return;

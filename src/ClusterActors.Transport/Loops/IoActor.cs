@@ -149,30 +149,30 @@ internal sealed class IoActor : UntypedActor, IWithTimers
             case LaneStarted started:
                 _group.Publish(started.Lane, started.Supervisor);
                 _starting.Remove(started.Lane);
-                GoOn();
+                Advance();
                 break;
             case LaneEnded ended:
                 _log.Error("Lane {Lane} stopped unexpectedly; its connections are closed", ended.Lane.Number);
                 _group.Withdraw(ended.Lane);
                 _lanes = _lanes.Remove(ended.Lane);
                 _starting.Remove(ended.Lane);
-                GoOn();
+                Advance();
                 break;
             case Resize resize:
                 _resizes.Enqueue((resize.Count, Sender));
-                GoOn();
+                Advance();
                 break;
             case LaneMoved moved:
                 _moving.Remove(moved.Lane);
-                GoOn();
+                Advance();
                 break;
             case LoopEnded ended:
                 _ending.Remove(ended.Loop);
-                GoOn();
+                Advance();
                 break;
             case WhenReady asked:
                 _waitForReady.Add((Sender, asked.Answer));
-                GoOn();
+                Advance();
                 break;
             case WhenEmpty empty:
                 _whenEmpty += empty.Call;
@@ -194,7 +194,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
     private static void StartTimers(IScheduler scheduler) => scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () => { });
 
     // Each step begins once the one before it is complete: lanes start, lanes move, loops end.
-    private void GoOn()
+    private void Advance()
     {
         if (_starting.Count > 0)
             return;
@@ -222,7 +222,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
         {
             _log.Warning("Cannot add an event loop; the count stays at {Count}: {Reason}", _loops.Length, failure.Message);
             asker.Tell(new ResizeFailed(_loops.Length, $"cannot create another event loop: {failure.Message}"));
-            GoOn();
+            Advance();
             return;
         }
 
@@ -230,9 +230,9 @@ internal sealed class IoActor : UntypedActor, IWithTimers
         if (count > _loops.Length)
             AddLoops(pollers);
         else if (count < _loops.Length)
-            Dismiss(_loops.Length - count);
+            RemoveLoops(_loops.Length - count);
         MoveLanes();
-        GoOn();
+        Advance();
     }
 
     // All or nothing: acquire the system resources before changing any state.
@@ -289,7 +289,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Removes the loops with the fewest connections, to move as few as possible.</summary>
-    private void Dismiss(int count)
+    private void RemoveLoops(int count)
     {
         var connections = _lanes.ToLookup(lane => lane.Loop, lane => lane.ConnectionCount);
         _leaving = [.. _loops.OrderBy(loop => connections[loop].Sum()).Take(count)];
@@ -300,7 +300,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
     {
         var self = Self;
         var lanes = _lanes;
-        foreach (var (index, target) in LanePlan.Balance([.. lanes.Select(lane => (_loops.IndexOf(lane.Loop), lane.ConnectionCount))], _loops.Length))
+        foreach (var (index, target) in LaneBalancer.Balance([.. lanes.Select(lane => (_loops.IndexOf(lane.Loop), lane.ConnectionCount))], _loops.Length))
         {
             var lane = lanes[index];
             _moving.Add(lane);
@@ -350,7 +350,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
 internal sealed record Arrival(Socket Socket, IConnectionFactory Factory, SemaphoreSlim? Admission)
 {
     /// <summary>Closes a socket that no loop accepts.</summary>
-    public void TurnAway()
+    public void Reject()
     {
         Socket.Dispose();
         Admission?.Release();
@@ -358,7 +358,7 @@ internal sealed record Arrival(Socket Socket, IConnectionFactory Factory, Semaph
 }
 
 /// <summary>Balances connections and empty lanes across loops, without moving a lane that can stay.</summary>
-internal static class LanePlan
+internal static class LaneBalancer
 {
     /// <summary>Returns the lanes that must move.</summary>
     /// <param name="lanes">Each lane's loop index (-1 if that loop is being removed) and connection count.</param>
@@ -366,7 +366,7 @@ internal static class LanePlan
     public static ImmutableArray<LaneMove> Balance(IReadOnlyList<(int Loop, int Connections)> lanes, int loops)
     {
         var share = (int)Math.Ceiling((double)lanes.Sum(lane => (long)lane.Connections) / loops);
-        var mostLanes = (lanes.Count + loops - 1) / loops;
+        var maxLanes = (lanes.Count + loops - 1) / loops;
         var connections = new long[loops];
         var counts = new int[loops];
         var moves = ImmutableArray.CreateBuilder<LaneMove>();
@@ -391,7 +391,7 @@ internal static class LanePlan
         bool Stays(int lane)
         {
             var (loop, count) = lanes[lane];
-            if (loop < 0 || connections[loop] + count > share || (count == 0 && counts[loop] >= mostLanes))
+            if (loop < 0 || connections[loop] + count > share || (count == 0 && counts[loop] >= maxLanes))
                 return false;
             Put(lane, loop);
             return true;

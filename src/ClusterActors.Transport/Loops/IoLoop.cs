@@ -20,10 +20,10 @@ public sealed class IoLoop
 {
     private const int ReadBufferSize = 64 * 1024;
     private const int SweepMilliseconds = 500;
-    private const int RunsAtOnce = 256;
+    private const int MaxInlineRuns = 256;
 
     // The budget per round for large and broadcast output, about 1 ms. Each system call counts as several KiB.
-    private const int SentBehind = 1024 * 1024;
+    private const int DeferredBytesPerRound = 1024 * 1024;
     private const int CostOfCall = 8 * 1024;
 
     [ThreadStatic]
@@ -34,7 +34,7 @@ public sealed class IoLoop
     private readonly Queue<Connection> _toRead = new();
     private readonly Queue<Connection> _toFlush = new();
     private readonly List<Connection> _answered = [];
-    private readonly Queue<(Connection? Connection, Action? Call)> _toFlushBehind = new();
+    private readonly Queue<(Connection? Connection, Action? Call)> _deferredFlushes = new();
     private readonly Queue<IRoundEnd> _atRoundEnd = new();
     private readonly Queue<IRoundEnd> _atNextRoundEnd = new();
     private readonly Queue<IRoundEnd> _afterSending = new();
@@ -46,7 +46,7 @@ public sealed class IoLoop
     private bool _running;
     private bool _dispatching;
     private int _sleeping;
-    private TimeSpan? _patience;
+    private TimeSpan? _waitTimeout;
     private volatile bool _stopping;
     private volatile bool _ended;
     private long _lastSweep;
@@ -98,8 +98,8 @@ public sealed class IoLoop
         if (_current is not { _stopping: false } loop)
             return false;
         loop._atNextRoundEnd.Enqueue(gatherer);
-        if (loop._patience is not { } patience || atMost < patience)
-            loop._patience = atMost;
+        if (loop._waitTimeout is not { } timeout || atMost < timeout)
+            loop._waitTimeout = atMost;
         return true;
     }
 
@@ -172,10 +172,10 @@ public sealed class IoLoop
     }
 
     /// <summary>Queues a low-priority flush, for large or broadcast output.</summary>
-    internal void QueueFlushBehind(Connection connection) => _toFlushBehind.Enqueue((connection, null));
+    internal void QueueDeferredFlush(Connection connection) => _deferredFlushes.Enqueue((connection, null));
 
     /// <summary>Calls back after the currently queued low-priority flushes have run.</summary>
-    internal void QueueBehind(Action call) => _toFlushBehind.Enqueue((null, call));
+    internal void QueueAfterDeferred(Action call) => _deferredFlushes.Enqueue((null, call));
 
     internal Received TakeReceived()
     {
@@ -184,7 +184,7 @@ public sealed class IoLoop
         return received;
     }
 
-    internal void GiveBack(Received received) => _received = received;
+    internal void ReturnReceived(Received received) => _received = received;
 
     internal long Ticks(TimeSpan span) => (long)(span.TotalSeconds * _time.TimestampFrequency);
 
@@ -253,7 +253,7 @@ public sealed class IoLoop
         try
         {
             Run(run);
-            for (var left = RunsAtOnce; left > 0 && _local.TryDequeue(out var next); left--)
+            for (var left = MaxInlineRuns; left > 0 && _local.TryDequeue(out var next); left--)
                 Run(next);
         }
         finally
@@ -267,7 +267,7 @@ public sealed class IoLoop
     private void Run()
     {
         _current = this;
-        Buffers.KeepOnThisThread();
+        Buffers.EnableThreadCache();
         while (!_stopping)
             RunRound();
         End();
@@ -315,7 +315,7 @@ public sealed class IoLoop
     {
         foreach (var lane in _lanes)
             lane.AbortAll();
-        FlushBehind(long.MaxValue);
+        FlushDeferred(long.MaxValue);
         while (_local.Count > 0 || !_posted.IsEmpty)
             RunPosted();
         EndRoundForGood();
@@ -351,16 +351,16 @@ public sealed class IoLoop
                 connection.Flush();
         }
 
-        FlushBehind(SentBehind);
+        FlushDeferred(DeferredBytesPerRound);
     }
 
-    private void FlushBehind(long most)
+    private void FlushDeferred(long budget)
     {
-        while (most > 0 && _toFlushBehind.TryDequeue(out var next))
+        while (budget > 0 && _deferredFlushes.TryDequeue(out var next))
         {
             next.Call?.Invoke();
             if (next.Connection is { } connection && connection.IsAt(this))
-                most -= connection.FlushAll() + CostOfCall;
+                budget -= connection.FlushAll() + CostOfCall;
         }
     }
 
@@ -388,16 +388,16 @@ public sealed class IoLoop
 
     private void Wait()
     {
-        var patience = _patience;
-        _patience = null;
-        WaitFor(patience);
+        var timeout = _waitTimeout;
+        _waitTimeout = null;
+        WaitFor(timeout);
         Move(_atNextRoundEnd, _atRoundEnd);
     }
 
-    private void WaitFor(TimeSpan? patience)
+    private void WaitFor(TimeSpan? timeout)
     {
         // A callback that ran after deferred output may have written more output.
-        if (_toRead.Count > 0 || _toFlush.Count > 0 || _toFlushBehind.Count > 0 || _local.Count > 0 || !_posted.IsEmpty)
+        if (_toRead.Count > 0 || _toFlush.Count > 0 || _deferredFlushes.Count > 0 || _local.Count > 0 || !_posted.IsEmpty)
         {
             Poller.Wait(0);
             return;
@@ -407,7 +407,7 @@ public sealed class IoLoop
         Interlocked.Exchange(ref _sleeping, 1);
         if (!_posted.IsEmpty)
             Poller.Wait(0);
-        else if (patience is { } atMost)
+        else if (timeout is { } atMost)
             Poller.WaitFor(atMost);
         else
             Poller.Wait(SweepMilliseconds);

@@ -49,7 +49,7 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
         _arrivals.Enqueue(arrival);
         Interlocked.MemoryBarrier();
         if (_ended)
-            TurnAwayArrivals();
+            RejectArrivals();
     }
 
     public Arrival? TakeArrival()
@@ -106,7 +106,7 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
     {
         _ended = true;
         Interlocked.MemoryBarrier();
-        TurnAwayArrivals();
+        RejectArrivals();
     }
 
     /// <summary>Checks the timeouts of its connections.</summary>
@@ -120,8 +120,8 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
     }
 
     /// <summary>Returns the connections that count towards the total output or input limit.</summary>
-    public IReadOnlyList<EvictionActor.Holder> Weigh(bool isOutput) =>
-        [.. _connections.Select(connection => connection.Weigh(isOutput)).Where(holder => holder.Weight > 0)];
+    public IReadOnlyList<EvictionActor.Candidate> Weigh(bool isOutput) =>
+        [.. _connections.Select(connection => connection.Weigh(isOutput)).Where(candidate => candidate.Weight > 0)];
 
     /// <summary>
     /// Moves the lane to another loop. Call it on the old loop's thread, which must not touch the lane afterwards. The new
@@ -142,12 +142,12 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
             _connections[i].ArriveAtLoop();
     }
 
-    private void TurnAwayArrivals()
+    private void RejectArrivals()
     {
         while (_arrivals.TryDequeue(out var arrival))
         {
             Interlocked.Decrement(ref _connectionCount);
-            arrival.TurnAway();
+            arrival.Reject();
         }
     }
 }

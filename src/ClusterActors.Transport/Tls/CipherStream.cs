@@ -18,7 +18,7 @@ internal sealed class CipherStream : Stream, IValueTaskSource<int>
     private const int HeaderSize = 5;
 
     // Includes the maximum overhead of a cipher (RFC 5246 section 6.2.3).
-    private const int LongestRecord = HeaderSize + (16 * 1024) + 2048;
+    private const int MaxRecordLength = HeaderSize + (16 * 1024) + 2048;
 
     private ManualResetValueTaskSourceCore<int> _reading;
     private int _leftOfRecord;
@@ -43,7 +43,7 @@ internal sealed class CipherStream : Stream, IValueTaskSource<int>
     public bool WholeRecordsOnly { get; set; }
 
     /// <summary>Whether the next record announces a length that TLS does not allow, so that waiting for it is pointless.</summary>
-    public bool NextRecordIsTooLong => _leftOfRecord == 0 && NextRecordLength > LongestRecord;
+    public bool NextRecordIsTooLong => _leftOfRecord == 0 && NextRecordLength > MaxRecordLength;
 
     /// <summary>Encrypted bytes that are to be sent.</summary>
     public OutputBuffer Leaving { get; } = new();

@@ -19,7 +19,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
     private const int SendSize = 64 * 1024;
 
     // Hellos and certificates are a few KiB. An unauthenticated peer can send each byte as a separate record.
-    private const int MostToAgree = 64 * 1024;
+    private const int MaxHandshakeBytes = 64 * 1024;
 
     private IChannel _socket = null!;
     private TlsSession? _session;
@@ -31,7 +31,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
     private bool _hasEnded;
     private bool _isDrained;
     private SocketError _sendError;
-    private int _takenToAgree;
+    private int _handshakeBytes;
     private int _owed;
 
     public IChannel Watched => _socket.Watched;
@@ -65,7 +65,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         if (_session is null && !_isPlain)
             Detect();
         if (_session is not null && !_isOpen && Failure is null)
-            Shake();
+            AdvanceHandshake();
         if (_isPlain || _isOpen || Failure is not null)
             handler.OnReadable(_ending);
     }
@@ -149,7 +149,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
     {
         if (_isOpen && Failure is null)
         {
-            _session!.SayGoodbye();
+            _session!.SendCloseNotify();
             Flush();
         }
 
@@ -190,22 +190,22 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         }
     }
 
-    private void Shake()
+    private void AdvanceHandshake()
     {
         do
         {
             _session!.Advance(_hasEnded);
             Flush();
         }
-        while (!_session.IsOpen && Failure is null && _takenToAgree < MostToAgree && Pull());
+        while (!_session.IsOpen && Failure is null && _handshakeBytes < MaxHandshakeBytes && Pull());
 
-        if (!_session.IsOpen && _takenToAgree >= MostToAgree)
-            _session.Fail($"the handshake has more than {MostToAgree} bytes");
+        if (!_session.IsOpen && _handshakeBytes >= MaxHandshakeBytes)
+            _session.Fail($"the handshake has more than {MaxHandshakeBytes} bytes");
         if (_session.IsOpen)
         {
             _isOpen = true;
             if (role is TlsRole.Public { Clients: not null })
-                ClientCertificate = _session.FarCertificate;
+                ClientCertificate = _session.PeerCertificate;
             handler.OnWritable(0);
         }
         else if (Failure is null)
@@ -227,7 +227,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         if (result.Count > 0)
             _session!.Arrived.Write(room[..result.Count]);
         if (!_isOpen)
-            _takenToAgree += result.Count;
+            _handshakeBytes += result.Count;
         if (result.Count == 0 && !_hasEnded)
             return false;
         _session!.Advance(_hasEnded);

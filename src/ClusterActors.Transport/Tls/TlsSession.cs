@@ -57,7 +57,7 @@ internal sealed class TlsSession : IDisposable
     public string Binding => Convert.ToBase64String(SHA256.HashData((_tls.IsServer ? _tls.LocalCertificate : _tls.RemoteCertificate)!.GetRawCertData()));
 
     /// <summary>The certificate that the peer presented.</summary>
-    public X509Certificate2? FarCertificate => _tls.RemoteCertificate as X509Certificate2;
+    public X509Certificate2? PeerCertificate => _tls.RemoteCertificate as X509Certificate2;
 
     /// <summary>Processes the buffered input.</summary>
     /// <param name="ended">Whether nothing more will arrive.</param>
@@ -95,7 +95,7 @@ internal sealed class TlsSession : IDisposable
     }
 
     /// <summary>Writes the TLS close notification to <see cref="Leaving"/>.</summary>
-    public void SayGoodbye() => Finish(ShutdownAsync());
+    public void SendCloseNotify() => Finish(ShutdownAsync());
 
     public void Dispose()
     {

@@ -15,12 +15,12 @@ internal sealed record FleetHistory
     public static readonly TimeSpan Step = TimeSpan.FromSeconds(10);
 
     /// <summary>A larger fleet is stored only as a sum, named <see cref="All"/>.</summary>
-    public const int MostServers = 200;
+    public const int MaxServers = 200;
 
     /// <summary>The name of the sum of all servers. No node can have this id.</summary>
     public const string All = "*";
 
-    private const int MostSamples = 360;
+    private const int MaxSamples = 360;
 
     public static FleetHistory Empty { get; } = new();
 
@@ -32,12 +32,12 @@ internal sealed record FleetHistory
     public FleetHistory Add(IReadOnlyList<ServerView> servers, DateTimeOffset now)
     {
         // The last report of a lost server is stale.
-        var living = servers.Where(server => server.State is not (ServerState.Unreachable or ServerState.Gone)).ToList();
-        var readings = servers.Count <= MostServers
-            ? living.DistinctBy(server => server.Node).ToImmutableDictionary(server => server.Node, server => Read([server]), StringComparer.Ordinal)
-            : ImmutableDictionary<string, Reading>.Empty.Add(All, Read(living));
+        var reachable = servers.Where(server => server.State is not (ServerState.Unreachable or ServerState.Gone)).ToList();
+        var readings = servers.Count <= MaxServers
+            ? reachable.DistinctBy(server => server.Node).ToImmutableDictionary(server => server.Node, server => Read([server]), StringComparer.Ordinal)
+            : ImmutableDictionary<string, Reading>.Empty.Add(All, Read(reachable));
         var samples = Samples.Add(new Sample(now.ToUnixTimeMilliseconds(), readings));
-        return new FleetHistory { Samples = samples.Count > MostSamples ? samples.RemoveAt(0) : samples };
+        return new FleetHistory { Samples = samples.Count > MaxSamples ? samples.RemoveAt(0) : samples };
     }
 
     public HistoryJson ToJson() => new(

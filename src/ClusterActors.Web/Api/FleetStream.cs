@@ -15,14 +15,14 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
     private const string Summary = "Sends a server-sent event every second: fleet, whose data is a Fleet with the 50 newest events, "
         + "or lost, with the field detail, while no manager replies.";
 
-    private const int MostListeners = 64;
+    private const int MaxListeners = 64;
     private const int Events = 50;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     // The browser reconnects immediately, and its access is then checked again.
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromMinutes(15);
 
-    private readonly Channel<bool> _somebodyCame = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Channel<bool> _listenerAdded = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private ImmutableList<Channel<FleetSnapshot>> _listeners = [];
     private FleetSnapshot? _last;
     private bool _eventsRefused;
@@ -34,15 +34,15 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
     /// <summary>Polls the managers while there are listeners.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        while (await ComesSomebodyAsync(stop).ConfigureAwait(false))
+        while (await WaitForListenerAsync(stop).ConfigureAwait(false))
         {
             while (!_listeners.IsEmpty && !stop.IsCancellationRequested)
             {
-                var begun = time.GetTimestamp();
-                _last = await LookAsync(stop).ConfigureAwait(false);
+                var started = time.GetTimestamp();
+                _last = await PollAsync(stop).ConfigureAwait(false);
                 foreach (var listener in _listeners)
                     listener.Writer.TryWrite(_last);
-                if (Interval - time.GetElapsedTime(begun) is var rest && rest > TimeSpan.Zero)
+                if (Interval - time.GetElapsedTime(started) is var rest && rest > TimeSpan.Zero)
                     await Task.Delay(rest, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
@@ -50,11 +50,11 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
         }
     }
 
-    private async Task<bool> ComesSomebodyAsync(CancellationToken stop)
+    private async Task<bool> WaitForListenerAsync(CancellationToken stop)
     {
         try
         {
-            return await _somebodyCame.Reader.ReadAsync(stop).ConfigureAwait(false);
+            return await _listenerAdded.Reader.ReadAsync(stop).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -62,7 +62,7 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
         }
     }
 
-    private async Task<FleetSnapshot> LookAsync(CancellationToken stop)
+    private async Task<FleetSnapshot> PollAsync(CancellationToken stop)
     {
         try
         {
@@ -74,7 +74,7 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
         {
             // A dashboard that was started without the fleet's secret may still be allowed to see the servers.
             _eventsRefused = true;
-            return await LookAsync(stop).ConfigureAwait(false);
+            return await PollAsync(stop).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is FleetException or OperationCanceledException)
         {
@@ -100,20 +100,20 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
 
         // A slow listener skips stale snapshots.
         var listener = Channel.CreateBounded<FleetSnapshot>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
-        if (!ImmutableInterlocked.Update(ref _listeners, static (all, one) => all.Count < MostListeners ? all.Add(one) : all, listener))
+        if (!ImmutableInterlocked.Update(ref _listeners, static (all, one) => all.Count < MaxListeners ? all.Add(one) : all, listener))
         {
             context.Response.Headers.RetryAfter = "10";
-            await Problem.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, FailureCode.NoCapacity, $"The limit of {MostListeners} open streams is reached. Close a dashboard.");
+            await Problem.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, FailureCode.NoCapacity, $"The limit of {MaxListeners} open streams is reached. Close a dashboard.");
             return;
         }
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stop);
-        end.CancelAfter(Longest);
+        end.CancelAfter(MaxDuration);
         try
         {
             if (_last is { } last)
                 listener.Writer.TryWrite(last);
-            _somebodyCame.Writer.TryWrite(true);
+            _listenerAdded.Writer.TryWrite(true);
             SetHeaders(context.Response);
             await context.Response.WriteAsync("retry: 1000\n\n", end.Token);
             await context.Response.Body.FlushAsync(end.Token);

@@ -8,31 +8,31 @@ namespace ClusterActors.Web.Api;
 /// </summary>
 internal sealed class HistoryActor : UntypedActor, IWithTimers
 {
-    private sealed record Look : INoSerializationVerificationNeeded
+    private sealed record TakeSample : INoSerializationVerificationNeeded
     {
-        public static Look Instance { get; } = new();
+        public static TakeSample Instance { get; } = new();
     }
 
-    private readonly HistoryKeeper _keeper;
+    private readonly HistoryRecorder _history;
 
-    public HistoryActor(HistoryKeeper keeper) => _keeper = keeper;
+    public HistoryActor(HistoryRecorder history) => _history = history;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(HistoryKeeper keeper) => Akka.Actor.Props.Create(() => new HistoryActor(keeper));
+    public static Props Props(HistoryRecorder history) => Akka.Actor.Props.Create(() => new HistoryActor(history));
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Look), Look.Instance, TimeSpan.Zero, FleetHistory.Step);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(TakeSample), TakeSample.Instance, TimeSpan.Zero, FleetHistory.Step);
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
-            case Look:
+            case TakeSample:
                 // Look it up each time, because a handover can make this node a manager.
                 Context.ActorSelection("/user/manager").Tell(new ManagerQueries.ViewFleet());
                 break;
             case ManagerQueries.FleetView view:
-                _keeper.Add(view.Servers);
+                _history.Add(view.Servers);
                 break;
             default:
                 Unhandled(message);

@@ -16,7 +16,7 @@ namespace ClusterActors.Web.Api;
 internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientSettings settings, TimeProvider time) : IAsyncDisposable
 {
     private const int MaxClients = 4;
-    private const int MostManagers = 16;
+    private const int MaxManagers = 16;
     private const int ManagerRole = 2;
 
     private readonly SemaphoreSlim _free = new(MaxClients);
@@ -29,8 +29,8 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
         var (settings, clusterPort, time) = (node.Settings, node.Startup.ClusterPort, node.Time);
         if (!settings.ClustersSwitch)
         {
-            var server = node.System.ActorOf(LoneServerActor.Props(settings, MachineSampler.Create(time)), "http-view");
-            return new ManagerPool([], new ClientSettings(), time) { Alone = cancellation => LoneServerActor.ViewAsync(server, cancellation) };
+            var server = node.System.ActorOf(StandaloneViewActor.Props(settings, MachineSampler.Create(time)), "http-view");
+            return new ManagerPool([], new ClientSettings(), time) { StandaloneView = cancellation => StandaloneViewActor.ViewAsync(server, cancellation) };
         }
 
         var loopback = settings.ClustersBindAddress.Equals(IPAddress.IPv6Loopback) ? "::1" : "127.0.0.1";
@@ -46,13 +46,13 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     }
 
     /// <summary>Returns the view of a standalone server. <see langword="null"/> in a fleet.</summary>
-    public Func<CancellationToken, Task<ViewReply>>? Alone { get; init; }
+    public Func<CancellationToken, Task<ViewReply>>? StandaloneView { get; init; }
 
     /// <summary>
     /// Returns the view of the fleet or of the standalone server, with up to <paramref name="events"/> recent events.
     /// </summary>
     public Task<ViewReply> ViewAsync(int events, CancellationToken cancellation) =>
-        Alone is { } alone ? alone(cancellation) : AskAsync(client => client.ViewAsync(events, cancellation), cancellation);
+        StandaloneView is { } standalone ? standalone(cancellation) : AskAsync(client => client.ViewAsync(events, cancellation), cancellation);
 
     public async Task<T> AskAsync<T>(Func<ManagerClient, Task<T>> ask, CancellationToken cancellation)
     {
@@ -82,10 +82,10 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     /// <summary>Adds the managers in a view as fallbacks for the configured ones.</summary>
     public void Learn(ViewReply view)
     {
-        var told = view.Nodes.Where(server => (server.Role & ManagerRole) != 0 && server.ClustersPort > 0 && server.State == ServerState.Up)
+        var discovered = view.Nodes.Where(server => (server.Role & ManagerRole) != 0 && server.ClustersPort > 0 && server.State == ServerState.Up)
             .Select(server => new ServerAddress(server.Ip, server.ClustersPort))
             .Concat(view.Voters.SelectMany(voter => ServerAddress.TryParse(voter.Address, out var address, out _) ? [address] : Array.Empty<ServerAddress>()));
-        var all = managers.Concat(told).Distinct().Take(MostManagers).ToImmutableArray();
+        var all = managers.Concat(discovered).Distinct().Take(MaxManagers).ToImmutableArray();
         if (!all.SequenceEqual(_managers))
             ImmutableInterlocked.InterlockedExchange(ref _managers, all);
     }

@@ -14,16 +14,16 @@ internal static class SessionEndpoints
     private const string Path = "/api/v1/session";
     private const int MaxNameLength = 40;
 
-    public static void MapSession(this IEndpointRouteBuilder routes, WebPlan plan, Guard guard, Sessions sessions)
+    public static void MapSession(this IEndpointRouteBuilder routes, WebOptions options, Guard guard, Sessions sessions)
     {
         routes.MapQuery(Path, new("getSession", "Returns what the caller may do."),
-            context => Task.FromResult<SessionJson?>(Describe(Guard.UserOf(context), plan.Identity)));
+            context => Task.FromResult<SessionJson?>(Describe(Guard.UserOf(context), options.Identity)));
         routes.MapCommand(Path, new("signIn", "Signs in, and sets a cookie that lasts 12 hours."), async (HttpContext context, SignInBody body) =>
         {
-            if (await guard.ProveAsync(context, body.Secret.Required(), NameOf(body.Name.Optional() ?? "")) is not { } user)
+            if (await guard.AuthenticateAsync(context, body.Secret.Required(), NameOf(body.Name.Optional() ?? "")) is not { } user)
                 return null;
             Begin(context, sessions, user);
-            return Describe(user, plan.Identity);
+            return Describe(user, options.Identity);
         });
         routes.MapDelete(Path, context =>
         {
@@ -37,7 +37,7 @@ internal static class SessionEndpoints
 
     /// <summary>Starts a session and sets its cookie.</summary>
     public static void Begin(HttpContext context, Sessions sessions, WebUser user) =>
-        context.Response.Cookies.Append(sessions.CookieOf(context), sessions.Begin(user), Options(context, Sessions.Length));
+        context.Response.Cookies.Append(sessions.CookieOf(context), sessions.Begin(user), Options(context, Sessions.Lifetime));
 
     private static CookieOptions Options(HttpContext context, TimeSpan? length) => new()
     {
@@ -59,8 +59,8 @@ internal static class SessionEndpoints
 
     // A caller without view access does not learn which node this is.
     private static SessionJson Describe(WebUser user, WebIdentity identity) => user.MaySee
-        ? new(user.HasProven, user.MaySee, user.MaySteer, identity.Node, WebIdentity.Version, identity.Role)
-        : new(user.HasProven, user.MaySee, user.MaySteer);
+        ? new(user.IsAuthenticated, user.MaySee, user.MayCommand, identity.Node, WebIdentity.Version, identity.Role)
+        : new(user.IsAuthenticated, user.MaySee, user.MayCommand);
 }
 
 internal sealed record SignInBody(

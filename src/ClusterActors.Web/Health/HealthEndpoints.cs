@@ -25,11 +25,11 @@ internal static class HealthEndpoints
     }
 
     /// <summary>Returns the reasons why a node should not get new clients, or none if it is ready.</summary>
-    public static IEnumerable<string> WhyNotReady(Startup startup, string? unwelcome)
+    public static IEnumerable<string> WhyNotReady(Startup startup, string? notReadyReason)
     {
         if (!startup.Ready.IsCompletedSuccessfully)
             yield return startup.WaitsFor is { } reason ? $"the client ports are not open yet: {reason}" : "not all ports are open yet";
-        if (unwelcome is not null)
-            yield return unwelcome;
+        if (notReadyReason is not null)
+            yield return notReadyReason;
     }
 }

@@ -18,7 +18,7 @@ internal sealed record AccessRules
     public bool HasSecrets => Operators.Length + Viewers.Length > 0;
 
     /// <summary>Returns whether a user may see events. They name operators, so they need a secret wherever one exists.</summary>
-    public bool MaySeeEvents(WebUser user) => user.MaySee && (user.HasProven || !HasSecrets);
+    public bool MaySeeEvents(WebUser user) => user.MaySee && (user.IsAuthenticated || !HasSecrets);
 
     /// <summary>
     /// Returns the rules of a node. <paramref name="isOnLoopback"/> means that only this machine can reach the port.
@@ -49,10 +49,10 @@ internal sealed record AccessRules
 /// <summary>The caller of a request.</summary>
 /// <param name="Scope">What the caller may do.</param>
 /// <param name="Name">The name in the audit log.</param>
-/// <param name="HasProven">Whether the caller has presented a secret.</param>
-internal sealed record WebUser(AccessScope Scope, string Name, bool HasProven)
+/// <param name="IsAuthenticated">Whether the caller has presented a secret.</param>
+internal sealed record WebUser(AccessScope Scope, string Name, bool IsAuthenticated)
 {
     public bool MaySee => Scope >= AccessScope.Viewer;
 
-    public bool MaySteer => Scope >= AccessScope.Operator;
+    public bool MayCommand => Scope >= AccessScope.Operator;
 }

@@ -6,39 +6,39 @@ using Microsoft.AspNetCore.Http;
 namespace ClusterActors.Web.Http;
 
 /// <summary>The access that a request requires.</summary>
-internal enum Need
+internal enum RequiredAccess
 {
     /// <summary>Health probes and the static files of the dashboard, which contain no fleet data.</summary>
-    Nothing,
-    See,
-    Steer,
+    None,
+    View,
+    Command,
 }
 
 /// <summary>Middleware that authenticates and authorizes each request, and rejects cross-site requests.</summary>
 /// <remarks><c>warn</c> logs a refusal with its kind and the peer's address.</remarks>
 internal sealed class Guard(AccessRules rules, HostNames names, Sessions sessions, TimeProvider time, Action<string, IPAddress?> warn)
 {
-    private const int MostWaiting = 32;
+    private const int MaxDelayed = 32;
     private const string Bearer = "Bearer ";
 
-    private WrongSecrets _wrong = WrongSecrets.None;
+    private SignInBackoff _wrong = SignInBackoff.None;
     private int _waiting;
 
-    public static Need NeedOf(string method, PathString path)
+    public static RequiredAccess RequiredAccessOf(string method, PathString path)
     {
         var isRead = HttpMethods.IsGet(method) || HttpMethods.IsHead(method);
         return path.StartsWithSegments("/api", StringComparison.OrdinalIgnoreCase)
-            ? path.StartsWithSegments("/api/v1/session", StringComparison.OrdinalIgnoreCase) ? Need.Nothing
-                : IsAboutPeople(path) ? Need.Steer
-                : isRead || path.StartsWithSegments("/api/v1/allocations", StringComparison.OrdinalIgnoreCase) ? Need.See
-                : Need.Steer
-            : path.StartsWithSegments("/metrics", StringComparison.OrdinalIgnoreCase) ? Need.See
-            : isRead ? Need.Nothing
-            : Need.Steer;
+            ? path.StartsWithSegments("/api/v1/session", StringComparison.OrdinalIgnoreCase) ? RequiredAccess.None
+                : HasPersonalData(path) ? RequiredAccess.Command
+                : isRead || path.StartsWithSegments("/api/v1/allocations", StringComparison.OrdinalIgnoreCase) ? RequiredAccess.View
+                : RequiredAccess.Command
+            : path.StartsWithSegments("/metrics", StringComparison.OrdinalIgnoreCase) ? RequiredAccess.View
+            : isRead ? RequiredAccess.None
+            : RequiredAccess.Command;
     }
 
     // Client lists contain personal data and require operator access (PROTOCOL.md section 6).
-    private static bool IsAboutPeople(PathString path) => path.Value!.TrimEnd('/').EndsWith("/clients", StringComparison.OrdinalIgnoreCase);
+    private static bool HasPersonalData(PathString path) => path.Value!.TrimEnd('/').EndsWith("/clients", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Returns the caller of a request that has passed this middleware.</summary>
     public static WebUser UserOf(HttpContext context) => (WebUser)context.Items[typeof(WebUser)]!;
@@ -53,9 +53,9 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
             return;
         }
 
-        var shown = request.Headers.Authorization.ToString();
-        var token = shown.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? shown[Bearer.Length..] : null;
-        var user = token is null || !rules.HasSecrets ? null : await ProveAsync(context, token, "token");
+        var authorization = request.Headers.Authorization.ToString();
+        var token = authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? authorization[Bearer.Length..] : null;
+        var user = token is null || !rules.HasSecrets ? null : await AuthenticateAsync(context, token, "token");
         if (user is null && context.Response.StatusCode == StatusCodes.Status401Unauthorized)
             return;
         var host = SameOrigin.HostOf(request).Host;
@@ -67,21 +67,21 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
             return;
         }
 
-        user ??= Known(context);
+        user ??= SessionUserOf(context);
         context.Items[typeof(WebUser)] = user;
-        if (await MayAsync(context, user))
+        if (await AuthorizeAsync(context, user))
             await next();
     }
 
     /// <summary>Authenticates a caller. If the secret is wrong, replies with 401 and returns <see langword="null"/>.</summary>
-    public async Task<WebUser?> ProveAsync(HttpContext context, string secret, string name)
+    public async Task<WebUser?> AuthenticateAsync(HttpContext context, string secret, string name)
     {
         var scope = rules.ScopeOf(secret);
         if (scope != AccessScope.Anonymous)
-            return new WebUser(scope, name, HasProven: true);
+            return new WebUser(scope, name, IsAuthenticated: true);
         warn("a wrong secret", context.Connection.RemoteIpAddress);
         _wrong = _wrong.Add(time.GetUtcNow());
-        if (Interlocked.Increment(ref _waiting) <= MostWaiting)
+        if (Interlocked.Increment(ref _waiting) <= MaxDelayed)
             await Task.Delay(_wrong.Wait, time, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Interlocked.Decrement(ref _waiting);
         context.Response.Headers.WWWAuthenticate = "Bearer";
@@ -91,10 +91,10 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         return null;
     }
 
-    private WebUser Known(HttpContext context) =>
-        (context.Request.Cookies[sessions.CookieOf(context)] is { } id ? sessions.Find(id) : null) ?? new WebUser(rules.Everyone, "somebody", HasProven: false);
+    private WebUser SessionUserOf(HttpContext context) =>
+        (context.Request.Cookies[sessions.CookieOf(context)] is { } id ? sessions.Find(id) : null) ?? new WebUser(rules.Everyone, "somebody", IsAuthenticated: false);
 
-    private async Task<bool> MayAsync(HttpContext context, WebUser user)
+    private async Task<bool> AuthorizeAsync(HttpContext context, WebUser user)
     {
         var request = context.Request;
         var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
@@ -112,12 +112,12 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
             return false;
         }
 
-        var need = NeedOf(request.Method, request.Path);
-        if (need == Need.Nothing || (need == Need.See ? user.MaySee : user.MaySteer))
+        var need = RequiredAccessOf(request.Method, request.Path);
+        if (need == RequiredAccess.None || (need == RequiredAccess.View ? user.MaySee : user.MayCommand))
             return true;
         context.Response.Headers.WWWAuthenticate = "Bearer";
-        await Problem.WriteAsync(context, user.HasProven ? StatusCodes.Status403Forbidden : StatusCodes.Status401Unauthorized, FailureCode.NotAuthorized,
-            $"{(user.HasProven ? "A viewer" : "An anonymous user")} may not {(need == Need.See ? "view the fleet" : "command the fleet")}. "
+        await Problem.WriteAsync(context, user.IsAuthenticated ? StatusCodes.Status403Forbidden : StatusCodes.Status401Unauthorized, FailureCode.NotAuthorized,
+            $"{(user.IsAuthenticated ? "A viewer" : "An anonymous user")} may not {(need == RequiredAccess.View ? "view the fleet" : "command the fleet")}. "
             + "Sign in to the dashboard, or send the content of the secret file as Authorization: Bearer.");
         return false;
     }

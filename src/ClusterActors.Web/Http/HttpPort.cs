@@ -25,7 +25,7 @@ internal sealed class HttpPort : IExtension
     private const int Backlog = 512;
 
     // A normal start opens all other ports well within this time.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource<Uri?> _address = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly RunningNode _node;
@@ -62,7 +62,7 @@ internal sealed class HttpPort : IExtension
         {
             // A node may wait a long time for its peers, and liveness probes must work meanwhile.
             var ready = _node.Startup.Ready;
-            if (await Task.WhenAny(ready, Task.Delay(Patience, _node.Time, end)).ConfigureAwait(false) == ready)
+            if (await Task.WhenAny(ready, Task.Delay(ReadyTimeout, _node.Time, end)).ConfigureAwait(false) == ready)
                 await ready.ConfigureAwait(false);
             end.ThrowIfCancellationRequested();
             var settings = _node.Settings.Http;
@@ -71,10 +71,10 @@ internal sealed class HttpPort : IExtension
             var tls = settings.Tls is null ? null : new PortTls(settings.Tls);
             if (tls is not null)
                 _node.System.ActorOf(CertificateActor.Props([tls], _node.Time), "http-certificate");
-            var history = new HistoryKeeper(_node.Time);
+            var history = new HistoryRecorder(_node.Time);
             _node.System.ActorOf(HistoryActor.Props(history), "http-history");
             var first = await listener.AcceptAsync(end).ConfigureAwait(false);
-            await NodePage.RunAsync(_node, new ClaimedListener(listener, first), tls, history, _log, end).ConfigureAwait(false);
+            await NodeWebServer.RunAsync(_node, new ClaimedListener(listener, first), tls, history, _log, end).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
@@ -99,7 +99,7 @@ internal sealed class HttpPort : IExtension
         string problem;
         try
         {
-            if (settings.Port == 0 || !IsWantedElsewhere(settings.Port))
+            if (settings.Port == 0 || !IsReserved(settings.Port))
                 return Listen(settings.Host, settings.Port);
             problem = "this node uses it for another purpose";
         }
@@ -113,7 +113,7 @@ internal sealed class HttpPort : IExtension
         return other;
     }
 
-    private bool IsWantedElsewhere(int port) =>
+    private bool IsReserved(int port) =>
         _node.Settings.Ports.Contains(port) || (_node.Settings.ClustersSwitch && (port == _node.Settings.ClustersPort || port == _node.Settings.AkkaPort));
 
     /// <summary>Opens a listening socket. Port 0 selects a free port.</summary>

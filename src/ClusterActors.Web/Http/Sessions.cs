@@ -13,9 +13,9 @@ internal sealed class Sessions(TimeProvider time, string node)
 {
     private sealed record Session(WebUser User, DateTimeOffset End);
 
-    public static readonly TimeSpan Length = TimeSpan.FromHours(12);
+    public static readonly TimeSpan Lifetime = TimeSpan.FromHours(12);
 
-    private const int Most = 1000;
+    private const int MaxSessions = 1000;
     private const int Bytes = 32;
 
     private readonly ConcurrentDictionary<string, Session> _sessions = new(StringComparer.Ordinal);
@@ -31,10 +31,10 @@ internal sealed class Sessions(TimeProvider time, string node)
         var now = time.GetUtcNow();
         foreach (var ended in _sessions.Where(session => session.Value.End <= now))
             _sessions.TryRemove(ended);
-        while (_sessions.Count >= Most && _sessions.MinBy(session => session.Value.End) is { Key: not null } oldest)
+        while (_sessions.Count >= MaxSessions && _sessions.MinBy(session => session.Value.End) is { Key: not null } oldest)
             _sessions.TryRemove(oldest);
         var id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(Bytes));
-        _sessions[id] = new Session(user, now + Length);
+        _sessions[id] = new Session(user, now + Lifetime);
         return id;
     }
 

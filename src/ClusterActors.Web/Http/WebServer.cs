@@ -27,12 +27,12 @@ internal static class WebServer
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(1);
 
     /// <summary>Serves until <paramref name="stop"/> is canceled. Without <paramref name="tls"/> it serves plain HTTP.</summary>
-    public static async Task RunAsync(WebPlan plan, ClaimedListener listener, PortTls? tls, ILoggerProvider log, CancellationToken stop)
+    public static async Task RunAsync(WebOptions options, ClaimedListener listener, PortTls? tls, ILoggerProvider log, CancellationToken stop)
     {
         // An empty builder ignores the files and environment variables that are meant for other ASP.NET Core programs.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "ClusterActors", ContentRootPath = AppContext.BaseDirectory });
         builder.Logging.AddProvider(log);
-        var slots = new ConnectionSlots(MaxConnections, plan.Evicted);
+        var slots = new ConnectionSlots(MaxConnections, options.Evicted);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, listener, slots, tls));
         builder.Services
             .AddSingleton<IConnectionListenerFactory>(listener)
@@ -40,30 +40,30 @@ internal static class WebServer
             .Configure<HostOptions>(host => host.ShutdownTimeout = StopLimit)
             .AddRoutingCore();
         await using var app = builder.Build();
-        var sessions = new Sessions(plan.Time, plan.Identity.Node);
-        var guard = new Guard(plan.Access, plan.Names, sessions, plan.Time, plan.Refused);
+        var sessions = new Sessions(options.Time, options.Identity.Node);
+        var guard = new Guard(options.Access, options.Names, sessions, options.Time, options.Refused);
         app.Use(slots.TrackAsync);
-        if (plan.Proxies is { } proxies)
+        if (options.Proxies is { } proxies)
             app.UseProxyHeaders(proxies);
         app.Use((context, next) => guard.InvokeAsync(context, () => next(context)));
-        app.MapHealth(plan.Node);
-        var stream = new FleetStream(plan.Managers, plan.Access, plan.Time);
-        MapApi(app, plan, guard, sessions, stream, stop);
-        plan.Ticket?.Map(app, sessions);
-        if (plan.Node is { } node)
+        app.MapHealth(options.Node);
+        var stream = new FleetStream(options.Managers, options.Access, options.Time);
+        MapApi(app, options, guard, sessions, stream, stop);
+        options.Ticket?.Map(app, sessions);
+        if (options.Node is { } node)
             app.MapMetrics(node);
         app.MapPage();
         await app.StartAsync(stop).ConfigureAwait(false);
-        await Task.WhenAll(stream.RunAsync(stop), plan.History.RunAsync(plan.Managers, stop)).ConfigureAwait(false);
+        await Task.WhenAll(stream.RunAsync(stop), options.History.RunAsync(options.Managers, stop)).ConfigureAwait(false);
         await app.StopAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
-    public static void MapApi(IEndpointRouteBuilder routes, WebPlan plan, Guard guard, Sessions sessions, FleetStream stream, CancellationToken stop)
+    public static void MapApi(IEndpointRouteBuilder routes, WebOptions options, Guard guard, Sessions sessions, FleetStream stream, CancellationToken stop)
     {
-        routes.MapSession(plan, guard, sessions);
-        new ApiEndpoints(plan.Managers, plan.Access).Map(routes);
-        routes.MapLog(plan.Node);
-        plan.History.Map(routes);
+        routes.MapSession(options, guard, sessions);
+        new ApiEndpoints(options.Managers, options.Access).Map(routes);
+        routes.MapLog(options.Node);
+        options.History.Map(routes);
         stream.Map(routes, stop);
         OpenApiDocument.Map(routes, sessions);
     }

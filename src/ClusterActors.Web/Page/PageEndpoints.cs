@@ -11,7 +11,7 @@ namespace ClusterActors.Web.Page;
 internal static class PageEndpoints
 {
     private const string Prefix = "page/";
-    private const string First = "index.html";
+    private const string IndexFile = "index.html";
 
     public static void MapPage(this IEndpointRouteBuilder routes)
     {
@@ -19,7 +19,7 @@ internal static class PageEndpoints
         foreach (var resource in assembly.GetManifestResourceNames().Where(name => name.StartsWith(Prefix, StringComparison.Ordinal)))
         {
             var name = resource[Prefix.Length..].Replace('\\', '/');
-            routes.MapRead(name == First ? "/" : $"/{name}", context => WriteAsync(context, assembly, resource));
+            routes.MapRead(name == IndexFile ? "/" : $"/{name}", context => WriteAsync(context, assembly, resource));
         }
     }
 
@@ -30,11 +30,11 @@ internal static class PageEndpoints
         await file.ReadExactlyAsync(content, context.RequestAborted);
 
         // The browser must revalidate each time, because the node may have been upgraded.
-        var mark = $"\"{XxHash3.HashToUInt64(content):x}\"";
+        var etag = $"\"{XxHash3.HashToUInt64(content):x}\"";
         var response = context.Response;
         response.Headers[HeaderNames.CacheControl] = "no-cache";
-        response.Headers[HeaderNames.ETag] = mark;
-        if (context.Request.Headers[HeaderNames.IfNoneMatch] == mark)
+        response.Headers[HeaderNames.ETag] = etag;
+        if (context.Request.Headers[HeaderNames.IfNoneMatch] == etag)
         {
             response.StatusCode = StatusCodes.Status304NotModified;
             return;

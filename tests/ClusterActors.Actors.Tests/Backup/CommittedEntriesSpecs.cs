@@ -16,13 +16,13 @@ public sealed class CommittedEntriesSpecs : IDisposable
     private const long Over = 1;
 
     private readonly TemporaryFiles _files = new();
-    private readonly DiskPlan _plan;
+    private readonly StoreDiskOptions _plan;
     private readonly OpenOrigin _origin;
 
     public CommittedEntriesSpecs()
     {
-        _plan = new DiskPlan(Path.Combine(_files.Root, "origin"), 4 * 1024 * 1024, 8 * 1024 * 1024);
-        _origin = OpenOrigin.Begin(PrimaryDisk.Create(_plan, StoreFile.New()), 1, TimeProvider.System, TimeProvider.System);
+        _plan = new StoreDiskOptions(Path.Combine(_files.Root, "origin"), 4 * 1024 * 1024, 8 * 1024 * 1024);
+        _origin = OpenOrigin.Begin(StoreDisk.Create(_plan, StoreFile.New()), 1, TimeProvider.System, TimeProvider.System);
     }
 
     public void Dispose()
@@ -37,9 +37,9 @@ public sealed class CommittedEntriesSpecs : IDisposable
 
     private static DataWrite Put(string key, string value) => new(DataWriteKind.Put, Bytes(key), Bytes(value), EntryCondition.Any, null);
 
-    private void Commit(Action<WriteGroup> write)
+    private void Commit(Action<WriteBatch> write)
     {
-        var group = _origin.NextGroup();
+        var group = _origin.NextBatch();
         write(group);
         var records = group.Finish();
         _origin.Write(records);
@@ -55,7 +55,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
         DataListing page;
         do
         {
-            page = _origin.Entries.List(new DataRange(Bytes(prefix), Bytes(keys.LastOrDefault("")), limit, maxBytes), _origin.Entries.Lives.Now);
+            page = _origin.Entries.List(new DataRange(Bytes(prefix), Bytes(keys.LastOrDefault("")), limit, maxBytes), _origin.Entries.ExpiryTracker.Now);
             Assert.InRange(page.Keys.Count, page.More ? 1 : 0, limit);
             Assert.True(page.Keys.Count <= 1 || page.Keys.Sum(key => key.Length) <= maxBytes);
             keys.AddRange(page.Keys.Select(Text));
@@ -70,7 +70,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
         var random = new Random(seed);
         var expected = new SortedDictionary<string, string>(StringComparer.Ordinal);
         string Key() => $"{(char)('a' + random.Next(3))}{random.Next(12)}";
-        foreach (var key in _origin.Entries.List(new DataRange(default, default, 1000, int.MaxValue / 2), _origin.Entries.Lives.Now).Keys)
+        foreach (var key in _origin.Entries.List(new DataRange(default, default, 1000, int.MaxValue / 2), _origin.Entries.ExpiryTracker.Now).Keys)
             expected[Text(key)] = Read(Text(key))!;
 
         for (var i = 0; i < 60; i++)
@@ -94,7 +94,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
             if (random.Next(4) == 0)
                 _origin.Entries.Apply();
             else
-                _origin.Entries.ApplyMany();
+                _origin.Entries.ApplyIfDue();
 
             var asked = Key();
             if (_origin.Entries.Get(Bytes(asked)) is not { ExpiresAt: > 0 })
@@ -134,7 +134,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
                 group.Put(Put($"other-{i % 7}", "x"), 0);
                 group.Put(Put("key", $"{i}"), 0);
             });
-            _origin.Entries.ApplyMany();
+            _origin.Entries.ApplyIfDue();
         }
 
         Assert.All(readers, reader => Assert.True(reader.Join(Eventually.Limit)));
@@ -161,9 +161,9 @@ public sealed class CommittedEntriesSpecs : IDisposable
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Rounds * 4096);
 
-        static WriteGroup GroupOf(int writes)
+        static WriteBatch GroupOf(int writes)
         {
-            var group = new WriteGroup(new LogTerm(0, 1), 1);
+            var group = new WriteBatch(new LogTerm(0, 1), 1);
             for (var i = 0; i < writes; i++)
                 group.Put(Put($"{i}", ""), 0);
             return group;
@@ -200,7 +200,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
     [Fact]
     public void A_copy_applies_beside_its_writes_and_no_further_than_is_committed()
     {
-        var group = _origin.NextGroup();
+        var group = _origin.NextBatch();
         var committed = group.Put(Put("committed", "yes"), 0).Sequence;
         group.Put(Put("written", "only"), 0);
         _origin.Write(group.Finish());
@@ -219,7 +219,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
         var value = new string('v', bytes);
         for (var written = 0; written < 10_000_000; written += bytes)
         {
-            var group = _origin.NextGroup();
+            var group = _origin.NextBatch();
             var committed = group.Put(Put($"key-{written}", value), 0).Sequence;
             _origin.Write(group.Finish());
 
@@ -237,7 +237,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
         Assert.Null(_origin.Disk.Entries.Get("key"u8));
         _origin.Dispose();
 
-        using var disk = PrimaryDisk.Open(_plan, NoLogger.Instance)!;
+        using var disk = StoreDisk.Open(_plan, NoLogger.Instance)!;
         disk.ApplyThrough(disk.Log.Index.Last.Sequence);
 
         Assert.Equal("value", Text(disk.Entries.Get("key"u8)!.Value));

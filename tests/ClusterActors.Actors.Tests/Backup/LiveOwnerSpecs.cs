@@ -19,7 +19,7 @@ public class LiveOwnerSpecs
         FailoverRules.Start(
             new FailoverState
             {
-                Rules = new BackupRules { Lease = Lease, Copies = 1, Acks = AckLevel.One, Degrades = true },
+                Rules = new BackupRules { Lease = Lease, Replicas = 1, Acks = AckLevel.One, Degrades = true },
                 Node = "worker-3",
                 Store = null,
                 IsOrdered = true,
@@ -54,6 +54,6 @@ public class LiveOwnerSpecs
 
         var (answer, state) = ReplicaRules.Fence(bound, 4, Now, ownership == 0 ? null : new LogTerm(ownership, start));
 
-        Assert.Equal(isLetIn ? (ReplicaVerdict.Has, new LogTerm(4, 0)) : (ReplicaVerdict.Waits, bound.Promised), (answer, state.Promised));
+        Assert.Equal(isLetIn ? (ReplicaVerdict.Accepted, new LogTerm(4, 0)) : (ReplicaVerdict.Waits, bound.Promised), (answer, state.Promised));
     }
 }

@@ -71,7 +71,7 @@ public class PrimaryActorSpecs : TestKit
     {
         var stores = new OriginStores("worker-1", _steady);
         var startup = new Startup(clusterPort: true, businessPorts: 0);
-        var actor = Sys.ActorOf(BackupActor.Props(new BackupPlan
+        var actor = Sys.ActorOf(BackupActor.Props(new BackupActorOptions
         {
             Node = "worker-1",
             Host = "127.0.0.1",
@@ -80,9 +80,9 @@ public class PrimaryActorSpecs : TestKit
             MemoryBytes = 8 * 1024 * 1024,
             ReserveBytes = 1000,
             KeepBytes = 1024 * 1024,
-            ScrubEvery = null,
+            ScrubInterval = null,
             AdoptAfter = null,
-            Rules = new BackupRules { Lease = TimeSpan.FromSeconds(5), Copies = 1, Acks = AckLevel.One, Degrades = true, IsAlone = true },
+            Rules = new BackupRules { Lease = TimeSpan.FromSeconds(5), Replicas = 1, Acks = AckLevel.One, Degrades = true, IsStandalone = true },
             Stores = stores,
             Origins = _origins,
             Startup = startup,
@@ -147,7 +147,7 @@ public class PrimaryActorSpecs : TestKit
         await PutAsync(store, "a", "1");
         await StopAsync(actor);
 
-        using var disk = PrimaryDisk.Open(new DiskPlan(Path.Combine(_files.Root, "origin"), 64 * 1024, 8 * 1024 * 1024), NoLogger.Instance)!;
+        using var disk = StoreDisk.Open(new StoreDiskOptions(Path.Combine(_files.Root, "origin"), 64 * 1024, 8 * 1024 * 1024), NoLogger.Instance)!;
 
         Assert.Equal(disk.Log.Index.Last, disk.Entries.Applied);
     }
@@ -250,11 +250,11 @@ public class PrimaryActorSpecs : TestKit
         var (store, actor) = await OpenAsync();
         await PutAsync(store, "a", "1");
         actor.Tell(PrimaryCommands.Subscribe.Instance);
-        await ExpectMsgAsync(new PrimaryEvents.Standing(true, null));
+        await ExpectMsgAsync(new PrimaryEvents.Status(true, null));
 
         Volatile.Write(ref _free, 999);
 
-        var full = await ExpectMsgAsync<PrimaryEvents.Standing>(Eventually.Limit);
+        var full = await ExpectMsgAsync<PrimaryEvents.Status>(Eventually.Limit);
         Assert.Equal("the disk of this server is full: 999 bytes are free and 1000 are needed (store.reserve)", full.Refusal);
         Assert.Equal(DataOutcome.Refused(DataRefusal.Unavailable(full.Refusal!)), await PutAsync(store, "a", "2"));
         Assert.Equal("1 0.1.2", Get(store, "a"));
@@ -262,7 +262,7 @@ public class PrimaryActorSpecs : TestKit
 
         Volatile.Write(ref _free, 1000);
 
-        Assert.Null((await ExpectMsgAsync<PrimaryEvents.Standing>(Eventually.Limit)).Refusal);
+        Assert.Null((await ExpectMsgAsync<PrimaryEvents.Status>(Eventually.Limit)).Refusal);
         Assert.Equal(DataResult.Written, (await PutAsync(store, "a", "2")).Result);
         await Eventually.HoldsAsync(() => Published is { State: OriginState.Serving, Acks: AckLevel.Local }, "reports say so");
     }
@@ -277,9 +277,9 @@ public class PrimaryActorSpecs : TestKit
         await PutAsync(store, "b", "1");
         await PutAsync(store, "short-lived", "1", seconds: 60);
         actor.Tell(PrimaryCommands.Subscribe.Instance);
-        await ExpectMsgAsync(new PrimaryEvents.Standing(true, null), Eventually.Limit);
+        await ExpectMsgAsync(new PrimaryEvents.Status(true, null), Eventually.Limit);
         Volatile.Write(ref _free, 500);
-        await ExpectMsgAsync<PrimaryEvents.Standing>(Eventually.Limit);
+        await ExpectMsgAsync<PrimaryEvents.Status>(Eventually.Limit);
 
         var (put, removal) = (PutAsync(store, "c", "1"), WriteAsync(store, DataWriteKind.Remove, "a"));
         Pass(TimeSpan.FromMinutes(2));

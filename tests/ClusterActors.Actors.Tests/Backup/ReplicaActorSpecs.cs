@@ -196,14 +196,14 @@ public sealed class ReplicaActorSpecs : TestKit
     private IActorRef Start(bool isWatched = false)
     {
         _copies++;
-        var props = ReplicaActor.Props(new ReplicaPlan
+        var props = ReplicaActor.Props(new ReplicaOptions
         {
             Origin = "worker-1",
             Node = "worker-2",
             Gateway = TestActor,
             AdoptAfter = AdoptAfter,
-            Disk = new DiskPlan(Folder, 64 * 1024, 8 << 20),
-            Rules = new BackupRules { Lease = Lease, Copies = 1, Acks = AckLevel.One, Degrades = true },
+            Disk = new StoreDiskOptions(Folder, 64 * 1024, 8 << 20),
+            Rules = new BackupRules { Lease = Lease, Replicas = 1, Acks = AckLevel.One, Degrades = true },
             ReserveBytes = Reserve,
             FreeBytes = _ =>
             {

@@ -16,7 +16,7 @@ public class TornOwnerSpecs
     {
         var state = new FailoverState
         {
-            Rules = new BackupRules { Lease = TimeSpan.FromSeconds(5), Copies = 1, Acks = AckLevel.One, Degrades = true },
+            Rules = new BackupRules { Lease = TimeSpan.FromSeconds(5), Replicas = 1, Acks = AckLevel.One, Degrades = true },
             Node = Own.Node,
             Store = Own.Store,
             IsTorn = true,
@@ -34,18 +34,18 @@ public class TornOwnerSpecs
     public void It_fetches_from_the_copy_that_had_to_have_every_write()
     {
         var asked = Take(needed: 1, isForced: false);
-        Assert.Equal(Copy, Assert.Single(Assert.IsType<FailoverEffect.Fence>(Assert.Single(asked.Effects)).Copies));
+        Assert.Equal(Copy, Assert.Single(Assert.IsType<FailoverEffect.Fence>(Assert.Single(asked.Effects)).Stores));
 
-        var fetches = FailoverRules.Step(asked.State, new FailoverInput.LetIn(Copy, new LogPoint(new LogTerm(3, 1), 9), 4), Now);
+        var fetches = FailoverRules.Step(asked.State, new FailoverInput.Accepted(Copy, new LogPoint(new LogTerm(3, 1), 9), 4), Now);
 
         Assert.Equal(new FailoverEffect.Fetch(Copy), Assert.Single(fetches.Effects));
     }
 
     [Fact]
     public void It_keeps_its_store_where_no_copy_had_to_have_anything() =>
-        Assert.Equal(new FailoverEffect.Own(4, FailoverSource.Kept, MayLack: false), Assert.Single(Take(needed: 0, isForced: false).Effects));
+        Assert.Equal(new FailoverEffect.BecomePrimary(4, FailoverSource.Kept, MayLack: false), Assert.Single(Take(needed: 0, isForced: false).Effects));
 
     [Fact]
     public void It_keeps_its_store_when_an_operator_says_that_this_is_good_enough() =>
-        Assert.Equal(new FailoverEffect.Own(4, FailoverSource.Kept, MayLack: true), Assert.Single(Take(needed: 1, isForced: true).Effects));
+        Assert.Equal(new FailoverEffect.BecomePrimary(4, FailoverSource.Kept, MayLack: true), Assert.Single(Take(needed: 1, isForced: true).Effects));
 }

@@ -52,7 +52,7 @@ public sealed class DrainCommandSpecs
 
         commands.Tell(
             new CommandEvents.Received(
-                new Protocol.Messages.CommandRequest(new Protocol.Messages.ServerCommand.Drain(true)) { Epoch = fence.Epoch, From = fence.Holder!.Value.Node, Run = fence.Holder.Value.Run },
+                new Protocol.Messages.CommandRequest(new Protocol.Messages.ServerCommand.Drain(true)) { Epoch = fence.Epoch, From = fence.Leader!.Value.Node, Run = fence.Leader.Value.Run },
                 "test"),
             link.Ref);
 
@@ -68,7 +68,7 @@ public sealed class DrainCommandSpecs
         Fence? fence = null;
         var file = new FenceFile(node.Settings.DataDirectory, node.Settings.Node);
         await Eventually.HoldsAsync(
-            () => (fence = (file.Load() as Stored<Fence>.Found)?.Value) is { Holder: not null }, "the manager has taken the worker");
+            () => (fence = (file.Load() as Stored<Fence>.Found)?.Value) is { Leader: not null }, "the manager has taken the worker");
         return fence!;
     }
 }

@@ -46,7 +46,7 @@ public class SettingsPageSpecs
     [Fact]
     public void Every_key_and_section_is_listed_with_a_description()
     {
-        var root = (HoconSection)HoconParser.Parse(Reference, Source, HoconSurroundings.None).Members["clusterActors"];
+        var root = (HoconSection)HoconParser.Parse(Reference, Source, HoconContext.None).Members["clusterActors"];
 
         Assert.Equal(
             Paths(root, "").Order(StringComparer.Ordinal),

@@ -119,14 +119,14 @@ public sealed class DataWatchSpecs : IAsyncLifetime
     [Fact]
     public async Task A_client_may_watch_so_much_and_no_more()
     {
-        for (var i = 0; i < ClientWatches.Most; i++)
+        for (var i = 0; i < ClientWatches.MaxWatches; i++)
             Assert.Equal("ok=1", await AskAsync(Watcher, $"op=watch&key=k{i}"));
 
         Assert.StartsWith("ok=0&seq=1&code=too-many&msg=this client has 100 watches", await AskAsync(Watcher, "op=watch&seq=1&prefix=k"), StringComparison.Ordinal);
         Assert.Equal("ok=1", await AskAsync(Watcher, "op=watch&key=k7"));
         await AskAsync(Watcher, "op=unwatch&key=k7");
         Assert.Equal("ok=1", await AskAsync(Watcher, "op=watch&prefix=k"));
-        Assert.Equal(ClientWatches.Most, Table.Count);
+        Assert.Equal(ClientWatches.MaxWatches, Table.Count);
     }
 
     [Fact]

@@ -16,17 +16,17 @@ public sealed class EntryTransferSpecs : IAsyncLifetime
 {
     private sealed class Way : UntypedActor
     {
-        private readonly EntryAdoption _adoption;
+        private readonly EntryPageImporter _adoption;
         private readonly Func<int, ExchangeReply?> _fails;
         private int _pages;
 
-        public Way(EntryAdoption adoption, Func<int, ExchangeReply?> fails) => (_adoption, _fails) = (adoption, fails);
+        public Way(EntryPageImporter adoption, Func<int, ExchangeReply?> fails) => (_adoption, _fails) = (adoption, fails);
 
         protected override void OnReceive(object message)
         {
             var send = (ExchangeCommands.Send)message;
             Assert.Equal(("w-2", ExchangeUse.Entries), (send.To, send.Use));
-            send.Waiter.Told(_fails(++_pages) ?? _adoption.Adopt(send.Message.Payload));
+            send.Waiter.OnReply(_fails(++_pages) ?? _adoption.Adopt(send.Message.Payload));
         }
     }
 
@@ -47,7 +47,7 @@ public sealed class EntryTransferSpecs : IAsyncLifetime
 
     private CommandOutcome Send(EntrySelection which, string position, Func<int, ExchangeReply?> fails)
     {
-        var way = _system.ActorOf(Props.Create(() => new Way(new EntryAdoption(_to), fails)));
+        var way = _system.ActorOf(Props.Create(() => new Way(new EntryPageImporter(_to), fails)));
         return new EntryTransfer(_from, new FakeTimeProvider(), way).Send(new ServerCommand.SendEntries("w-2", which, position));
     }
 

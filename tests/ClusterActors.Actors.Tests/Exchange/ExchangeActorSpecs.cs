@@ -57,14 +57,14 @@ public class ExchangeActorSpecs : TestKit
         }
     }
 
-    private IActorRef Start(IBusinessHandler handler) => Sys.ActorOf(ExchangeActor.Props(new ExchangePlan
+    private IActorRef Start(IBusinessHandler handler) => Sys.ActorOf(ExchangeActor.Props(new ExchangeSettings
     {
         Node = "w-1",
         Handler = handler,
-        Failures = new BusinessFailures(Log, handler.GetType().Name),
+        Failures = new HandlerFailures(Log, handler.GetType().Name),
         ToClients = (_, _) => { },
         ThreadProps = WorkerThreadActor.Props,
-        MostThreads = 1,
+        MaxThreads = 1,
         ResendTimeout = TimeSpan.FromSeconds(30),
         ResendMemory = 0,
         Time = TimeProvider.System,

@@ -12,7 +12,7 @@ public class InterestSpecs
     {
         var random = new Random(seed);
         var interest = new Interest();
-        var teller = new InterestTeller(interest, mostAtOnce: 3);
+        var teller = new InterestSender(interest, maxPerMessage: 3);
         var peer = new PeerInterest();
         var wanted = new List<string>();
 
@@ -59,7 +59,7 @@ public class InterestSpecs
         var interest = new Interest();
         for (var i = 0; i < 5; i++)
             interest.Add($"g{i}");
-        var teller = new InterestTeller(interest, mostAtOnce: 3);
+        var teller = new InterestSender(interest, maxPerMessage: 3);
         var peer = new PeerInterest();
         Assert.True(peer.Wants(GroupCodec.Hash("other")));
 
@@ -76,7 +76,7 @@ public class InterestSpecs
     public void Who_has_missed_too_many_changes_is_told_everything_again()
     {
         var interest = new Interest();
-        var teller = new InterestTeller(interest, mostAtOnce: 100);
+        var teller = new InterestSender(interest, maxPerMessage: 100);
         var peer = new PeerInterest();
         Assert.True(teller.Answer(peer));
         interest.Add("stays");
@@ -96,7 +96,7 @@ public class InterestSpecs
 file static class Tellers
 {
     /// <summary>Tells a peer the next thing.</summary>
-    public static bool Answer(this InterestTeller teller, PeerInterest peer)
+    public static bool Answer(this InterestSender teller, PeerInterest peer)
     {
         var isTaken = peer.Take(teller.Next());
         teller.Answered(isTaken);

@@ -69,7 +69,7 @@ internal sealed class RelayedWorker(TestNode node, RoomsHandler handler) : IAsyn
 
     public IBusinessHost Host => handler.Host;
 
-    public GroupDoor Door => (GroupDoor)Host.Groups;
+    public GroupService Door => (GroupService)Host.Groups;
 
     /// <summary>Carries the links to this worker.</summary>
     public LinkRelay Relay { get; } = new(node.ClusterPort);

@@ -31,7 +31,7 @@ internal static class Gates
     public static void Close(LeadershipGate gate, string? holder = null)
     {
         var snapshot = Snapshot(null);
-        gate.Publish(snapshot with { State = snapshot.State.Hear(holder ?? "", holder is null ? 0 : Epoch + 1, TimeSpan.Zero) });
+        gate.Publish(snapshot with { State = snapshot.State.ObserveLeader(holder ?? "", holder is null ? 0 : Epoch + 1, TimeSpan.Zero) });
     }
 
     private static LeadershipSnapshot Snapshot(LeaderState? holding)

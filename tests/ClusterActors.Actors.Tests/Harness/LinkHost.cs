@@ -66,7 +66,7 @@ internal sealed class LinkHost : IAsyncDisposable
         var startup = new Startup(clusterPort: true, businessPorts: 0);
         var manager = new ManagerOnDemand(() => host.Manager.Ref);
         manager.Begin();
-        var plan = new GatewayPlan(
+        var plan = new GatewayOptions(
             settings ?? Settings, io, loops, new ConnectionLimit(100), new ConnectionLimit(100), manager, startup, time, Random.Shared, host.Gate,
             withAuthority ? host.Authority.Ref : null, Backup: withBackup ? host.Backup.Ref : null);
         host.Gateway = system.ActorOf(GatewayActor.Props(plan), "gateway");

@@ -11,22 +11,22 @@ public sealed class HeapActorSpecs
     {
         var pace = new HeapActor.Pace(100 * MiB);
 
-        Assert.Equal(pace, pace.Look(taken: 160 * MiB, filled: 100 * MiB));
+        Assert.Equal(pace, pace.Sample(committed: 160 * MiB, filled: 100 * MiB));
     }
 
     [Fact]
     public void After_a_burst_it_is_collected_until_what_was_empty_is_given_back()
     {
-        var pace = new HeapActor.Pace(100 * MiB).Look(taken: 1000 * MiB, filled: 1000 * MiB);
+        var pace = new HeapActor.Pace(100 * MiB).Sample(committed: 1000 * MiB, filled: 1000 * MiB);
         var taken = 1000 * MiB;
         var collections = 0;
         for (; pace.Left > 0; collections++)
-            pace = pace.Look(taken = Math.Max(taken - (50 * MiB), 110 * MiB), filled: 100 * MiB);
+            pace = pace.Sample(taken = Math.Max(taken - (50 * MiB), 110 * MiB), filled: 100 * MiB);
 
         Assert.Equal(110 * MiB, taken);
-        Assert.InRange(collections, 18, HeapActor.Pace.MostInARow);
+        Assert.InRange(collections, 18, HeapActor.Pace.MaxInARow);
         Assert.Equal(taken, pace.Settled);
-        Assert.Equal(pace, pace.Look(taken, filled: 100 * MiB));
+        Assert.Equal(pace, pace.Sample(taken, filled: 100 * MiB));
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class HeapActorSpecs
     {
         var pace = new HeapActor.Pace(100 * MiB);
         for (var looks = 0; looks < 5; looks++)
-            pace = pace.Look(taken: 500 * MiB, filled: 490 * MiB);
+            pace = pace.Sample(committed: 500 * MiB, filled: 490 * MiB);
 
         Assert.Equal((500 * MiB, 0), (pace.Settled, pace.Left));
     }
@@ -44,14 +44,14 @@ public sealed class HeapActorSpecs
     {
         var pace = new HeapActor.Pace(100 * MiB);
         for (var looks = 0; looks < 10; looks++)
-            pace = pace.Look(taken: 900 * MiB, filled: 890 * MiB);
+            pace = pace.Sample(committed: 900 * MiB, filled: 890 * MiB);
         Assert.Equal(0, pace.Left);
 
         // It is garbage now, which nobody knows before the next collection.
         var (taken, filled) = (900 * MiB, 890 * MiB);
-        for (var looks = 0; looks < HeapActor.Pace.Rest + 30; looks++)
+        for (var looks = 0; looks < HeapActor.Pace.SamplesBetweenTrials + 30; looks++)
         {
-            pace = pace.Look(taken, filled);
+            pace = pace.Sample(taken, filled);
             if (pace.Left > 0)
                 (taken, filled) = (Math.Max(taken - (50 * MiB), 110 * MiB), 100 * MiB);
         }
@@ -67,7 +67,7 @@ public sealed class HeapActorSpecs
         var collections = 0;
         for (var looks = 0; looks < 1000; looks++)
         {
-            pace = pace.Look(taken: 500 * MiB, filled: 490 * MiB);
+            pace = pace.Sample(committed: 500 * MiB, filled: 490 * MiB);
             collections += pace.Left > 0 ? 1 : 0;
         }
 
@@ -81,10 +81,10 @@ public sealed class HeapActorSpecs
         var collections = 0;
         for (var looks = 0; looks < 1000; looks++)
         {
-            pace = pace.Look(taken: 500 * MiB, filled: 100 * MiB);
+            pace = pace.Sample(committed: 500 * MiB, filled: 100 * MiB);
             collections += pace.Left > 0 ? 1 : 0;
         }
 
-        Assert.Equal(HeapActor.Pace.MostInARow, collections);
+        Assert.Equal(HeapActor.Pace.MaxInARow, collections);
     }
 }

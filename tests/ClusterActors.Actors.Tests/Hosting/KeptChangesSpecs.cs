@@ -30,7 +30,7 @@ public sealed class KeptChangesSpecs : IAsyncLifetime
         var settings = Read("node = w, port = [7070], worker { threads = 4, readerWriters = 2, keepChanges = on }");
         var file = KeptChanges.FileOf(settings)!;
 
-        var over = KeptChanges.Over(settings, new WorkerChanges(4, 3, [7070, 7071]), file, _system.Log);
+        var over = KeptChanges.Apply(settings, new WorkerChanges(4, 3, [7070, 7071]), file, _system.Log);
 
         Assert.Equal((4, 3), (over.Worker.Threads, over.Worker.ReaderWriters));
         Assert.Equal([7070, 7071], over.Ports);

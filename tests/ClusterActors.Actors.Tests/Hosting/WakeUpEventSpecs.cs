@@ -20,7 +20,7 @@ public class WakeUpEventSpecs
             for (var i = 0; i < Count; i++)
             {
                 left.Enqueue(i);
-                _bell.Ring();
+                _bell.Signal();
             }
         });
         giver.Start();

@@ -101,7 +101,7 @@ public class AdmissionSpecs
         voter.Written();
 
         voter.Receive(Confirmed(M1, new Incarnation(1, "m0@1")));
-        Assert.Contains(voter.Effects, effect => effect is LeadershipEffect.Say { Notice: LeadershipNotice.NeedsReadmission { Node: "m1" } });
+        Assert.Contains(voter.Effects, effect => effect is LeadershipEffect.Log { Notice: LeadershipNotice.NeedsReadmission { Node: "m1" } });
         voter.Receive(Confirmed(M2, new Incarnation(1, "m0@1")));
         Assert.Empty(voter.Effects);
         Assert.False(voter.State.Voter!.Ballot.Admitted);

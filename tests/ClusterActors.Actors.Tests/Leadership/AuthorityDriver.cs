@@ -66,7 +66,7 @@ internal sealed class AuthorityDriver
     {
         var driver = Voter(rank: 0);
         foreach (var worker in workers)
-            driver.Give(new LeadershipInput.WorkerCame(worker));
+            driver.Give(new LeadershipInput.WorkerConnected(worker));
         driver.Advance(Lease.TotalSeconds);
         driver.Give(LeadershipInput.Tick.Instance);
         driver.Answer("m1");

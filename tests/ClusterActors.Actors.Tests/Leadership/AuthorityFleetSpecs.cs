@@ -62,7 +62,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
         var managers = await ManagersAsync();
 
         var holder = managers[0];
-        await Eventually.HoldsAsync(() => managers.All(manager => manager.Gate.Holder?.Node == holder.Name), "everybody knows the holder");
+        await Eventually.HoldsAsync(() => managers.All(manager => manager.Gate.Leader?.Node == holder.Name), "everybody knows the holder");
         Assert.Single(managers, manager => manager.Gate.Epoch is not null);
     }
 
@@ -168,7 +168,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     public async Task A_server_that_does_not_hold_authority_names_the_one_that_does()
     {
         var managers = await ManagersAsync();
-        await Eventually.HoldsAsync(() => managers[1].Gate.Holder is not null, "the holder is heard of");
+        await Eventually.HoldsAsync(() => managers[1].Gate.Leader is not null, "the holder is heard of");
 
         foreach (var target in (AuthorityNode[])[managers[1], managers[2]])
         {

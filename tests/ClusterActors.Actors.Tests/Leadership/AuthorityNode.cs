@@ -61,7 +61,7 @@ internal sealed class AuthorityNode
         if ((role & 2) != 0)
             Duty.Begin();
         var isWorker = (role & 1) != 0;
-        Authority = fleet.System.ActorOf(LeadershipActor.Props(new LeadershipPlan
+        Authority = fleet.System.ActorOf(LeadershipActor.Props(new LeadershipOptions
         {
             Node = Id,
             Lease = fleet.Lease,

@@ -17,7 +17,7 @@ public class ChangeOfVotersSpecs
         voter.Receive(new VoterRequest.Vote(M1, other.Id, 1, 5, null));
 
         Assert.Equal(VoterRefusal.OtherVoters, Assert.IsType<VoterReply>(Assert.Single(voter.Sent)).Refusal);
-        Assert.Contains(voter.Effects, effect => effect is LeadershipEffect.Say { Notice: LeadershipNotice.OtherVoters { Node: "m1" } });
+        Assert.Contains(voter.Effects, effect => effect is LeadershipEffect.Log { Notice: LeadershipNotice.OtherVoters { Node: "m1" } });
         Assert.Same(before, voter.State.Voter);
     }
 
@@ -28,7 +28,7 @@ public class ChangeOfVotersSpecs
         voter.Receive(new VoterRequest.Vote(M1, Newer.Id, 1, 5, null));
         Assert.IsType<VoterSetMessage.Ask>(Assert.Single(voter.Sent));
 
-        voter.Receive(new VoterSetMessage.Told(M1, Newer));
+        voter.Receive(new VoterSetMessage.Announcement(M1, Newer));
         var ballot = voter.Effects.OfType<LeadershipEffect.WriteBallot>().Single().Ballot;
         Assert.Equal((Newer, Lease * 2), (ballot.Voters, ballot.LongestLease));
         voter.Receive(new VoterRequest.Vote(M1, Newer.Id, 1, 5, null));
@@ -44,7 +44,7 @@ public class ChangeOfVotersSpecs
 
         voter.Receive(new VoterRequest.Renew(M2, Three.Id, 1, 5));
 
-        Assert.Equal(Newer, Assert.IsType<VoterSetMessage.Told>(Assert.Single(voter.Sent)).Voters);
+        Assert.Equal(Newer, Assert.IsType<VoterSetMessage.Announcement>(Assert.Single(voter.Sent)).Voters);
         Assert.Equal(0, voter.State.Voter!.Ballot.Promised);
     }
 
@@ -54,7 +54,7 @@ public class ChangeOfVotersSpecs
         var voter = new AuthorityDriver(voters: VoterSet.Create(["m0", "m1", "m9"], Lease), ballot: BallotOf("m0"));
 
         Assert.Equal(Three, voter.State.Voters);
-        Assert.Contains(voter.Effects, effect => effect is LeadershipEffect.Say { Notice: LeadershipNotice.ConfigurationOverruled });
+        Assert.Contains(voter.Effects, effect => effect is LeadershipEffect.Log { Notice: LeadershipNotice.ConfigurationOverruled });
         Assert.Empty(new AuthorityDriver(ballot: BallotOf("m0")).Effects);
     }
 
@@ -64,7 +64,7 @@ public class ChangeOfVotersSpecs
         var voter = new AuthorityDriver(ballot: BallotOf("m0") with { Voters = Newer }, rank: null);
         voter.Written();
 
-        voter.Receive(new VoterSetMessage.Told(M2, Three));
+        voter.Receive(new VoterSetMessage.Announcement(M2, Three));
 
         Assert.Empty(voter.Effects);
         Assert.Equal(Newer, voter.State.Voters);
@@ -75,7 +75,7 @@ public class ChangeOfVotersSpecs
     {
         var holder = Holder("w0");
 
-        holder.Receive(new VoterSetMessage.Told(M1, Newer));
+        holder.Receive(new VoterSetMessage.Announcement(M1, Newer));
 
         Assert.Null(holder.State.LeaderState);
         Assert.Equal(Lease * 2, holder.State.Settings.Lease);
@@ -87,7 +87,7 @@ public class ChangeOfVotersSpecs
         var node = new AuthorityDriver(new ManagerRun("m3", "m3#1"), rank: null);
         Assert.Null(node.State.Voter);
 
-        node.Receive(new VoterSetMessage.Told(M1, Newer));
+        node.Receive(new VoterSetMessage.Announcement(M1, Newer));
         node.Written();
 
         Assert.False(node.State.Voter!.Ballot.Admitted);
@@ -99,9 +99,9 @@ public class ChangeOfVotersSpecs
     {
         var worker = Misconfigured();
 
-        worker.Receive(new WorkerRequest.Take(M1, Three.Id, 1, 4));
+        worker.Receive(new WorkerRequest.Claim(M1, Three.Id, 1, 4));
         Assert.Contains(worker.Sent, sent => sent is VoterSetMessage.Ask);
-        worker.Receive(new VoterSetMessage.Told(M1, Three));
+        worker.Receive(new VoterSetMessage.Announcement(M1, Three));
 
         Assert.Equal(Three.Id, worker.State.Voters.Id);
         Assert.Null(worker.State.Voter);
@@ -114,7 +114,7 @@ public class ChangeOfVotersSpecs
         var worker = Misconfigured();
         var before = worker.State.Voters.Id;
 
-        worker.Receive(new VoterSetMessage.Told(new ManagerRun("m9", "m9#1"), Three));
+        worker.Receive(new VoterSetMessage.Announcement(new ManagerRun("m9", "m9#1"), Three));
 
         Assert.Equal(before, worker.State.Voters.Id);
     }
@@ -124,7 +124,7 @@ public class ChangeOfVotersSpecs
     {
         var voter = Voter();
 
-        voter.Receive(new VoterSetMessage.Told(M1, VoterSet.Create(["m0", "m1", "m9"], Lease)));
+        voter.Receive(new VoterSetMessage.Announcement(M1, VoterSet.Create(["m0", "m1", "m9"], Lease)));
 
         Assert.Equal(Three.Id, voter.State.Voters.Id);
         Assert.Empty(voter.Effects);
@@ -138,14 +138,14 @@ public class ChangeOfVotersSpecs
     {
         var worker = new AuthorityDriver(new ManagerRun("w0", "w0#1"), rank: null, isWorker: true, fence: new Fence(3, M1));
 
-        Assert.Equal(FenceVerdict.Accepted, worker.Reply<WorkerReply>(new WorkerRequest.Take(M1, Newer.Id, 1, 4)).Verdict);
+        Assert.Equal(FenceVerdict.Accepted, worker.Reply<WorkerReply>(new WorkerRequest.Claim(M1, Newer.Id, 1, 4)).Verdict);
     }
 
     [Fact]
     public void When_the_newer_set_does_not_get_onto_the_disk_the_older_one_stays()
     {
         var voter = Voter();
-        voter.Receive(new VoterSetMessage.Told(M1, Newer));
+        voter.Receive(new VoterSetMessage.Announcement(M1, Newer));
         var write = voter.Effects.OfType<LeadershipEffect.WriteBallot>().Single();
 
         voter.Give(new LeadershipInput.BallotFailed(write.Ticket, BallotOf("m0")));

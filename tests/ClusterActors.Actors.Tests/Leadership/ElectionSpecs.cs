@@ -12,15 +12,15 @@ public class ElectionSpecs
         manager.Renew(M1, 1);
         var stagger = manager.State.Settings.Stagger;
 
-        Assert.InRange(Election.StandsAt(manager.State)!.Value - manager.Now - Lease, stagger, stagger * 1.5);
-        Assert.Equal(Election.StandsAt(manager.State), LeadershipDecisions.DueAt(manager.State));
+        Assert.InRange(Election.StartsAt(manager.State)!.Value - manager.Now - Lease, stagger, stagger * 1.5);
+        Assert.Equal(Election.StartsAt(manager.State), LeadershipDecisions.DueAt(manager.State));
     }
 
     [Fact]
     public void A_witness_and_a_manager_that_is_no_voter_never_stand_by_themselves()
     {
-        Assert.Null(Election.StandsAt(Voter(rank: null).State));
-        Assert.Null(Election.StandsAt(new AuthorityDriver(new ManagerRun("m7", "m7#1"), rank: 3).State));
+        Assert.Null(Election.StartsAt(Voter(rank: null).State));
+        Assert.Null(Election.StartsAt(new AuthorityDriver(new ManagerRun("m7", "m7#1"), rank: 3).State));
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public class ElectionSpecs
     public void It_gives_up_after_the_vote_timeout_and_draws_another_delay()
     {
         var manager = Candidate();
-        var delay = manager.State.StandDelay;
+        var delay = manager.State.ElectionDelay;
 
         manager.Advance(0.799);
         manager.Give(LeadershipInput.Tick.Instance);
@@ -130,8 +130,8 @@ public class ElectionSpecs
         manager.Give(LeadershipInput.Tick.Instance);
 
         Assert.Null(manager.State.CandidateState);
-        Assert.NotEqual(delay, manager.State.StandDelay);
-        Assert.Equal(manager.Now + manager.State.StandDelay, Election.StandsAt(manager.State));
+        Assert.NotEqual(delay, manager.State.ElectionDelay);
+        Assert.Equal(manager.Now + manager.State.ElectionDelay, Election.StartsAt(manager.State));
     }
 
     [Fact]

@@ -46,8 +46,8 @@ public class FenceSpecs
     {
         var worker = Worker(new Fence(3, M1));
 
-        Assert.Equal(FenceVerdict.AnotherHolder, worker.Reply<WorkerReply>(Take(M2, 3)).Verdict);
-        Assert.Equal(FenceVerdict.AnotherHolder, worker.Reply<WorkerReply>(Command(M1 with { Run = "m1#2" }, 3)).Verdict);
+        Assert.Equal(FenceVerdict.AnotherLeader, worker.Reply<WorkerReply>(Take(M2, 3)).Verdict);
+        Assert.Equal(FenceVerdict.AnotherLeader, worker.Reply<WorkerReply>(Command(M1 with { Run = "m1#2" }, 3)).Verdict);
         Assert.Equal(FenceVerdict.Accepted, worker.Reply<WorkerReply>(Take(M1, 3)).Verdict);
     }
 
@@ -107,7 +107,7 @@ public class FenceSpecs
     public void Without_a_fence_it_accepts_nothing_until_a_majority_said_what_it_promised()
     {
         var worker = Worker(null);
-        Assert.Equal(3, worker.Sent.OfType<VoterRequest.TellPromised>().Count());
+        Assert.Equal(3, worker.Sent.OfType<VoterRequest.GetPromised>().Count());
         Assert.Equal(FenceVerdict.Unknown, worker.Reply<WorkerReply>(Take(M1, 9)).Verdict);
 
         worker.Receive(Told("m1", 4));
@@ -119,7 +119,7 @@ public class FenceSpecs
 
         Assert.Equal(FenceVerdict.Stale, worker.Reply<WorkerReply>(Take(M1, 5)).Verdict);
         Assert.Equal(FenceVerdict.Accepted, worker.Reply<WorkerReply>(Take(M1, 6)).Verdict);
-        Assert.Equal(FenceVerdict.AnotherHolder, worker.Reply<WorkerReply>(Take(M2, 6)).Verdict);
+        Assert.Equal(FenceVerdict.AnotherLeader, worker.Reply<WorkerReply>(Take(M2, 6)).Verdict);
     }
 
     [Fact]
@@ -147,11 +147,11 @@ public class FenceSpecs
         var write = worker.Effects.OfType<LeadershipEffect.WriteFence>().Single();
         worker.Give(new LeadershipInput.FenceFailed(write.Ticket, null));
 
-        var asked = Assert.IsType<VoterRequest.TellPromised>(worker.Sent[0]);
+        var asked = Assert.IsType<VoterRequest.GetPromised>(worker.Sent[0]);
         worker.Receive(Told("m1", 4) with { Seq = asked.Seq - 1 });
-        Assert.Empty(worker.State.Fencing!.Told);
+        Assert.Empty(worker.State.Fencing!.Replies);
         worker.Receive(Told("m1", 4) with { Seq = asked.Seq });
-        Assert.Single(worker.State.Fencing!.Told);
+        Assert.Single(worker.State.Fencing!.Replies);
     }
 
     [Fact]
@@ -161,12 +161,12 @@ public class FenceSpecs
         worker.Advance(0.5);
         worker.Give(LeadershipInput.Tick.Instance);
 
-        Assert.Equal(3, worker.Sent.OfType<VoterRequest.TellPromised>().Count());
+        Assert.Equal(3, worker.Sent.OfType<VoterRequest.GetPromised>().Count());
     }
 
     private static AuthorityDriver Worker(Fence? fence) => new(W0, rank: null, isWorker: true, fence: fence);
 
-    private static WorkerRequest.Take Take(ManagerRun from, long epoch) => new(from, Three.Id, 1, epoch);
+    private static WorkerRequest.Claim Take(ManagerRun from, long epoch) => new(from, Three.Id, 1, epoch);
 
     private static WorkerRequest.Command Command(ManagerRun from, long epoch) => new(from, Three.Id, 2, epoch, "token");
 

@@ -56,7 +56,7 @@ public class FewVotersSpecs
             Assert.Equal((Three, 8, false), (ballot.Voters, ballot.Promised, ballot.Admitted));
             Assert.Equal(new Incarnation(1, "m0@1"), ballot.Table.Find("m0"));
             Assert.Equal(node.Now + Lease, node.State.Voter!.SilentUntil);
-            Assert.DoesNotContain(node.Effects, effect => effect is LeadershipEffect.Say { Notice: LeadershipNotice.ConfigurationOverruled });
+            Assert.DoesNotContain(node.Effects, effect => effect is LeadershipEffect.Log { Notice: LeadershipNotice.ConfigurationOverruled });
         }
 
         [Fact]

@@ -31,7 +31,7 @@ public class ForcedAuthoritySpecs
         var promised = voter.State.Voter!.Ballot.Promised;
 
         Assert.Equal(voter.Now + Lease, voter.State.Voter.SilentUntil);
-        Assert.True(Election.StandsAt(voter.State) >= voter.Now + Lease);
+        Assert.True(Election.StartsAt(voter.State) >= voter.Now + Lease);
         voter.Advance(2 * Lease.TotalSeconds);
         voter.Give(LeadershipInput.Tick.Instance);
         Assert.Equal(promised + 1, Assert.IsType<VoterRequest.PreVote>(Assert.Single(voter.Sent)).Epoch);
@@ -46,7 +46,7 @@ public class ForcedAuthoritySpecs
 
         voter.Receive(new VoterRequest.Renew(M1, Three.Id, 1, 40));
 
-        Assert.Equal(voter.State.Voters, Assert.IsType<VoterSetMessage.Told>(Assert.Single(voter.Sent)).Voters);
+        Assert.Equal(voter.State.Voters, Assert.IsType<VoterSetMessage.Announcement>(Assert.Single(voter.Sent)).Voters);
     }
 
     [Fact]

@@ -9,18 +9,18 @@ namespace ClusterActors.Actors.Tests.Leadership;
 public class HandoverOutcomeSpecs
 {
     private static readonly TimeSpan Start = TimeSpan.FromSeconds(1005);
-    private static readonly Handover Ordered = new("n2", "m2:1", Start, Start + Handover.PreparationLimit, Workers: 2);
+    private static readonly Handover Ordered = new("n2", "m2:1", Start, Start + Handover.PreparationTimeout, Workers: 2);
 
     private static Handover Released => Ordered.Release(4, LeadershipSettings.Of(Lease), Start);
 
     private static KnownServer Target(int role, int workers) =>
-        new(new VoterStanding("m2:1", "r", Three.Id, "n2", role, workers, null), Start, IsLinked: true);
+        new(new PeerStatus("m2:1", "r", Three.Id, "n2", role, workers, null), Start, IsLinked: true);
 
     private static LeadershipSnapshot Knowing(string? holder, long epoch)
     {
         var node = Voter();
         if (holder is not null)
-            node.Give(new LeadershipInput.Heard(holder, epoch));
+            node.Give(new LeadershipInput.LeaderReported(holder, epoch));
         return new LeadershipSnapshot(node.State, "n0", ImmutableDictionary<string, KnownServer>.Empty.Add("m2:1", Target(2, 0)));
     }
 

@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Leadership;
 /// <summary>Who holds authority, as far as a node has heard.</summary>
 public class KnownLeaderSpecs
 {
-    private static void Hear(AuthorityDriver node, string holder, long epoch) => node.Give(new LeadershipInput.Heard(holder, epoch));
+    private static void Hear(AuthorityDriver node, string holder, long epoch) => node.Give(new LeadershipInput.LeaderReported(holder, epoch));
 
     [Fact]
     public void A_voter_hears_of_the_holder_by_its_renewals()
@@ -17,7 +17,7 @@ public class KnownLeaderSpecs
         voter.Advance(1);
         voter.Renew(M1, 3);
 
-        Assert.Equal(new KnownLeader("m1", 3, first, voter.Now), voter.State.Holder);
+        Assert.Equal(new KnownLeader("m1", 3, first, voter.Now), voter.State.Leader);
     }
 
     [Fact]
@@ -25,18 +25,18 @@ public class KnownLeaderSpecs
     {
         var worker = new AuthorityDriver(new ManagerRun("w0", "w0#1"), rank: null, isWorker: true, fence: new Fence(3, M1));
 
-        worker.Receive(new WorkerRequest.Take(M2, Three.Id, 1, 2));
-        Assert.Null(worker.State.Holder);
-        worker.Receive(new WorkerRequest.Take(M2, Three.Id, 1, 4));
+        worker.Receive(new WorkerRequest.Claim(M2, Three.Id, 1, 2));
+        Assert.Null(worker.State.Leader);
+        worker.Receive(new WorkerRequest.Claim(M2, Three.Id, 1, 4));
 
-        Assert.Equal(("m2", 4), (worker.State.Holder!.Node, worker.State.Holder.Epoch));
+        Assert.Equal(("m2", 4), (worker.State.Leader!.Node, worker.State.Leader.Epoch));
     }
 
     [Fact]
     public void The_holder_knows_itself_once_it_may_act_and_not_when_it_has_only_won()
     {
-        Assert.Null(Winner().State.Holder);
-        Assert.Equal("m0", Holder().State.Holder!.Node);
+        Assert.Null(Winner().State.Leader);
+        Assert.Equal("m0", Holder().State.Leader!.Node);
     }
 
     [Fact]
@@ -44,13 +44,13 @@ public class KnownLeaderSpecs
     {
         var node = Voter();
         Hear(node, "m1", 5);
-        var known = node.State.Holder;
+        var known = node.State.Leader;
 
         Hear(node, "m2", 4);
         Hear(node, "m2", 5); // only one holds an epoch, and the first that was heard of does
         Hear(node, "m2", 0);
 
-        Assert.Same(known, node.State.Holder);
+        Assert.Same(known, node.State.Leader);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public class KnownLeaderSpecs
         node.Advance(1);
         Hear(node, "m2", 8);
 
-        Assert.Equal(new KnownLeader("m2", 8, node.Now, node.Now, IsHearsay: true), node.State.Holder);
+        Assert.Equal(new KnownLeader("m2", 8, node.Now, node.Now, IsSecondHand: true), node.State.Leader);
         Assert.Equal(0, node.State.HighestSeen);
     }
 
@@ -74,7 +74,7 @@ public class KnownLeaderSpecs
         voter.Renew(M1, 3);
         Hear(voter, "nobody", 2);
 
-        Assert.Equal(("m1", 3, false), (voter.State.Holder!.Node, voter.State.Holder.Epoch, voter.State.Holder.IsHearsay));
+        Assert.Equal(("m1", 3, false), (voter.State.Leader!.Node, voter.State.Leader.Epoch, voter.State.Leader.IsSecondHand));
         Assert.Equal(3, voter.State.HighestSeen);
     }
 
@@ -91,18 +91,18 @@ public class KnownLeaderSpecs
         Assert.Null(holder.State.Release);
         holder.Advance(10);
         holder.Give(LeadershipInput.Tick.Instance);
-        Assert.DoesNotContain(holder.Effects, effect => effect is LeadershipEffect.Say { Notice: LeadershipNotice.SuccessorMissing });
+        Assert.DoesNotContain(holder.Effects, effect => effect is LeadershipEffect.Log { Notice: LeadershipNotice.SuccessorMissing });
     }
 
     [Fact]
     public void Another_one_is_alive_for_a_lease_after_it_was_heard_of()
     {
         var voter = Voter();
-        Assert.False(voter.State.HearsOfHolder(voter.Now));
+        Assert.False(voter.State.HasLiveLeader(voter.Now));
         voter.Renew(M1, 3);
 
-        Assert.True(voter.State.HearsOfHolder(voter.Now + Lease - TimeSpan.FromTicks(1)));
-        Assert.False(voter.State.HearsOfHolder(voter.Now + Lease));
+        Assert.True(voter.State.HasLiveLeader(voter.Now + Lease - TimeSpan.FromTicks(1)));
+        Assert.False(voter.State.HasLiveLeader(voter.Now + Lease));
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public class KnownLeaderSpecs
         var holder = Holder();
         var until = holder.State.LeaderState!.ValidUntil!.Value;
 
-        Assert.True(holder.State.HearsOfHolder(until - TimeSpan.FromTicks(1)));
-        Assert.False(holder.State.HearsOfHolder(until));
+        Assert.True(holder.State.HasLiveLeader(until - TimeSpan.FromTicks(1)));
+        Assert.False(holder.State.HasLiveLeader(until));
     }
 }

@@ -165,21 +165,21 @@ public class LeaderStateSpecs
     public void A_worker_is_commanded_only_after_it_acknowledged_the_take_of_the_epoch()
     {
         var holder = Holder("w0", "w1");
-        Assert.Equal(OrderRefusal.NotTaken, Refusal(holder, "w0"));
+        Assert.Equal(OrderRefusal.NotClaimed, Refusal(holder, "w0"));
 
         holder.Taken("w0");
 
         holder.Give(new LeadershipInput.Order("w0", "grow"));
         var command = Assert.IsType<WorkerRequest.Command>(Assert.Single(holder.Sent));
         Assert.Equal((1, "grow", holder.State.Self), (command.Epoch, command.Token, command.From));
-        Assert.Equal(OrderRefusal.NotTaken, Refusal(holder, "w1"));
+        Assert.Equal(OrderRefusal.NotClaimed, Refusal(holder, "w1"));
     }
 
     [Fact]
     public void Workers_are_taken_when_it_may_act_and_again_with_each_renewal_until_they_acknowledge()
     {
         var winner = Winner("w0", "w1");
-        Assert.DoesNotContain(winner.Sent, sent => sent is WorkerRequest.Take);
+        Assert.DoesNotContain(winner.Sent, sent => sent is WorkerRequest.Claim);
         winner.Acknowledge("m1");
         winner.Acknowledge("m2");
         Assert.Equal(["w0", "w1"], Takes(winner));
@@ -189,19 +189,19 @@ public class LeaderStateSpecs
         winner.Give(LeadershipInput.Tick.Instance);
         Assert.Equal(["w1"], Takes(winner));
 
-        winner.Give(new LeadershipInput.WorkerCame("w0"));
+        winner.Give(new LeadershipInput.WorkerConnected("w0"));
         Assert.Equal(["w0"], Takes(winner));
-        Assert.Equal(OrderRefusal.NotTaken, Refusal(winner, "w0"));
+        Assert.Equal(OrderRefusal.NotClaimed, Refusal(winner, "w0"));
     }
 
     [Fact]
     public void Who_does_not_hold_sends_nothing()
     {
-        Assert.Equal(OrderRefusal.NotHolder, Refusal(Voter(rank: 0), "w0"));
+        Assert.Equal(OrderRefusal.NotLeader, Refusal(Voter(rank: 0), "w0"));
         var holder = Holder("w0");
         holder.Taken("w0");
         holder.Advance(3);
-        Assert.Equal(OrderRefusal.NotHolder, Refusal(holder, "w0"));
+        Assert.Equal(OrderRefusal.NotLeader, Refusal(holder, "w0"));
     }
 
     [Fact]
@@ -222,5 +222,5 @@ public class LeaderStateSpecs
     }
 
     private static string[] Takes(AuthorityDriver holder) =>
-        [.. holder.Effects.OfType<LeadershipEffect.Send>().Where(send => send.Message is WorkerRequest.Take).Select(send => send.To)];
+        [.. holder.Effects.OfType<LeadershipEffect.Send>().Where(send => send.Message is WorkerRequest.Claim).Select(send => send.To)];
 }

@@ -32,7 +32,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     private static LeadershipCommands.Order Order(ScriptedActor link, PeerKind kind = PeerKind.ClusterActors) =>
         new(link.Ref, new LinkId(7), kind, AddTwo);
 
-    private static VoterStanding Standing(string name, int role = 1) =>
+    private static PeerStatus Standing(string name, int role = 1) =>
         new(name, "r", VoterSet.Create(["m:1"], TimeSpan.FromSeconds(30)).Id, $"n{name.Replace(':', '-')}", role, 0, null);
 
     [Fact]
@@ -88,13 +88,13 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
         var holder = await HolderAsync();
         await holder.Manager.NextAsync<LeadershipEvents.LeaderChanged>();
         var link = new ScriptedActor(_fleet.System, "link");
-        holder.Authority.Tell(new LeadershipEvents.StandingCame(link.Ref, Accepted: true, Standing("w:1")));
+        holder.Authority.Tell(new LeadershipEvents.StatusReceived(link.Ref, Accepted: true, Standing("w:1")));
         await link.NextAsync<LinkCommands.Introduce>();
         await link.NextAsync<LinkCommands.Announce>();
-        var take = (WorkerRequest.Take)(await link.NextAsync<LinkCommands.Notify>()).Message.Message;
+        var take = (WorkerRequest.Claim)(await link.NextAsync<LinkCommands.Notify>()).Message.Message;
 
         holder.Authority.Tell(Order(link), holder.Manager.Ref);
-        holder.Authority.Tell(new LeadershipEvents.MessageCame(link.Ref, new WorkerReply(
+        holder.Authority.Tell(new LeadershipEvents.MessageReceived(link.Ref, new WorkerReply(
             new ManagerRun("w:1", "r"), take.Set, take.From.Run, take.Seq, take.Epoch, FenceVerdict.Accepted, take.Epoch)));
 
         var sent = (await link.NextAsync<LinkCommands.Send>()).Message.Request;
@@ -118,7 +118,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
         var holder = await HolderAsync();
         var link = new ScriptedActor(_fleet.System, "link");
         for (var i = 1; i <= 20; i++)
-            holder.Authority.Tell(new LeadershipEvents.StandingCame(link.Ref, Accepted: true, Standing($"w:{i}")));
+            holder.Authority.Tell(new LeadershipEvents.StatusReceived(link.Ref, Accepted: true, Standing($"w:{i}")));
 
         await Eventually.HoldsAsync(() => holder.Gate.Newest!.Servers.ContainsKey("w:20"), "the last name is known");
 
@@ -133,11 +133,11 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
         var first = new ScriptedActor(_fleet.System, "first");
         var second = new ScriptedActor(_fleet.System, "second");
         foreach (var link in (ScriptedActor[])[first, second])
-            holder.Authority.Tell(new LeadershipEvents.StandingCame(link.Ref, Accepted: true, Standing("w:1")));
+            holder.Authority.Tell(new LeadershipEvents.StatusReceived(link.Ref, Accepted: true, Standing("w:1")));
         await second.NextAsync<LinkCommands.Introduce>();
         _fleet.System.Stop(first.Ref);
-        holder.Authority.Tell(new LeadershipEvents.StandingCame(second.Ref, Accepted: true, Standing("w:1") with { Workers = 5 }));
-        await Eventually.HoldsAsync(() => holder.Gate.Newest!.Servers["w:1"].Standing.Workers == 5, "the news");
+        holder.Authority.Tell(new LeadershipEvents.StatusReceived(second.Ref, Accepted: true, Standing("w:1") with { Workers = 5 }));
+        await Eventually.HoldsAsync(() => holder.Gate.Newest!.Servers["w:1"].Status.Workers == 5, "the news");
         Assert.Single(holder.Gate.Newest!.State.Workers);
 
         _fleet.System.Stop(second.Ref);
@@ -162,7 +162,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
         var link = new ScriptedActor(_fleet.System, "link");
         var set = holder.Gate.Newest!.State.Voters.Id;
         for (var epoch = 100; epoch < 100 + (30 * LeadershipSettings.MaxWaiting); epoch++)
-            holder.Authority.Tell(new LeadershipEvents.MessageCame(link.Ref, new VoterRequest.Renew(new ManagerRun("m:8", "r"), set, epoch, epoch)));
+            holder.Authority.Tell(new LeadershipEvents.MessageReceived(link.Ref, new VoterRequest.Renew(new ManagerRun("m:8", "r"), set, epoch, epoch)));
 
         await _fleet.HasLoggedAsync("Too many leadership messages are waiting for the disk");
 
@@ -191,7 +191,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
         var set = holder.Gate.Newest!.State.Voters.Id;
         for (var round = 0; round < 2; round++)
         {
-            holder.Authority.Tell(new LeadershipEvents.MessageCame(link.Ref, new VoterRequest.Renew(new ManagerRun("m:8", "r"), set, round, 100 + round)));
+            holder.Authority.Tell(new LeadershipEvents.MessageReceived(link.Ref, new VoterRequest.Renew(new ManagerRun("m:8", "r"), set, round, 100 + round)));
 
             var forced = await holder.AskAsync(new LeadershipQueries.Force(new ForceAuthorityRequest(["m:9"]), "10.0.0.9"));
 

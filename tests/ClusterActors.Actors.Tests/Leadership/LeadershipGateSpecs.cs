@@ -24,7 +24,7 @@ public class LeadershipGateSpecs
     public void Before_the_node_takes_part_nothing_may_be_done_and_nobody_is_known()
     {
         Assert.Null(_gate.Epoch);
-        Assert.Null(_gate.Holder);
+        Assert.Null(_gate.Leader);
         Assert.Equal(0, _gate.FenceEpoch);
         Assert.False(_gate.MayAct(null));
     }
@@ -78,7 +78,7 @@ public class LeadershipGateSpecs
     public void A_newer_holder_stops_it_before_its_take_is_on_disk()
     {
         var worker = Worker(new Fence(3, M1));
-        worker.Receive(new WorkerRequest.Take(M2, Three.Id, 1, 4));
+        worker.Receive(new WorkerRequest.Claim(M2, Three.Id, 1, 4));
 
         Publish(worker);
 

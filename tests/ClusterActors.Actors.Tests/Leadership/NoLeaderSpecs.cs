@@ -8,12 +8,12 @@ namespace ClusterActors.Actors.Tests.Leadership;
 public class NoLeaderSpecs
 {
     private static KnownServer Server(string name, bool linked = true, bool? admitted = true) => new(
-        new VoterStanding(name, $"{name}#1", Three.Id, name.Replace('m', 'n'), 2, 0, admitted is { } votes ? new VoterReport(0, votes, default, default, null, 0) : null),
+        new PeerStatus(name, $"{name}#1", Three.Id, name.Replace('m', 'n'), 2, 0, admitted is { } votes ? new VoterReport(0, votes, default, default, null, 0) : null),
         TimeSpan.Zero,
         linked);
 
     private static string Why(AuthorityDriver node, params KnownServer[] servers) => NoLeader.Why(
-        new LeadershipSnapshot(node.State, "n0", servers.ToImmutableDictionary(server => server.Standing.Address)), node.Now);
+        new LeadershipSnapshot(node.State, "n0", servers.ToImmutableDictionary(server => server.Status.Address)), node.Now);
 
     [Fact]
     public void Voters_that_cannot_be_reached_are_named_as_far_as_their_ids_are_known() =>

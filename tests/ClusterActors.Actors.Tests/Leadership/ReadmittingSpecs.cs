@@ -62,7 +62,7 @@ public class ReadmittingSpecs
 
         voter.Receive(Answer(M2, promised: 4) with { Table = Table("m0", "m2").With("m1", new Incarnation(2, "m1@2")) });
 
-        Assert.Equal(["m2"], voter.State.Voter!.Readmission!.Told.Select(told => told.From.Node));
+        Assert.Equal(["m2"], voter.State.Voter!.Readmission!.Replies.Select(told => told.From.Node));
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public class ReadmittingSpecs
         voter.Receive(Answer(M2, promised: 4) with { Known = new Incarnation(5, "another") });
 
         Assert.All(voter.Sent, sent => Assert.Equal(new Incarnation(6, "fresh"), Assert.IsType<IncarnationMessage.Readmit>(sent).New));
-        Assert.Empty(voter.State.Voter!.Readmission!.Told);
+        Assert.Empty(voter.State.Voter!.Readmission!.Replies);
     }
 
     [Fact]

@@ -35,13 +35,13 @@ internal sealed class StubLink : UntypedActor
                 Context.Stop(Self);
                 break;
             case Arrived { Said: LinkCommands.Notify notify }:
-                _authority.Tell(new LeadershipEvents.MessageCame(Self, notify.Message));
+                _authority.Tell(new LeadershipEvents.MessageReceived(Self, notify.Message));
                 break;
             case Arrived { Said: LinkCommands.Introduce introduce }:
-                _authority.Tell(new LeadershipEvents.StandingCame(Self, _accepted, introduce.Standing));
+                _authority.Tell(new LeadershipEvents.StatusReceived(Self, _accepted, introduce.Standing));
                 break;
             case Arrived { Said: LinkCommands.Announce announce }:
-                _authority.Tell(new LeadershipEvents.Moved(announce.Holder, announce.Epoch));
+                _authority.Tell(new LeadershipEvents.Moved(announce.Leader, announce.Epoch));
                 break;
             case Arrived { Said: LinkCommands.Send send }:
                 _authority.Tell(new CommandEvents.Received(send.Request, "a manager"));

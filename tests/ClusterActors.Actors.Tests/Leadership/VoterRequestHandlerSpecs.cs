@@ -68,7 +68,7 @@ public class VoterRequestHandlerSpecs
         }
         voter.Receive(new VoterRequest.Renew(M1, Three.Id, 99, 4));
 
-        Assert.IsType<LeadershipNotice.Dropped>(Assert.IsType<LeadershipEffect.Say>(Assert.Single(voter.Effects)).Notice);
+        Assert.IsType<LeadershipNotice.Dropped>(Assert.IsType<LeadershipEffect.Log>(Assert.Single(voter.Effects)).Notice);
         Assert.Equal(LeadershipSettings.MaxWaiting, voter.State.Voter!.Waiting.Count);
     }
 

@@ -186,14 +186,14 @@ public class VoterSpecs
         Assert.Equal(VoterRefusal.NotAdmitted, voter.PreVote(M1, 1).Refusal);
         Assert.Equal(VoterRefusal.NotAdmitted, voter.Vote(M1, 1).Refusal);
         Assert.Equal(VoterRefusal.NotAdmitted, voter.Renew(M1, 1).Refusal);
-        Assert.Equal(VoterRefusal.NotAdmitted, voter.Reply<VoterReply>(new VoterRequest.TellPromised(M1, Three.Id, 1)).Refusal);
+        Assert.Equal(VoterRefusal.NotAdmitted, voter.Reply<VoterReply>(new VoterRequest.GetPromised(M1, Three.Id, 1)).Refusal);
         Assert.Equal(0, voter.State.Voter!.Ballot.Promised);
     }
 
     [Fact]
     public void It_tells_what_it_promised()
     {
-        var reply = Voter(promised: 12).Reply<VoterReply>(new VoterRequest.TellPromised(new ManagerRun("w0", "w0#1"), Three.Id, 5));
+        var reply = Voter(promised: 12).Reply<VoterReply>(new VoterRequest.GetPromised(new ManagerRun("w0", "w0#1"), Three.Id, 5));
 
         Assert.Equal((true, 12, 5), (reply.Granted, reply.Promised, reply.Seq));
     }

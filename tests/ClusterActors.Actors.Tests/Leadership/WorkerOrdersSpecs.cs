@@ -22,13 +22,13 @@ public sealed class WorkerOrdersSpecs : TestKit
     public void One_for_a_worker_that_has_not_acknowledged_yet_is_decided_again_and_sent()
     {
         var input = Add(worker: null);
-        _orders.Refuse(new LeadershipEffect.RefuseOrder(input, OrderRefusal.NotTaken), _gate);
+        _orders.Refuse(new LeadershipEffect.RefuseOrder(input, OrderRefusal.NotClaimed), _gate);
         ExpectNoMsg(TimeSpan.Zero);
 
-        var again = Assert.IsType<LeadershipInput.Order>(Assert.Single(_orders.Again(_ => "w:1")));
+        var again = Assert.IsType<LeadershipInput.Order>(Assert.Single(_orders.TakeRetries(_ => "w:1")));
 
         Assert.Equal(("w:1", input.Token), (again.Worker, again.Token));
-        Assert.Empty(_orders.Again(_ => "w:1"));
+        Assert.Empty(_orders.TakeRetries(_ => "w:1"));
         _orders.Send(new WorkerRequest.Command(new ManagerRun("m:1", "r"), new VoterSetId(1, "h"), 1, 7, again.Token));
         Assert.Equal(7, ExpectMsg<LinkCommands.Send>().Request.Epoch);
     }
@@ -39,16 +39,16 @@ public sealed class WorkerOrdersSpecs : TestKit
         var input = Add("w:1");
         _clock.Advance(TimeSpan.FromSeconds(3));
 
-        _orders.Refuse(new LeadershipEffect.RefuseOrder(input, OrderRefusal.NotTaken), _gate);
+        _orders.Refuse(new LeadershipEffect.RefuseOrder(input, OrderRefusal.NotClaimed), _gate);
 
         Assert.Equal(FailureCode.Unreachable, ExpectMsg<ManagerEvents.CommandAnswered>().Reply.Code);
-        Assert.Empty(_orders.Again(_ => "w:1"));
+        Assert.Empty(_orders.TakeRetries(_ => "w:1"));
     }
 
     [Fact]
     public void One_is_refused_at_once_by_a_server_that_holds_nothing()
     {
-        _orders.Refuse(new LeadershipEffect.RefuseOrder(Add("w:1"), OrderRefusal.NotHolder), _gate);
+        _orders.Refuse(new LeadershipEffect.RefuseOrder(Add("w:1"), OrderRefusal.NotLeader), _gate);
 
         Assert.Equal(FailureCode.NotAuthority, ExpectMsg<ManagerEvents.CommandAnswered>().Reply.Code);
     }

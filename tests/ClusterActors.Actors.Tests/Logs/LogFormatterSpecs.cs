@@ -27,7 +27,7 @@ public class LogFormatterSpecs
 
     [Fact]
     public void A_value_is_cut_where_nobody_reads_on() => Assert.Equal(
-        LogFormatter.MostCharacters + 3, _formatter.Format("{Reason}", new string('x', 100_000)).Length);
+        LogFormatter.MaxValueLength + 3, _formatter.Format("{Reason}", new string('x', 100_000)).Length);
 
     [Fact]
     public void An_event_of_several_lines_is_one_and_what_belongs_to_it() => Assert.Equal(

@@ -56,7 +56,7 @@ public sealed class LogThrottleSpecs : TestKit
         for (var i = 0; i < 10_000; i++)
             Refuse($"reason {i}", from: i, to: i);
 
-        for (var i = 0; i <= LogThrottle.MostKinds; i++)
+        for (var i = 0; i <= LogThrottle.MaxKinds; i++)
             Assert.Equal($"refused {i}: reason {i}", Next());
         _time.Advance(LogThrottle.Interval);
         Assert.Equal("refused 9999: reason 9999 (the last of 9949 like it within a minute)", Next());

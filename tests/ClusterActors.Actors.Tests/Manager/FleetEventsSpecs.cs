@@ -81,10 +81,10 @@ public class FleetEventsSpecs
     [Fact]
     public void Only_the_newest_are_remembered_and_only_so_many_told_as_are_wanted()
     {
-        for (var i = 0; i < FleetEvents.Most + 50; i++)
+        for (var i = 0; i < FleetEvents.MaxEvents + 50; i++)
             _manager.Report(i, AWorker($"w-{i}"));
 
-        Assert.Equal(Enumerable.Range(50, FleetEvents.Most).Select(i => $"w-{i}"), _manager.State.Events.Newest(1000).Select(happened => happened.Node));
+        Assert.Equal(Enumerable.Range(50, FleetEvents.MaxEvents).Select(i => $"w-{i}"), _manager.State.Events.Newest(1000).Select(happened => happened.Node));
         Assert.Equal(["w-248", "w-249"], _manager.State.Events.Newest(2).Select(happened => happened.Node));
         Assert.Empty(_manager.State.Events.Newest(0));
     }
@@ -94,14 +94,14 @@ public class FleetEventsSpecs
     {
         var (clock, holder) = (new SetClock(), AuthorityDriver.Holder());
         var gate = new LeadershipGate(clock);
-        var state = SeenLeader.Look(new ManagerState { Settings = Settings }, gate);
+        var state = SeenLeader.Observe(new ManagerState { Settings = Settings }, gate);
         Assert.Empty(state.Notices); // nothing is known yet
         clock.Now = holder.Now;
         gate.Publish(new LeadershipSnapshot(holder.State, "n0", ImmutableDictionary<string, KnownServer>.Empty));
 
-        state = SeenLeader.Look(SeenLeader.Look(state, gate), gate);
+        state = SeenLeader.Observe(SeenLeader.Observe(state, gate), gate);
         clock.Now = holder.State.LeaderState!.ValidUntil!.Value;
-        state = SeenLeader.Look(SeenLeader.Look(state, gate), gate);
+        state = SeenLeader.Observe(SeenLeader.Observe(state, gate), gate);
 
         var events = state.Remember(DateTimeOffset.UnixEpoch).Events.Newest(9);
         Assert.Equal([(FleetEventKind.Authority, "n0"), (FleetEventKind.NoAuthority, "n0")], events.Select(happened => (happened.Kind, happened.Node)));

@@ -24,7 +24,7 @@ public class LeaderNewsSpecs
     public void Existing_CshBBrain_servers_cannot_follow_another_holder_and_are_named() =>
         Assert.Equal(
             [("10.0.0.2:7074", 2L, "10.0.0.2:9292"), ("10.0.0.3:7075", 3L, "10.0.0.2:9292")],
-            News(Fleet(), Other).Select(news => (news.Node, news.Link.Value, news.Holder)));
+            News(Fleet(), Other).Select(news => (news.Node, news.Link.Value, news.Leader)));
 
     [Fact]
     public void When_it_is_this_server_they_need_not() => Assert.Empty(News(Fleet(), Other with { IsSelf = true }));

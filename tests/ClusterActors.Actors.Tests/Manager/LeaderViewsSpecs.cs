@@ -19,7 +19,7 @@ public class LeaderViewsSpecs
     private void Publish(AuthorityDriver node, params KnownServer[] servers)
     {
         _clock.Now = node.Now;
-        _gate.Publish(new LeadershipSnapshot(node.State, "n0", servers.ToImmutableDictionary(server => server.Standing.Address)));
+        _gate.Publish(new LeadershipSnapshot(node.State, "n0", servers.ToImmutableDictionary(server => server.Status.Address)));
     }
 
     [Fact]
@@ -94,5 +94,5 @@ public class LeaderViewsSpecs
     }
 
     private static KnownServer Server(string name, TimeSpan at, VoterReport? voter = null) =>
-        new(new VoterStanding(name, $"{name}#1", Three.Id, name.Replace('m', 'n'), 2, 0, voter), at, IsLinked: true);
+        new(new PeerStatus(name, $"{name}#1", Three.Id, name.Replace('m', 'n'), 2, 0, voter), at, IsLinked: true);
 }

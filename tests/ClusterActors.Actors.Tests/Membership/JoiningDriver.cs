@@ -21,7 +21,7 @@ internal sealed class JoiningDriver(string name = "m")
 
     public JoiningDriver Holding(bool holds = true)
     {
-        State = State with { Holds = holds };
+        State = State with { IsLeader = holds };
         return this;
     }
 
@@ -43,7 +43,7 @@ internal sealed class JoiningDriver(string name = "m")
     /// <summary>A manager, or anyone else, says which cluster he knows.</summary>
     public JoiningDriver Hear(string source, bool forming = false, params string[] names)
     {
-        (State, var effect) = Joining.Told(State, source, names.Select(AddressOf), forming, Now);
+        (State, var effect) = Joining.HandleReport(State, source, names.Select(AddressOf), forming, Now);
         if (effect is not null)
             _effects.Add(effect);
         return this;

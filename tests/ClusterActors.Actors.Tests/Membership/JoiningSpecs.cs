@@ -56,10 +56,10 @@ public class JoiningSpecs
         [InlineData("akka://fleet")]
         public void That_cannot_be_of_this_fleet_are_passed_over(string address)
         {
-            var (state, effect) = Joining.Told(_node.State, "x", [address], forming: false, TimeSpan.Zero);
+            var (state, effect) = Joining.HandleReport(_node.State, "x", [address], forming: false, TimeSpan.Zero);
 
             Assert.Null(effect);
-            Assert.Empty(state.Tellings["x"].Members);
+            Assert.Empty(state.Reports["x"].Members);
         }
 
         [Fact]

@@ -20,7 +20,7 @@ public class MemberBookSpecs
     [InlineData(nameof(MemberPhase.Joining), MemberState.None)]
     [InlineData(nameof(MemberPhase.Up), MemberState.Up)]
     [InlineData(nameof(MemberPhase.Leaving), MemberState.Leaving)]
-    [InlineData(nameof(MemberPhase.PutOut), MemberState.Unreachable)]
+    [InlineData(nameof(MemberPhase.Down), MemberState.Unreachable)]
     public void A_node_is_shown_as_its_member_is(string phase, MemberState state) =>
         Assert.Equal(state, Two.Put("a#1", "a", "node-a", Enum.Parse<MemberPhase>(phase)).StateOf("node-a"));
 
@@ -45,7 +45,7 @@ public class MemberBookSpecs
     public void One_that_leaves_or_was_put_out_is_not_living()
     {
         Assert.Equal(["a"], Two.Put("b#1", "b", "node-b", MemberPhase.Leaving).Living);
-        Assert.Equal(["a"], Two.Put("b#1", "b", "node-b", MemberPhase.PutOut).Living);
+        Assert.Equal(["a"], Two.Put("b#1", "b", "node-b", MemberPhase.Down).Living);
     }
 
     [Fact]

@@ -135,7 +135,7 @@ public class HolderWaitSpecs
     [InlineData(4, 1, 1000)]
     [InlineData(int.MaxValue, 0, 500)]
     public void Pauses_grow_from_100_ms_to_1_s_and_are_spread(int round, double random, int milliseconds) =>
-        Assert.Equal(milliseconds, HolderPause.Of(round, random).TotalMilliseconds);
+        Assert.Equal(milliseconds, LeaderBackoff.Of(round, random).TotalMilliseconds);
 
     private static Func<ScriptedConnection, Task>[] Answering(params string[] replies) =>
         [.. replies.Select<string, Func<ScriptedConnection, Task>>(reply => connection => Managers.Reply(connection, reply))];

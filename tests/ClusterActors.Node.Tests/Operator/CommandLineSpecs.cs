@@ -126,7 +126,7 @@ public class CommandLineSpecs
     [InlineData("-w", true)]
     [InlineData("--wait", false)]
     public void A_node_id_may_begin_with_dashes_as_long_as_it_does_not_look_like_an_option(string node, bool isOne) =>
-        Assert.Equal(isOne, CommandTarget.Mistake(node) is null);
+        Assert.Equal(isOne, CommandTarget.Validate(node) is null);
 
     [Fact]
     public async Task Help_lists_the_commands()

@@ -20,7 +20,7 @@ public abstract class EvictionSpecs(PollEngine engine) : TransportContract(engin
     /// <summary>Who is chosen.</summary>
     public sealed class Choice
     {
-        private static EvictionActor.Holder Holder(long bytes, double weight, long shared = 0) => new(null, bytes, shared, weight);
+        private static EvictionActor.Candidate Holder(long bytes, double weight, long shared = 0) => new(null, bytes, shared, weight);
 
         [Fact]
         public void Nobody_goes_while_there_is_room() =>

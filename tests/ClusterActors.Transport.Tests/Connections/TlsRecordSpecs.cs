@@ -95,13 +95,13 @@ public sealed class TlsRecordSpecs : IDisposable
     [Fact]
     public void Each_side_hears_the_goodbye_of_the_other()
     {
-        _client.SayGoodbye();
+        _client.SendCloseNotify();
         Arrive(_server, Leave(_client));
         Assert.Equal(0, _server.Decrypt(_buffer));
         Assert.True(_server.IsEnded);
 
         _server.Encrypt("last"u8);
-        _server.SayGoodbye();
+        _server.SendCloseNotify();
         Arrive(_client, Leave(_server));
         Assert.Equal(4, _client.Decrypt(_buffer));
         Assert.Equal(0, _client.Decrypt(_buffer));

@@ -12,7 +12,7 @@ public sealed class TlsSessionSpecs
         // Refused here because nothing is agreed yet; a far end that holds back half of a message brings it about later.
         using var session = new TlsSession(TlsRole.Dialer.Instance);
 
-        session.SayGoodbye();
+        session.SendCloseNotify();
 
         Assert.NotNull(session.Failure);
     }

@@ -34,7 +34,7 @@ public class FleetHistorySpecs
     [Fact]
     public void Of_very_many_servers_keeps_the_sum()
     {
-        var many = Enumerable.Range(0, FleetHistory.MostServers + 1).Select(number => Server($"w{number}", 2)).ToList();
+        var many = Enumerable.Range(0, FleetHistory.MaxServers + 1).Select(number => Server($"w{number}", 2)).ToList();
 
         Assert.Contains("""
             "servers":{"*":{"clients":[402],"messages":[null],"cpu":[12.3]}}

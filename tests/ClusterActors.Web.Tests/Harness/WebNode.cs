@@ -75,12 +75,12 @@ internal sealed class WebNode : IAsyncDisposable
         builder.Services.AddRoutingCore();
         IEndpointRouteBuilder routes = builder.Build();
         var rules = new AccessRules { Everyone = AccessScope.Operator };
-        var plan = new WebPlan
+        var plan = new WebOptions
         {
             Access = rules,
             Names = new HostNames(null),
             Managers = new ManagerPool([], new ClientSettings(), TimeProvider.System),
-            History = new HistoryKeeper(TimeProvider.System),
+            History = new HistoryRecorder(TimeProvider.System),
             Identity = new WebIdentity("", 0),
             Time = TimeProvider.System,
             Refused = (_, _) => { },

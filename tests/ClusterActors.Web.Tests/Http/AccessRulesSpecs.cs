@@ -62,17 +62,17 @@ public class AccessRulesSpecs
     [InlineData("GET", "/api/v1/servers/worker-1/Clients/", 2)]
     [InlineData("DELETE", "/api/v1/anything", 2)]
     [InlineData("POST", "/", 2)]
-    public void What_changes_something_takes_an_operator(string method, string path, int need) => Assert.Equal((Need)need, Guard.NeedOf(method, path));
+    public void What_changes_something_takes_an_operator(string method, string path, int need) => Assert.Equal((RequiredAccess)need, Guard.RequiredAccessOf(method, path));
 
     [Fact]
     public void Wrong_secrets_are_slowed_down_and_forgotten()
     {
         var now = DateTimeOffset.UnixEpoch;
-        var wrong = WrongSecrets.None.Add(now);
+        var wrong = SignInBackoff.None.Add(now);
         Assert.Equal(TimeSpan.FromMilliseconds(100), wrong.Wait);
         for (var count = 0; count < 2000; count++)
             wrong = wrong.Add(now);
-        Assert.Equal(WrongSecrets.Longest, wrong.Wait);
-        Assert.Equal(TimeSpan.FromMilliseconds(100), wrong.Add(now + WrongSecrets.Memory + TimeSpan.FromTicks(1)).Wait);
+        Assert.Equal(SignInBackoff.MaxDelay, wrong.Wait);
+        Assert.Equal(TimeSpan.FromMilliseconds(100), wrong.Add(now + SignInBackoff.ResetAfter + TimeSpan.FromTicks(1)).Wait);
     }
 }

@@ -15,8 +15,8 @@ internal sealed record BackupRules
     /// </summary>
     public required TimeSpan Lease { get; init; }
 
-    /// <summary>The configured number of replicas, 0 to <see cref="ReplicaSet.Most"/>.</summary>
-    public required int Copies { get; init; }
+    /// <summary>The configured number of replicas, 0 to <see cref="ReplicaSet.MaxReplicas"/>.</summary>
+    public required int Replicas { get; init; }
 
     /// <summary>The durability that a write needs before it is acknowledged.</summary>
     public required AckLevel Acks { get; init; }
@@ -25,7 +25,7 @@ internal sealed record BackupRules
     public required bool Degrades { get; init; }
 
     /// <summary>Whether the server is standalone, so that there are no replicas and no other primary.</summary>
-    public bool IsAlone { get; init; }
+    public bool IsStandalone { get; init; }
 
     /// <summary>
     /// f: how long after sending an acknowledged append the primary may serve reads. Rule A2 covers clock drift.
@@ -33,7 +33,7 @@ internal sealed record BackupRules
     public TimeSpan Validity => Lease * ValidityShare;
 
     /// <summary>The longest interval between two messages to a replica.</summary>
-    public TimeSpan HeartbeatEvery => Lease / 10;
+    public TimeSpan HeartbeatInterval => Lease / 10;
 
     /// <summary>How long a replica may be silent before the primary continues without it.</summary>
     public TimeSpan DeadAfter => Lease * 0.3;
@@ -42,13 +42,13 @@ internal sealed record BackupRules
     public TimeSpan ReplaceAfter => Lease * 2;
 
     /// <summary>The interval between register reads.</summary>
-    public TimeSpan AskEvery => Lease / 5;
+    public TimeSpan RegisterPollInterval => Lease / 5;
 
     /// <summary>
     /// The backoff after a failed register query. It starts short, because a new fleet elects a leader quickly.
     /// </summary>
     /// <param name="failures">Consecutive failures, at least 1.</param>
-    public TimeSpan AskAgainAfter(int failures) => AskEvery / (1 << Math.Max(0, 5 - failures));
+    public TimeSpan RetryDelay(int failures) => RegisterPollInterval / (1 << Math.Max(0, 5 - failures));
 
     /// <summary>How long a forced takeover waits for stores that may be newer than those that have replied.</summary>
     public TimeSpan ForcedAfter => Lease * 2;
@@ -57,13 +57,13 @@ internal sealed record BackupRules
     public TimeSpan NothingAfter => Lease * 4;
 
     /// <summary>How long a fenced primary waits for the takeover to complete.</summary>
-    public TimeSpan TakerWithin => Lease * 6;
+    public TimeSpan TakeoverTimeout => Lease * 6;
 
     /// <summary>
     /// How long a new primary waits for all replicas to catch up before it starts with those that have. A replica may refuse
     /// it for up to L after the old primary's last append.
     /// </summary>
-    public TimeSpan CopiesWithin => Lease * 1.5;
+    public TimeSpan CatchUpTimeout => Lease * 1.5;
 
     /// <summary>How long a takeover waits for data from the old primary before it turns to the replicas.</summary>
     public TimeSpan PrepareTimeout => Lease * 2;
@@ -72,21 +72,21 @@ internal sealed record BackupRules
     public TimeSpan FetchTimeout => Lease * 12;
 
     /// <summary>Returns how many replicas of a set of this size must confirm a record.</summary>
-    public int Needed(int copies) => Acks switch
+    public int Needed(int replicas) => Acks switch
     {
         AckLevel.Local => 0,
-        AckLevel.One => Math.Min(1, copies),
-        _ => copies,
+        AckLevel.One => Math.Min(1, replicas),
+        _ => replicas,
     };
 
     /// <summary>Whether this many replicas are enough to accept writes.</summary>
-    public bool Suffice(int copies) => Degrades || copies >= (Acks == AckLevel.All ? Copies : Needed(Copies));
+    public bool Suffice(int replicas) => Degrades || replicas >= (Acks == AckLevel.All ? Replicas : Needed(Replicas));
 
     /// <summary>Returns the durability that a replica set provides, as reported to clients.</summary>
     public AckLevel LevelOf(ReplicaSet set) => set.Needed switch
     {
         0 => AckLevel.Local,
-        var needed when needed == set.Copies.Length && needed >= Copies && Acks == AckLevel.All => AckLevel.All,
+        var needed when needed == set.Replicas.Length && needed >= Replicas && Acks == AckLevel.All => AckLevel.All,
         _ => AckLevel.One,
     };
 }
@@ -102,7 +102,7 @@ internal static class Placement
         var rules = state.Rules;
         var missing = state.Wanted.Where(node => !known.Nodes.Contains(node)).ToImmutableDictionary(node => node, node => state.Missing.GetValueOrDefault(node, now));
         var kept = state.Wanted.Where(node => !known.IsSettled || (missing.TryGetValue(node, out var since) && now < since + rules.ReplaceAfter));
-        var wanted = kept.Concat(known.Nodes.Where(node => !IsLost(state, node, now))).Distinct().Take(rules.Copies).ToImmutableArray();
+        var wanted = kept.Concat(known.Nodes.Where(node => !IsLost(state, node, now))).Distinct().Take(rules.Replicas).ToImmutableArray();
         return state with { Missing = missing, Wanted = wanted };
     }
 
@@ -123,7 +123,7 @@ internal static class Placement
         foreach (var stream in state.Streams.Values.Where(stream => !needed.Contains(stream.Node)))
         {
             state = state with { Streams = state.Streams.Remove(stream.Node) };
-            step = step.Then(new PrimaryEffect.Release(stream.Node, stream.Copy));
+            step = step.Then(new PrimaryEffect.Release(stream.Node, stream.Replica));
         }
 
         return step.With(state);
@@ -132,5 +132,5 @@ internal static class Placement
     private static bool IsLost(PrimaryState state, string node, TimeSpan now) =>
         state.Streams.TryGetValue(node, out var stream) && stream.AwayFor(now, state.Rules) >= state.Rules.ReplaceAfter;
 
-    private static IEnumerable<string> NodesOf(ReplicaSet? set) => set?.Copies.Select(copy => copy.Node) ?? [];
+    private static IEnumerable<string> NodesOf(ReplicaSet? set) => set?.Replicas.Select(replica => replica.Node) ?? [];
 }

@@ -24,13 +24,13 @@ internal sealed record ExpiryClock
     /// How long the wall clock must be stable before it alone can cause a deletion, in milliseconds. An hour is enough for
     /// time synchronization or an operator to correct a clock, and waiting costs only space.
     /// </summary>
-    public const long Patience = 60 * 60 * 1000;
+    public const long DeletionDelay = 60 * 60 * 1000;
 
     // Smaller differences are not jumps: the clocks are read at slightly different times, and may drift.
     private const long Tolerance = 1000;
 
     // Beyond this many jumps, the oldest offsets are merged.
-    private const int MostOffsets = 64;
+    private const int MaxOffsets = 64;
 
     /// <summary>The wall clock's offset from the monotonic clock, valid from a record and a time on.</summary>
     private readonly record struct Offset(long First, long Since, long Ahead);
@@ -63,7 +63,7 @@ internal sealed record ExpiryClock
         if (Math.Abs(ahead - _offsets[^1].Ahead) <= Tolerance)
             return this;
         var offsets = _offsets;
-        if (offsets.Length == MostOffsets)
+        if (offsets.Length == MaxOffsets)
         {
             // Keep the lower offset: expiring late is safer than expiring early.
             var merged = offsets[1] with { First = offsets[0].First, Ahead = Math.Min(offsets[0].Ahead, offsets[1].Ahead) };
@@ -76,30 +76,30 @@ internal sealed record ExpiryClock
     /// <summary>Returns the wall-clock expiry time of an entry that is written now.</summary>
     /// <param name="life">The time to live.</param>
     /// <param name="now">The last observed reading.</param>
-    public long EndOf(TimeSpan life, ClockReading now) => now.Steady + _offsets[^1].Ahead + (long)life.TotalMilliseconds;
+    public long ExpiryOf(TimeSpan life, ClockReading now) => now.Steady + _offsets[^1].Ahead + (long)life.TotalMilliseconds;
 
     /// <summary>Whether an entry has expired and must be hidden.</summary>
     /// <param name="version">The write that stored it.</param>
     /// <param name="expiry">Its wall-clock expiry time; 0 for none.</param>
     /// <param name="now">The current reading.</param>
-    public bool IsOver(EntryVersion version, long expiry, ClockReading now) =>
+    public bool IsExpired(EntryVersion version, long expiry, ClockReading now) =>
         expiry != 0 && (AheadOf(version) is { } ahead ? now.Steady + ahead : now.Time) >= expiry;
 
     /// <summary>Whether an entry may be deleted.</summary>
-    /// <inheritdoc cref="IsOver"/>
-    public bool IsOverForGood(EntryVersion version, long expiry, ClockReading now) =>
-        IsOver(version, expiry, now)
-        && (AheadOf(version) is not null || (now.Steady + LowestSince(now.Steady - Patience) >= expiry && expiry > HeldThrough(now)));
+    /// <inheritdoc cref="IsExpired"/>
+    public bool IsDeletable(EntryVersion version, long expiry, ClockReading now) =>
+        IsExpired(version, expiry, now)
+        && (AheadOf(version) is not null || (now.Steady + LowestSince(now.Steady - DeletionDelay) >= expiry && expiry > HeldThrough(now)));
 
     /// <summary>Returns the expiry time on the current wall clock. It differs from the stored time only after a jump.</summary>
-    /// <inheritdoc cref="IsOver"/>
+    /// <inheritdoc cref="IsExpired"/>
     public long Shown(EntryVersion version, long expiry, ClockReading now) =>
         expiry != 0 && AheadOf(version) is { } ahead && ahead != _offsets[^1].Ahead ? expiry - ahead + _offsets[^1].Ahead : expiry;
 
     /// <summary>
     /// Entries that expired by this time are not deleted yet, because this primary found them expired less than an hour ago.
     /// </summary>
-    public long HeldThrough(ClockReading now) => now.Steady - _begun.Steady < Patience ? _begun.Time : 0;
+    public long HeldThrough(ClockReading now) => now.Steady - _begun.Steady < DeletionDelay ? _begun.Time : 0;
 
     /// <summary>
     /// The latest expiry time that an expired entry can have. It is in the future after the clock was set back.

@@ -15,14 +15,14 @@ internal static class FailoverRules
     /// <summary>Handles one input. Read <paramref name="now"/> before the call.</summary>
     public static FailoverStep Step(FailoverState state, FailoverInput input, TimeSpan now) => (state.Phase, input) switch
     {
-        (FailoverPhase.Over, _) => FailoverStep.Of(state),
+        (FailoverPhase.Finished, _) => FailoverStep.Of(state),
         (_, FailoverInput.RegisterAnswered answered) => HandleRegisterAnswer(state, answered.Answer, now),
-        (FailoverPhase.Fencing, FailoverInput.LetIn letIn) when letIn.Ownership == state.Ownership =>
-            Choose(state with { LetIn = state.LetIn.SetItem(letIn.Copy, letIn.Last) }, now),
+        (FailoverPhase.Fencing, FailoverInput.Accepted accepted) when accepted.Ownership == state.Ownership =>
+            Choose(state with { Accepted = state.Accepted.SetItem(accepted.Replica, accepted.Last) }, now),
         (FailoverPhase.Fencing, FailoverInput.Outbid outbid) when outbid.Promised > state.Ownership => Yield(state, now),
         (FailoverPhase.Preparing, FailoverInput.Fetched or FailoverInput.NotFetched) => Pass(FailoverStep.Of(state with { Phase = FailoverPhase.Reading, DueAt = now }), now),
-        (FailoverPhase.Fetching, FailoverInput.Fetched) => Own(FailoverStep.Of(state), FailoverSource.Fetched),
-        (FailoverPhase.Fetching, FailoverInput.NotFetched) => Again(state, now),
+        (FailoverPhase.Fetching, FailoverInput.Fetched) => BecomePrimary(FailoverStep.Of(state), FailoverSource.Fetched),
+        (FailoverPhase.Fetching, FailoverInput.NotFetched) => Retry(state, now),
         (FailoverPhase.Fencing, FailoverInput.Tick) when now >= state.DueAt => Wait(state, now),
         _ => Pass(FailoverStep.Of(state), now),
     };
@@ -31,42 +31,42 @@ internal static class FailoverRules
     /// Returns the workers that already have the data: the in-sync replicas, then the old primary if it answered the fence.
     /// A new primary that replicates to them does not have to send all entries before it serves.
     /// </summary>
-    public static ImmutableArray<string> Holders(FailoverState state) => state.Register.Active is { } active
-        ? [.. active.Set.Copies.Concat(state.LetIn.Keys.Where(store => store == active.Owner)).Select(store => store.Node)]
+    public static ImmutableArray<string> PreferredReplicas(FailoverState state) => state.Register.Active is { } active
+        ? [.. active.Set.Replicas.Concat(state.Accepted.Keys.Where(store => store == active.Primary)).Select(store => store.Node)]
         : [];
 
     private static FailoverStep Pass(FailoverStep step, TimeSpan now) =>
-        step.State is { Phase: FailoverPhase.Reading, IsAsking: false } state && now >= state.DueAt
-            ? new FailoverStep(state with { IsAsking = true }, step.Effects).Then(FailoverEffect.Read.Instance)
+        step.State is { Phase: FailoverPhase.Reading, IsQueryInFlight: false } state && now >= state.DueAt
+            ? new FailoverStep(state with { IsQueryInFlight = true }, step.Effects).Then(FailoverEffect.Read.Instance)
             : step;
 
     // Do not disturb a later takeover by issuing yet another number.
     private static FailoverStep Yield(FailoverState state, TimeSpan now) => state.IsOrdered
         ? GiveUp(state, "another worker has since started a takeover", state.Register.Active!)
-        : Again(state with { YieldsUntil = now + state.Rules.TakerWithin }, now);
+        : Retry(state with { YieldsUntil = now + state.Rules.TakeoverTimeout }, now);
 
     private static FailoverStep Wait(FailoverState state, TimeSpan now)
     {
-        var step = Choose(state with { DueAt = now + state.Rules.AskEvery }, now);
-        return step.State is { Phase: FailoverPhase.Fencing, IsAsking: false } ? step.With(step.State with { IsAsking = true }).Then(FailoverEffect.Read.Instance) : step;
+        var step = Choose(state with { DueAt = now + state.Rules.RegisterPollInterval }, now);
+        return step.State is { Phase: FailoverPhase.Fencing, IsQueryInFlight: false } ? step.With(step.State with { IsQueryInFlight = true }).Then(FailoverEffect.Read.Instance) : step;
     }
 
-    private static FailoverStep Again(FailoverState state, TimeSpan now) => Pass(
+    private static FailoverStep Retry(FailoverState state, TimeSpan now) => Pass(
         FailoverStep.Of(state with
         {
             Phase = FailoverPhase.Reading,
             Ownership = 0,
             MayLack = false,
-            LetIn = ImmutableDictionary<ReplicaId, LogPoint>.Empty,
-            DueAt = now + (state.Failures > 0 ? state.Rules.AskAgainAfter(state.Failures) : state.Rules.AskEvery),
+            Accepted = ImmutableDictionary<ReplicaId, LogPoint>.Empty,
+            DueAt = now + (state.Failures > 0 ? state.Rules.RetryDelay(state.Failures) : state.Rules.RegisterPollInterval),
         }),
         now);
 
     private static FailoverStep HandleRegisterAnswer(FailoverState state, RegisterAnswer answer, TimeSpan now)
     {
-        if (!state.IsAsking)
+        if (!state.IsQueryInFlight)
             return FailoverStep.Of(state);
-        state = state with { IsAsking = false, Failures = answer is RegisterAnswer.Unavailable ? state.Failures + 1 : 0 };
+        state = state with { IsQueryInFlight = false, Failures = answer is RegisterAnswer.Unavailable ? state.Failures + 1 : 0 };
         return (state.Phase, answer) switch
         {
             (FailoverPhase.Reading, RegisterAnswer.Found found) => Issue(state, found, now),
@@ -76,7 +76,7 @@ internal static class FailoverRules
             (FailoverPhase.Fencing or FailoverPhase.Fetching, _) => FailoverStep.Of(state),
 
             // The number may or may not have been issued. Either way, no attempt will use it.
-            _ => Again(state, now),
+            _ => Retry(state, now),
         };
     }
 
@@ -89,25 +89,25 @@ internal static class FailoverRules
             // that change fail.
             return state.Store is null
                 ? GiveUp(state, reason, active)
-                : FailoverStep.Of(state with { Phase = FailoverPhase.Leaving, IsAsking = true }).Then(new FailoverEffect.Change(found.Revision, found.Value));
+                : FailoverStep.Of(state with { Phase = FailoverPhase.Leaving, IsQueryInFlight = true }).Then(new FailoverEffect.Change(found.Revision, found.Value));
         }
 
-        if (!state.IsPrepared && found.Value.Active is { Owner: var owner } && owner.Node != state.Node)
+        if (!state.IsPrepared && found.Value.Active is { Primary: var owner } && owner.Node != state.Node)
             return FailoverStep.Of(state with { Phase = FailoverPhase.Preparing, IsPrepared = true }).Then(new FailoverEffect.Prepare(owner));
         return now < state.YieldsUntil
-            ? Again(state, now)
-            : FailoverStep.Of(state with { Phase = FailoverPhase.Issuing, IsAsking = true }).Then(new FailoverEffect.Change(found.Revision, found.Value.Issue()));
+            ? Retry(state, now)
+            : FailoverStep.Of(state with { Phase = FailoverPhase.Issuing, IsQueryInFlight = true }).Then(new FailoverEffect.Change(found.Revision, found.Value.Issue()));
     }
 
     private static FailoverStep Fence(FailoverState state, TimeSpan now)
     {
         // The current primary's own store has everything, so there is nothing to fence or fetch.
-        if (state.HasAll || state is { IsOwners: true, IsForced: true })
-            return Own(FailoverStep.Of(state with { MayLack = !state.HasAll }), FailoverSource.Kept);
+        if (state.HasAll || state is { HasPrimaryStore: true, IsForced: true })
+            return BecomePrimary(FailoverStep.Of(state with { MayLack = !state.HasAll }), FailoverSource.Kept);
         if (state.Register.Active is not { } active)
-            return Own(FailoverStep.Of(state), FailoverSource.Nothing);
-        var asked = active.Set.Copies.Append(active.Owner).Where(copy => copy.Node != state.Node || copy != active.Owner).ToImmutableArray();
-        return Choose(state with { Phase = FailoverPhase.Fencing, FencingSince = now, DueAt = now + state.Rules.AskEvery }, now, new FailoverEffect.Fence(state.Ownership, asked, state.IsForced));
+            return BecomePrimary(FailoverStep.Of(state), FailoverSource.Nothing);
+        var asked = active.Set.Replicas.Append(active.Primary).Where(replica => replica.Node != state.Node || replica != active.Primary).ToImmutableArray();
+        return Choose(state with { Phase = FailoverPhase.Fencing, FencingSince = now, DueAt = now + state.Rules.RegisterPollInterval }, now, new FailoverEffect.Fence(state.Ownership, asked, state.IsForced));
     }
 
     /// <summary>Chooses the newest log as soon as enough stores have replied.</summary>
@@ -118,19 +118,19 @@ internal static class FailoverRules
 
         // The current primary's store has every committed record. After a failed forced takeover, a replica may have a newer
         // term and still lack some.
-        if (state.LetIn.ContainsKey(active.Owner))
-            return Fetch(step, active.Owner, false);
-        var copies = state.LetIn.Where(store => active.Set.Has(store.Key)).ToArray();
-        if (active.Set.Needed > 0 && copies.Length >= active.Set.FencesNeeded)
-            return Fetch(step, Newest(copies), false);
-        if (!state.IsForced || now < state.FencingSince + (state.LetIn.IsEmpty ? state.Rules.NothingAfter : state.Rules.ForcedAfter))
+        if (state.Accepted.ContainsKey(active.Primary))
+            return Fetch(step, active.Primary, false);
+        var replicas = state.Accepted.Where(store => active.Set.Has(store.Key)).ToArray();
+        if (active.Set.Needed > 0 && replicas.Length >= active.Set.FencesNeeded)
+            return Fetch(step, Newest(replicas), false);
+        if (!state.IsForced || now < state.FencingSince + (state.Accepted.IsEmpty ? state.Rules.NothingAfter : state.Rules.ForcedAfter))
             return step;
-        if (state.LetIn.IsEmpty)
-            return Own(step.With(state with { MayLack = true }), FailoverSource.Nothing);
+        if (state.Accepted.IsEmpty)
+            return BecomePrimary(step.With(state with { MayLack = true }), FailoverSource.Nothing);
 
         // Stores from an attempt that never became active come last, because they may have started empty.
-        var proven = state.LetIn.Where(store => store.Value.Term.Ownership <= active.Number).ToArray();
-        return Fetch(step, Newest(proven.Length > 0 ? proven : [.. state.LetIn]), true);
+        var proven = state.Accepted.Where(store => store.Value.Term.Ownership <= active.Number).ToArray();
+        return Fetch(step, Newest(proven.Length > 0 ? proven : [.. state.Accepted]), true);
     }
 
     // Compare terms first: a longer log of an older term may hold uncommitted records.
@@ -143,18 +143,18 @@ internal static class FailoverRules
     private static FailoverStep Fetch(FailoverStep step, ReplicaId from, bool mayLack) =>
         step.With(step.State with { Phase = FailoverPhase.Fetching, MayLack = mayLack }).Then(new FailoverEffect.Fetch(from));
 
-    private static FailoverStep Own(FailoverStep step, FailoverSource source) =>
-        step.With(step.State with { Phase = FailoverPhase.Over }).Then(new FailoverEffect.Own(step.State.Ownership, source, step.State.MayLack));
+    private static FailoverStep BecomePrimary(FailoverStep step, FailoverSource source) =>
+        step.With(step.State with { Phase = FailoverPhase.Finished }).Then(new FailoverEffect.BecomePrimary(step.State.Ownership, source, step.State.MayLack));
 
     private static FailoverStep GiveUp(FailoverState state, string reason, Ownership owner) =>
-        FailoverStep.Of(state with { Phase = FailoverPhase.Over }).Then(new FailoverEffect.GiveUp(reason, owner));
+        FailoverStep.Of(state with { Phase = FailoverPhase.Finished }).Then(new FailoverEffect.GiveUp(reason, owner));
 
     private static string? WhyNot(FailoverState state, Ownership active)
     {
-        if (active.Owner.Node != state.Node)
-            return state.IsOrdered ? null : $"{active.Owner.Node} is the primary for the data of this server";
+        if (active.Primary.Node != state.Node)
+            return state.IsOrdered ? null : $"{active.Primary.Node} is the primary for the data of this server";
         return active.Set.Needed > 0 || state.HasAll || state.IsForced
             ? null
-            : $"its writes were confirmed only by the disk of {active.Owner.Node}, and that store is gone. A replica may lack the last writes, so using one requires --force. If another server is also named {state.Node}, rename this one (node)";
+            : $"its writes were confirmed only by the disk of {active.Primary.Node}, and that store is gone. A replica may lack the last writes, so using one requires --force. If another server is also named {state.Node}, rename this one (node)";
     }
 }

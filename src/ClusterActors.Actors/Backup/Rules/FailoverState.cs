@@ -26,8 +26,8 @@ internal sealed record FailoverState
     public required bool IsForced { get; init; }
 
     /// <summary>
-    /// Until when this worker yields to a takeover that has fenced its store: <see cref="BackupRules.TakerWithin"/> after a
-    /// start with <see cref="PrimaryFile.Promised"/> above its own number. Otherwise a server in a crash loop could never be
+    /// Until when this worker yields to a takeover that has fenced its store: <see cref="BackupRules.TakeoverTimeout"/> after a
+    /// start with <see cref="StoreMetadata.Promised"/> above its own number. Otherwise a server in a crash loop could never be
     /// replaced.
     /// </summary>
     public TimeSpan YieldsUntil { get; init; }
@@ -46,13 +46,13 @@ internal sealed record FailoverState
     public long Ownership { get; init; }
 
     /// <summary>The stores that accepted the fence, and their last records.</summary>
-    public ImmutableDictionary<ReplicaId, LogPoint> LetIn { get; init; } = ImmutableDictionary<ReplicaId, LogPoint>.Empty;
+    public ImmutableDictionary<ReplicaId, LogPoint> Accepted { get; init; } = ImmutableDictionary<ReplicaId, LogPoint>.Empty;
 
     /// <summary>Whether the source was chosen by force, so that acknowledged writes may be missing.</summary>
     public bool MayLack { get; init; }
 
     /// <summary>Whether a register query is in flight.</summary>
-    public bool IsAsking { get; init; }
+    public bool IsQueryInFlight { get; init; }
 
     /// <summary>Consecutive failed register queries.</summary>
     public int Failures { get; init; }
@@ -63,10 +63,10 @@ internal sealed record FailoverState
     public TimeSpan FencingSince { get; init; }
 
     /// <summary>Whether the store on this worker is the current primary's store.</summary>
-    public bool IsOwners => Store is { } store && (Register.Active is not { } active || active.Owner == new ReplicaId(Node, store));
+    public bool HasPrimaryStore => Store is { } store && (Register.Active is not { } active || active.Primary == new ReplicaId(Node, store));
 
     /// <summary>Whether the store on this worker has every acknowledged write.</summary>
-    public bool HasAll => IsOwners && !(IsTorn && Register.Active is { Set.Needed: > 0 });
+    public bool HasAll => HasPrimaryStore && !(IsTorn && Register.Active is { Set.Needed: > 0 });
 }
 
 /// <summary>An action of a failover. Effects are executed in order.</summary>
@@ -87,9 +87,9 @@ internal abstract record FailoverEffect
 
     /// <summary>Send the fence to these stores until they accept it.</summary>
     /// <param name="Ownership">The number that was issued.</param>
-    /// <param name="Copies">The stores.</param>
+    /// <param name="Stores">The stores.</param>
     /// <param name="AndOthers">Whether to ask all other workers too, because a forced takeover uses any data it can find.</param>
-    public sealed record Fence(long Ownership, ImmutableArray<ReplicaId> Copies, bool AndOthers) : FailoverEffect;
+    public sealed record Fence(long Ownership, ImmutableArray<ReplicaId> Stores, bool AndOthers) : FailoverEffect;
 
     /// <summary>Prefetch the store of the current primary, which is still serving, into a new directory.</summary>
     public sealed record Prepare(ReplicaId From) : FailoverEffect;
@@ -101,12 +101,12 @@ internal abstract record FailoverEffect
     /// <param name="Ownership">The number that was issued.</param>
     /// <param name="Source">Where the data comes from.</param>
     /// <param name="MayLack">Whether acknowledged writes may be missing. Passed to <see cref="PrimaryRules.Start"/>.</param>
-    public sealed record Own(long Ownership, FailoverSource Source, bool MayLack) : FailoverEffect;
+    public sealed record BecomePrimary(long Ownership, FailoverSource Source, bool MayLack) : FailoverEffect;
 
     /// <summary>The takeover is not possible. Nothing has changed except for the numbers issued.</summary>
     /// <param name="Reason">A human-readable reason and remedy.</param>
-    /// <param name="Owner">The current primary; null if there is none.</param>
-    public sealed record GiveUp(string Reason, Ownership? Owner) : FailoverEffect;
+    /// <param name="Primary">The current primary; null if there is none.</param>
+    public sealed record GiveUp(string Reason, Ownership? Primary) : FailoverEffect;
 }
 
 /// <summary>An input to <see cref="FailoverRules"/>.</summary>
@@ -124,7 +124,7 @@ internal abstract record FailoverInput
     public sealed record RegisterAnswered(RegisterAnswer Answer) : FailoverInput;
 
     /// <summary>A store has accepted the ownership and now refuses older ones. <c>Last</c> is its last record.</summary>
-    public sealed record LetIn(ReplicaId Copy, LogPoint Last, long Ownership) : FailoverInput;
+    public sealed record Accepted(ReplicaId Replica, LogPoint Last, long Ownership) : FailoverInput;
 
     /// <summary>A store has accepted a newer ownership, so another worker is taking over.</summary>
     public sealed record Outbid(long Promised) : FailoverInput;
@@ -161,7 +161,7 @@ internal enum FailoverPhase
     Fetching,
 
     /// <summary>Finished, successfully or not.</summary>
-    Over,
+    Finished,
 }
 
 /// <summary>Where a new primary gets its data.</summary>

@@ -54,8 +54,8 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
             {
                 json.WriteStartObject("active");
                 json.WriteNumber("ownership", Active.Number);
-                json.WriteString("owner", Active.Owner.Node);
-                json.WriteString("store", Active.Owner.Store);
+                json.WriteString("owner", Active.Primary.Node);
+                json.WriteString("store", Active.Primary.Store);
                 json.WriteSet("set", Active.Set);
                 json.WriteEndObject();
             }
@@ -74,9 +74,9 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
 
 /// <summary>The active entry of an origin's register.</summary>
 /// <param name="Number">The ownership number, issued to this primary only.</param>
-/// <param name="Owner">The primary's worker and store.</param>
+/// <param name="Primary">The primary's worker and store.</param>
 /// <param name="Set">The in-sync replicas.</param>
-internal sealed record Ownership(long Number, ReplicaId Owner, ReplicaSet Set);
+internal sealed record Ownership(long Number, ReplicaId Primary, ReplicaSet Set);
 
 /// <summary>The result of a register query.</summary>
 internal abstract record RegisterAnswer

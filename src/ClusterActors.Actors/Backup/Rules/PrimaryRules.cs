@@ -11,8 +11,8 @@ internal static class PrimaryRules
     /// <param name="file">The store's metadata, with the new term.</param>
     /// <param name="log">The log.</param>
     /// <param name="now">Read before the call.</param>
-    /// <param name="mayLack">From <see cref="FailoverEffect.Own"/>, after a failover.</param>
-    public static PrimaryStep Start(BackupRules rules, string node, PrimaryFile file, LogIndex log, TimeSpan now, bool mayLack = false)
+    /// <param name="mayLack">From <see cref="FailoverEffect.BecomePrimary"/>, after a failover.</param>
+    public static PrimaryStep Start(BackupRules rules, string node, StoreMetadata file, LogIndex log, TimeSpan now, bool mayLack = false)
     {
         var state = new PrimaryState
         {
@@ -25,9 +25,9 @@ internal static class PrimaryRules
             MayLack = mayLack,
             Log = log,
             Promised = file.Promised,
-            Set = rules.IsAlone ? ReplicaSet.Alone(0) : file.Set,
-            Next = rules.IsAlone ? null : file.Next,
-            ConfirmedAt = rules.IsAlone ? now : null,
+            Set = rules.IsStandalone ? ReplicaSet.Alone(0) : file.Set,
+            Next = rules.IsStandalone ? null : file.Next,
+            ConfirmedAt = rules.IsStandalone ? now : null,
         };
         return Pass(PrimaryStep.Of(state), now);
     }
@@ -35,7 +35,7 @@ internal static class PrimaryRules
     /// <summary>Handles one input. Read <paramref name="now"/> before the call.</summary>
     public static PrimaryStep Step(PrimaryState state, PrimaryInput input, TimeSpan now)
     {
-        if (state.IsOver)
+        if (state.HasEnded)
             return PrimaryStep.Of(state);
         if (now - state.TickedAt > state.Rules.DeadAfter)
             state = Resume(state, now);
@@ -47,10 +47,10 @@ internal static class PrimaryRules
             // These two inputs arrive with every batch, and only advance the commit point.
             case PrimaryInput.Wrote wrote:
                 return PrimaryStep.Of(Commit(state with { Log = wrote.Log }));
-            case PrimaryInput.Answered { Answer.Verdict: ReplicaVerdict.Has } has:
-                return PrimaryStep.Of(Commit(Heed(state, has, now)));
+            case PrimaryInput.Answered { Answer.Verdict: ReplicaVerdict.Accepted } has:
+                return PrimaryStep.Of(Commit(HandleReply(state, has, now)));
             case PrimaryInput.Answered answered:
-                return Pass(PrimaryStep.Of(Heed(state, answered, now)), now);
+                return Pass(PrimaryStep.Of(HandleReply(state, answered, now)), now);
             case PrimaryInput.Linked linked when state.Streams.TryGetValue(linked.Node, out var stream):
                 return Pass(PrimaryStep.Of(state.With(Streaming.Linked(stream, state.Log))), now);
             case PrimaryInput.Lost lost when state.Streams.TryGetValue(lost.Node, out var stream):
@@ -75,10 +75,10 @@ internal static class PrimaryRules
     private static PrimaryStep Pass(PrimaryStep step, TimeSpan now)
     {
         step = step.With(Commit(step.State));
-        if (step.State.Rules.IsAlone)
+        if (step.State.Rules.IsStandalone)
             return step;
         step = SetChange.Pass(step, now);
-        return step.State.IsOver ? step : Placement.Link(step, now);
+        return step.State.HasEnded ? step : Placement.Link(step, now);
     }
 
     /// <summary>
@@ -87,7 +87,7 @@ internal static class PrimaryRules
     /// </summary>
     private static PrimaryState Commit(PrimaryState state)
     {
-        if (state.Set is not { } set || state.IsFenced || !state.Rules.Suffice(set.Copies.Length))
+        if (state.Set is not { } set || state.IsFenced || !state.Rules.Suffice(set.Replicas.Length))
             return state;
         var through = Math.Min(state.Log.Durable, Quorum.ThroughOf(set, state.Streams));
         if (state.Next is { } next)
@@ -95,7 +95,7 @@ internal static class PrimaryRules
         return through >= state.TermSequence && through > state.Committed ? state with { Committed = through } : state;
     }
 
-    private static PrimaryState Heed(PrimaryState state, PrimaryInput.Answered answered, TimeSpan now)
+    private static PrimaryState HandleReply(PrimaryState state, PrimaryInput.Answered answered, TimeSpan now)
     {
         // A reply to an earlier term proves nothing about the records of this one.
         var answer = answered.Answer;
@@ -103,15 +103,15 @@ internal static class PrimaryRules
             return state;
         switch (answer.Verdict)
         {
-            case ReplicaVerdict.Has:
+            case ReplicaVerdict.Accepted:
                 return state.With(Streaming.Acknowledged(stream, answer.Store, answer.Through, answer.SentAt));
             case ReplicaVerdict.Behind:
                 return state.With(Streaming.Behind(stream, answer.Store, answer.Last, answer.SentAt, state.Log));
             case ReplicaVerdict.Waits:
-                return state.With(Streaming.Held(stream, state.Log, answer.SentAt, now + state.Rules.HeartbeatEvery));
+                return state.With(Streaming.Held(stream, state.Log, answer.SentAt, now + state.Rules.HeartbeatInterval));
             case ReplicaVerdict.Fenced:
                 // A newer number was issued. The register shows whether that takeover has completed.
-                return state.With(Streaming.Held(stream, state.Log, answer.SentAt, now + state.Rules.AskEvery)) with
+                return state.With(Streaming.Held(stream, state.Log, answer.SentAt, now + state.Rules.RegisterPollInterval)) with
                 {
                     ContestedSince = answer.Promised.Ownership > state.Term.Ownership ? state.ContestedSince ?? now : state.ContestedSince,
                     Register = null,

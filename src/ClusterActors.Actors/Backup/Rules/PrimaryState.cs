@@ -65,10 +65,10 @@ internal sealed record PrimaryState
     public TimeSpan RegisterAt { get; init; }
 
     /// <summary>Whether a register query is in flight.</summary>
-    public bool IsAsking { get; init; }
+    public bool IsQueryInFlight { get; init; }
 
     /// <summary>The earliest time for the next query.</summary>
-    public TimeSpan AskAt { get; init; }
+    public TimeSpan NextQueryAt { get; init; }
 
     /// <summary>Consecutive failed register queries.</summary>
     public int Failures { get; init; }
@@ -83,7 +83,7 @@ internal sealed record PrimaryState
     public Ownership? Successor { get; init; }
 
     /// <summary>Whether the term has ended, because another primary is active or a new number is needed.</summary>
-    public bool IsOver { get; init; }
+    public bool HasEnded { get; init; }
 
     /// <summary>The durability of a write that is committed now.</summary>
     public AckLevel Level => Set is null ? AckLevel.Local : Rules.LevelOf(Set);
@@ -92,14 +92,14 @@ internal sealed record PrimaryState
     public bool IsFenced => Promised > Term.Ownership;
 
     /// <summary>The state that must survive a crash.</summary>
-    public PrimaryFile File => new(Self.Store, Term, Promised, Set, Next);
+    public StoreMetadata File => new(Self.Store, Term, Promised, Set, Next);
 
     /// <summary>The end of the read lease that the replicas grant; unlimited if no replica has to confirm writes.</summary>
     public TimeSpan ServesUntil
     {
         get
         {
-            if (Set is null || IsFenced || IsOver || Committed < TermSequence)
+            if (Set is null || IsFenced || HasEnded || Committed < TermSequence)
                 return TimeSpan.MinValue;
             if (Set.Needed == 0 && ConfirmedAt is null)
                 return TimeSpan.MinValue;
@@ -113,18 +113,18 @@ internal sealed record PrimaryState
     /// would extend the time for which its replicas refuse the next primary.
     /// </summary>
     public StreamStep? NextFor(string node, TimeSpan now) =>
-        IsOver || IsFenced || (Set is null && ContestedSince is not null) || !Streams.TryGetValue(node, out var stream) ? null : Streaming.Next(stream, Log, Rules, now);
+        HasEnded || IsFenced || (Set is null && ContestedSince is not null) || !Streams.TryGetValue(node, out var stream) ? null : Streaming.Next(stream, Log, Rules, now);
 
     public PrimaryState With(ReplicaStream stream) => this with { Streams = Streams.SetItem(stream.Node, stream) };
 
     /// <summary>Returns the preference for a worker as a replica; 0 is best.</summary>
     public int Rank(string node) => Wanted.IndexOf(node) is >= 0 and var rank ? rank : int.MaxValue;
 
-    /// <summary>Whether a replica responds, or has been away for less than <paramref name="patience"/>.</summary>
-    public bool IsThere(ReplicaId copy, TimeSpan patience, TimeSpan now) =>
-        Streams.TryGetValue(copy.Node, out var stream)
-        && (stream.Store is null || stream.Store == copy.Store)
-        && (stream.AwayFor(now, Rules) is not { } away || away < patience);
+    /// <summary>Whether a replica responds, or has been away for less than <paramref name="timeout"/>.</summary>
+    public bool IsResponding(ReplicaId replica, TimeSpan timeout, TimeSpan now) =>
+        Streams.TryGetValue(replica.Node, out var stream)
+        && (stream.Store is null || stream.Store == replica.Store)
+        && (stream.AwayFor(now, Rules) is not { } away || away < timeout);
 }
 
 /// <summary>An action of a primary. Effects are executed in order.</summary>
@@ -135,7 +135,7 @@ internal abstract record PrimaryEffect
     }
 
     /// <summary>Save the metadata durably before executing the next effect.</summary>
-    public sealed record Save(PrimaryFile File) : PrimaryEffect;
+    public sealed record Save(StoreMetadata File) : PrimaryEffect;
 
     /// <summary>Read the register.</summary>
     public sealed record Read : PrimaryEffect
@@ -150,16 +150,16 @@ internal abstract record PrimaryEffect
     public sealed record Dial(string Node) : PrimaryEffect;
 
     /// <summary>Close the link to a worker, and tell its replica, if any, that it can be deleted.</summary>
-    public sealed record Release(string Node, ReplicaId? Copy) : PrimaryEffect;
+    public sealed record Release(string Node, ReplicaId? Replica) : PrimaryEffect;
 
     /// <summary>This primary's number is obsolete, but no takeover has completed. Take over again with a new number.</summary>
-    public sealed record OwnAnew : PrimaryEffect
+    public sealed record RenewOwnership : PrimaryEffect
     {
-        public static readonly OwnAnew Instance = new();
+        public static readonly RenewOwnership Instance = new();
     }
 
     /// <summary>Another worker is the primary.</summary>
-    public sealed record End(Ownership Owner) : PrimaryEffect;
+    public sealed record End(Ownership Primary) : PrimaryEffect;
 
     /// <summary>The in-sync replicas have changed.</summary>
     /// <param name="Before">The previous set; null for the first.</param>
@@ -225,7 +225,7 @@ internal readonly record struct PrimaryStep(PrimaryState State, ImmutableArray<P
 /// <param name="Promised">The highest ownership accepted. If it is above the term's, the store is fenced.</param>
 /// <param name="Set">The in-sync replicas; null if the register never named this primary.</param>
 /// <param name="Next">The proposed replica set, until the register confirms it.</param>
-internal sealed record PrimaryFile(string Store, LogTerm Term, long Promised, ReplicaSet? Set, ReplicaSet? Next);
+internal sealed record StoreMetadata(string Store, LogTerm Term, long Promised, ReplicaSet? Set, ReplicaSet? Next);
 
 /// <summary>A message that a replica has not acknowledged yet.</summary>
 /// <param name="At">When it was sent. Unique within a stream.</param>

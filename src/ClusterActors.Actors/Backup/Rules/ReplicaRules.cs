@@ -9,14 +9,14 @@ internal static class ReplicaRules
     /// Checks the term of a primary's message. Read <paramref name="now"/> before the call. If the promised term changes,
     /// persist it before replying.
     /// </summary>
-    /// <returns>The verdict, <see cref="ReplicaVerdict.Has"/> if the message is accepted, and the new state.</returns>
-    public static (ReplicaVerdict Verdict, ReplicaState State) Hear(ReplicaState state, LogTerm term, TimeSpan lease, TimeSpan now)
+    /// <returns>The verdict, <see cref="ReplicaVerdict.Accepted"/> if the message is accepted, and the new state.</returns>
+    public static (ReplicaVerdict Verdict, ReplicaState State) AcceptTerm(ReplicaState state, LogTerm term, TimeSpan lease, TimeSpan now)
     {
         if (term < state.Promised)
             return (ReplicaVerdict.Fenced, state);
-        if (term.Ownership > state.Promised.Ownership && now < state.BoundUntil)
+        if (term.Ownership > state.Promised.Ownership && now < state.LeaseUntil)
             return (ReplicaVerdict.Waits, state);
-        return (ReplicaVerdict.Has, state with { Promised = term, BoundUntil = now + lease });
+        return (ReplicaVerdict.Accepted, state with { Promised = term, LeaseUntil = now + lease });
     }
 
     /// <summary>Handles a fence, after which older primaries are refused. Persist the new state before replying.</summary>
@@ -24,15 +24,15 @@ internal static class ReplicaRules
     /// <param name="ownership">The number issued to the takeover.</param>
     /// <param name="now">Read before the call.</param>
     /// <param name="by">The term of a fenced primary that forwards the fence itself, and so gives up its lease.</param>
-    /// <returns>The verdict, <see cref="ReplicaVerdict.Has"/> if the fence is accepted, and the new state.</returns>
+    /// <returns>The verdict, <see cref="ReplicaVerdict.Accepted"/> if the fence is accepted, and the new state.</returns>
     public static (ReplicaVerdict Verdict, ReplicaState State) Fence(ReplicaState state, long ownership, TimeSpan now, LogTerm? by = null)
     {
         var term = new LogTerm(ownership, 0);
         if (term < state.Promised)
             return (ReplicaVerdict.Fenced, state);
         if (term == state.Promised)
-            return (ReplicaVerdict.Has, state);
-        return now < state.BoundUntil && by != state.Promised ? (ReplicaVerdict.Waits, state) : (ReplicaVerdict.Has, state with { Promised = term });
+            return (ReplicaVerdict.Accepted, state);
+        return now < state.LeaseUntil && by != state.Promised ? (ReplicaVerdict.Waits, state) : (ReplicaVerdict.Accepted, state with { Promised = term });
     }
 
     /// <summary>
@@ -62,18 +62,18 @@ internal static class ReplicaRules
     /// Returns the first sequence of a batch that is missing or conflicts; the one after the batch if all match.
     /// </summary>
     /// <param name="log">The replica's log, which has the record before the batch.</param>
-    /// <param name="group">The first record of the batch, and each one that starts a term.</param>
+    /// <param name="batch">The first record of the batch, and each one that starts a term.</param>
     /// <param name="last">The last record of the batch.</param>
-    public static long FirstNew(LogIndex log, ReadOnlySpan<LogPoint> group, LogPoint last)
+    public static long FirstNew(LogIndex log, ReadOnlySpan<LogPoint> batch, LogPoint last)
     {
-        for (var i = 0; i < group.Length; i++)
+        for (var i = 0; i < batch.Length; i++)
         {
-            var end = i + 1 < group.Length ? group[i + 1].Sequence - 1 : last.Sequence;
+            var end = i + 1 < batch.Length ? batch[i + 1].Sequence - 1 : last.Sequence;
 
             // Two records with the same term and sequence are identical.
-            for (var sequence = group[i].Sequence; sequence <= end; sequence++)
+            for (var sequence = batch[i].Sequence; sequence <= end; sequence++)
             {
-                if (log.TermAt(sequence) != group[i].Term)
+                if (log.TermAt(sequence) != batch[i].Term)
                     return sequence;
             }
         }
@@ -92,7 +92,7 @@ internal static class ReplicaRules
     /// matched this primary beyond it; a stale snapshot is acknowledged through its point. Call it only for the primary's
     /// newest link, because a restarted replica has forgotten how far it matched.
     /// </summary>
-    public static bool Takes(ReplicaState state, LogIndex log, LogTerm term, LogPoint point) =>
+    public static bool NeedsSnapshot(ReplicaState state, LogIndex log, LogTerm term, LogPoint point) =>
         log.TermAt(point.Sequence) != point.Term && (state.Shared.Term != term || state.Shared.Sequence < point.Sequence);
 
     /// <summary>Advances the commit point, but only as far as the replica's log matches the primary's.</summary>
@@ -121,8 +121,8 @@ internal sealed record ReplicaAnswer(
 /// <param name="Store">The store's random id.</param>
 /// <param name="Promised">The highest term accepted, persisted before the reply; the default for a new replica.</param>
 /// <param name="Committed">The last sequence known to be committed. The log is never truncated below it.</param>
-/// <param name="BoundUntil">The end of the lease. No newer ownership is accepted before it.</param>
-internal sealed record ReplicaState(string Store, LogTerm Promised, long Committed, TimeSpan BoundUntil)
+/// <param name="LeaseUntil">The end of the lease. No newer ownership is accepted before it.</param>
+internal sealed record ReplicaState(string Store, LogTerm Promised, long Committed, TimeSpan LeaseUntil)
 {
     /// <summary>The term of the latest primary, and the last sequence that matches its log.</summary>
     public LogPoint Shared { get; init; }
@@ -139,7 +139,7 @@ internal sealed record ReplicaState(string Store, LogTerm Promised, long Committ
 internal enum ReplicaVerdict
 {
     /// <summary>It accepted the message and has it on disk.</summary>
-    Has,
+    Accepted,
 
     /// <summary>It lacks the preceding record.</summary>
     Behind,

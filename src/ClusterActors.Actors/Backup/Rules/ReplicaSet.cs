@@ -7,36 +7,36 @@ namespace ClusterActors.Actors.Backup.Rules;
 /// <summary>The in-sync replicas, and how many must have a record before it is acknowledged (rule B2).</summary>
 /// <param name="Version">Incremented with every change.</param>
 /// <param name="Needed">k: 0 to the number of replicas.</param>
-/// <param name="Copies">The replicas, at most one per worker.</param>
-internal sealed record ReplicaSet(long Version, int Needed, ImmutableArray<ReplicaId> Copies)
+/// <param name="Replicas">The replicas, at most one per worker.</param>
+internal sealed record ReplicaSet(long Version, int Needed, ImmutableArray<ReplicaId> Replicas)
 {
     /// <summary>Maximum replicas of an origin.</summary>
-    public const int Most = 8;
+    public const int MaxReplicas = 8;
 
     /// <summary>Creates a set without replicas.</summary>
     public static ReplicaSet Alone(long version) => new(version, 0, []);
 
-    public bool Has(ReplicaId copy) => Copies.Contains(copy);
+    public bool Has(ReplicaId replica) => Replicas.Contains(replica);
 
-    public bool Has(string node) => Copies.Any(copy => copy.Node == node);
+    public bool Has(string node) => Replicas.Any(replica => replica.Node == node);
 
     /// <summary>Whether another set has the same replicas and quorum, ignoring order and version.</summary>
-    public bool IsAs(ReplicaSet other) => Needed == other.Needed && Copies.Length == other.Copies.Length && Copies.All(other.Has);
+    public bool IsEquivalentTo(ReplicaSet other) => Needed == other.Needed && Replicas.Length == other.Replicas.Length && Replicas.All(other.Has);
 
     /// <summary>
     /// How many replicas must accept a fence: n - k + 1. Then the old primary cannot commit, and one of them has every
     /// committed record.
     /// </summary>
-    public int FencesNeeded => Copies.Length - Needed + 1;
+    public int FencesNeeded => Replicas.Length - Needed + 1;
 
     /// <inheritdoc/>
-    public bool Equals(ReplicaSet? other) => other is not null && Version == other.Version && Needed == other.Needed && Copies.AsSpan().SequenceEqual(other.Copies.AsSpan());
+    public bool Equals(ReplicaSet? other) => other is not null && Version == other.Version && Needed == other.Needed && Replicas.AsSpan().SequenceEqual(other.Replicas.AsSpan());
 
     /// <inheritdoc/>
-    public override int GetHashCode() => HashCode.Combine(Version, Needed, Copies.Length);
+    public override int GetHashCode() => HashCode.Combine(Version, Needed, Replicas.Length);
 
     /// <inheritdoc/>
-    public override string ToString() => $"{Needed} of [{string.Join(", ", Copies.Select(copy => copy.Node))}]";
+    public override string ToString() => $"{Needed} of [{string.Join(", ", Replicas.Select(replica => replica.Node))}]";
 }
 
 /// <summary>The JSON form of a replica set in registers and store metadata.</summary>
@@ -54,11 +54,11 @@ internal static class ReplicaSetJson
         json.WriteNumber("version", set.Version);
         json.WriteNumber("needed", set.Needed);
         json.WriteStartArray("copies");
-        foreach (var copy in set.Copies)
+        foreach (var replica in set.Replicas)
         {
             json.WriteStartObject();
-            json.WriteString("node", copy.Node);
-            json.WriteString("store", copy.Store);
+            json.WriteString("node", replica.Node);
+            json.WriteString("store", replica.Store);
             json.WriteEndObject();
         }
 
@@ -69,10 +69,10 @@ internal static class ReplicaSetJson
     /// <exception cref="FormatException">The JSON is not a valid set.</exception>
     public static ReplicaSet ReadSet(this JsonElement set)
     {
-        ImmutableArray<ReplicaId> copies = [.. set.List("copies").Select(copy => new ReplicaId(copy.Text("node"), copy.Text("store")))];
-        if (copies.Length > ReplicaSet.Most)
-            throw new FormatException($"copies must be at most {ReplicaSet.Most}");
-        return new ReplicaSet(set.Whole("version", 0, long.MaxValue), (int)set.Whole("needed", 0, copies.Length), copies);
+        ImmutableArray<ReplicaId> replicas = [.. set.List("copies").Select(replica => new ReplicaId(replica.Text("node"), replica.Text("store")))];
+        if (replicas.Length > ReplicaSet.MaxReplicas)
+            throw new FormatException($"copies must be at most {ReplicaSet.MaxReplicas}");
+        return new ReplicaSet(set.Whole("version", 0, long.MaxValue), (int)set.Whole("needed", 0, replicas.Length), replicas);
     }
 }
 
@@ -89,7 +89,7 @@ internal static class SetChange
 {
     public static PrimaryStep HandleRegisterAnswer(PrimaryStep step, RegisterAnswer answer, TimeSpan now)
     {
-        var state = step.State with { IsAsking = false };
+        var state = step.State with { IsQueryInFlight = false };
         var (revision, value) = answer switch
         {
             RegisterAnswer.Found found => (found.Revision, found.Value),
@@ -97,41 +97,41 @@ internal static class SetChange
             _ => (0, null),
         };
         if (value is null)
-            return step.With(state with { Register = null, Failures = state.Failures + 1, AskAt = now + state.Rules.AskAgainAfter(state.Failures + 1) });
-        state = state with { Register = new RegisterAnswer.Found(revision, value), RegisterAt = now, AskAt = now, Failures = 0 };
+            return step.With(state with { Register = null, Failures = state.Failures + 1, NextQueryAt = now + state.Rules.RetryDelay(state.Failures + 1) });
+        state = state with { Register = new RegisterAnswer.Found(revision, value), RegisterAt = now, NextQueryAt = now, Failures = 0 };
         if (value.Active is { } successor && successor.Number > state.Term.Ownership)
-            return step.With(state with { IsOver = true, Successor = successor }).Then(new PrimaryEffect.End(successor));
+            return step.With(state with { HasEnded = true, Successor = successor }).Then(new PrimaryEffect.End(successor));
 
-        var isOwner = value.Active is { } active && active.Number == state.Term.Ownership && active.Owner == state.Self;
+        var isPrimary = value.Active is { } active && active.Number == state.Term.Ownership && active.Primary == state.Self;
         state = state with
         {
-            ConfirmedAt = isOwner ? now : state.ConfirmedAt,
+            ConfirmedAt = isPrimary ? now : state.ConfirmedAt,
             ContestedSince = value.Issued > state.Term.Ownership ? state.ContestedSince ?? now : null,
         };
-        if (!isOwner || state.Next is not { } next || value.Active!.Set.Version < next.Version)
+        if (!isPrimary || state.Next is not { } next || value.Active!.Set.Version < next.Version)
             return step.With(state);
         var set = value.Active.Set;
-        return step.Save(state with { Set = set, Next = null }).Then(new PrimaryEffect.Changed(state.Set, set, state.Rules.Copies));
+        return step.Save(state with { Set = set, Next = null }).Then(new PrimaryEffect.Changed(state.Set, set, state.Rules.Replicas));
     }
 
     /// <summary>Takes the next step, if one can be taken now.</summary>
     public static PrimaryStep Pass(PrimaryStep step, TimeSpan now)
     {
         var state = step.State;
-        if (state.ContestedSince is { } since && now >= since + state.Rules.TakerWithin && state.Register is not null)
-            return step.With(state with { IsOver = true }).Then(PrimaryEffect.OwnAnew.Instance);
-        if (state.Register is not null && now >= state.RegisterAt + state.Rules.AskEvery)
+        if (state.ContestedSince is { } since && now >= since + state.Rules.TakeoverTimeout && state.Register is not null)
+            return step.With(state with { HasEnded = true }).Then(PrimaryEffect.RenewOwnership.Instance);
+        if (state.Register is not null && now >= state.RegisterAt + state.Rules.RegisterPollInterval)
             state = state with { Register = null };
         if (state.Next is null || state.Set is null)
             (step, state) = Open(step.With(state), now);
-        if (state.IsAsking || now < state.AskAt || !MustAsk(state, now))
+        if (state.IsQueryInFlight || now < state.NextQueryAt || !MustQuery(state, now))
             return step.With(state);
         if (state.Register is not { } register)
-            return step.With(state with { IsAsking = true }).Then(PrimaryEffect.Read.Instance);
+            return step.With(state with { IsQueryInFlight = true }).Then(PrimaryEffect.Read.Instance);
         if (Proposal(state, now) is not { } set || register.Value.Issued != state.Term.Ownership)
             return step.With(state);
         var value = register.Value with { Active = new Ownership(state.Term.Ownership, state.Self, set) };
-        return step.With(state with { IsAsking = true, Register = null }).Then(new PrimaryEffect.Change(register.Revision, value));
+        return step.With(state with { IsQueryInFlight = true, Register = null }).Then(new PrimaryEffect.Change(register.Revision, value));
     }
 
     /// <summary>
@@ -140,11 +140,11 @@ internal static class SetChange
     private static (PrimaryStep Step, PrimaryState State) Open(PrimaryStep step, TimeSpan now)
     {
         var state = step.State;
-        if (state.IsFenced || state.Register is not { } register || register.Value.Issued != state.Term.Ownership || Choose(state, now) is not { } copies)
+        if (state.IsFenced || state.Register is not { } register || register.Value.Issued != state.Term.Ownership || Choose(state, now) is not { } replicas)
             return (step, state);
         var version = Math.Max(state.Next?.Version ?? 0, register.Value.Active?.Set.Version ?? 0) + 1;
-        var next = new ReplicaSet(version, state.Rules.Needed(copies.Length), copies);
-        if (state.Set is null && state.Next is { } before && before.IsAs(next))
+        var next = new ReplicaSet(version, state.Rules.Needed(replicas.Length), replicas);
+        if (state.Set is null && state.Next is { } before && before.IsEquivalentTo(next))
             return (step, state);
         state = state with { Next = next, NextFrom = state.Committed };
         return (step.Save(state), state);
@@ -156,14 +156,14 @@ internal static class SetChange
         if (state is { MayLack: true, Set: null })
             return [];
         var rules = state.Rules;
-        var copies = Members(state, now).Union(Ready(state, now)).OrderBy(copy => state.Rank(copy.Node)).Take(rules.Copies).ToImmutableArray();
+        var replicas = Members(state, now).Union(Ready(state, now)).OrderBy(replica => state.Rank(replica.Node)).Take(rules.Replicas).ToImmutableArray();
         if (state.Set is { } set)
-            return rules.Suffice(copies.Length) && !set.IsAs(new ReplicaSet(0, rules.Needed(copies.Length), copies)) ? copies : null;
+            return rules.Suffice(replicas.Length) && !set.IsEquivalentTo(new ReplicaSet(0, rules.Needed(replicas.Length), replicas)) ? replicas : null;
 
         // The first primary of an origin has nothing to lose. A later one waits briefly for its replicas.
         var isFirst = state.Register!.Value.Active is null;
-        var isEnough = copies.Length >= Math.Min(rules.Copies, state.Wanted.Length) && !state.Wanted.IsEmpty;
-        return rules.Suffice(copies.Length) && (isFirst || isEnough || now >= state.StartedAt + rules.CopiesWithin) ? copies : null;
+        var isEnough = replicas.Length >= Math.Min(rules.Replicas, state.Wanted.Length) && !state.Wanted.IsEmpty;
+        return rules.Suffice(replicas.Length) && (isFirst || isEnough || now >= state.StartedAt + rules.CatchUpTimeout) ? replicas : null;
     }
 
     // While a quorum responds, a silent replica gets more time.
@@ -171,26 +171,26 @@ internal static class SetChange
     {
         if (state.Set is not { } set)
             return [];
-        var there = set.Copies.Where(copy => state.IsThere(copy, state.Rules.DeadAfter, now)).ToArray();
-        return there.Length < set.Needed ? there : set.Copies.Where(copy => state.IsThere(copy, state.Rules.ReplaceAfter, now));
+        var responding = set.Replicas.Where(replica => state.IsResponding(replica, state.Rules.DeadAfter, now)).ToArray();
+        return responding.Length < set.Needed ? responding : set.Replicas.Where(replica => state.IsResponding(replica, state.Rules.ReplaceAfter, now));
     }
 
     // Replicas that are caught up, except for records in flight.
     private static IEnumerable<ReplicaId> Ready(PrimaryState state, TimeSpan now) =>
         from stream in state.Streams.Values
-        where stream is { Copy: not null, Phase: StreamPhase.Sending, IsLinked: true, AcknowledgedAt: not null }
+        where stream is { Replica: not null, Phase: StreamPhase.Sending, IsLinked: true, AcknowledgedAt: not null }
             && stream.Sent.Sequence >= state.Log.Last.Sequence
             && stream.AwayFor(now, state.Rules) is null
             && state.Wanted.Contains(stream.Node)
-        select stream.Copy!.Value;
+        select stream.Replica!.Value;
 
-    private static bool MustAsk(PrimaryState state, TimeSpan now)
+    private static bool MustQuery(PrimaryState state, TimeSpan now)
     {
         if (state.Next is not null || state.Set is null || state.ContestedSince is not null || now >= state.ServesUntil)
             return true;
 
         // Without a quorum of replicas, only the register reveals a takeover.
-        if (state.Set.Needed == 0 && !(now < state.ConfirmedAt + state.Rules.AskEvery))
+        if (state.Set.Needed == 0 && !(now < state.ConfirmedAt + state.Rules.RegisterPollInterval))
             return true;
         return state.Register is null && Choose(state, now) is not null;
     }
@@ -205,8 +205,8 @@ internal static class SetChange
 
         // Too few proposed replicas remain. Rewrite the current set with a higher version, so that the proposal can never
         // take effect and can be dropped.
-        var there = next.Copies.Count(copy => state.IsThere(copy, state.Rules.DeadAfter, now));
-        return state.Set is { } set && there < next.Needed ? set with { Version = next.Version + 1 } : null;
+        var responding = next.Replicas.Count(replica => state.IsResponding(replica, state.Rules.DeadAfter, now));
+        return state.Set is { } set && responding < next.Needed ? set with { Version = next.Version + 1 } : null;
     }
 }
 
@@ -231,11 +231,11 @@ internal static class Quorum
     {
         if (set.Needed == 0)
             return unneeded;
-        Span<T> values = new T[set.Copies.Length];
+        Span<T> values = new T[set.Replicas.Length];
         for (var i = 0; i < values.Length; i++)
         {
-            var copy = set.Copies[i];
-            values[i] = streams.TryGetValue(copy.Node, out var stream) && stream.Store == copy.Store ? value(stream) : nothing;
+            var replica = set.Replicas[i];
+            values[i] = streams.TryGetValue(replica.Node, out var stream) && stream.Store == replica.Store ? value(stream) : nothing;
         }
 
         values.Sort();

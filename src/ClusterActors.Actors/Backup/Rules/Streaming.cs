@@ -13,18 +13,18 @@ internal static class Streaming
 
     /// <summary>The link has closed.</summary>
     public static ReplicaStream Lost(ReplicaStream stream, TimeSpan now) =>
-        stream with { IsLinked = false, AwaySince = stream.AwaySince ?? now, OnTheWay = [], BytesOnTheWay = 0 };
+        stream with { IsLinked = false, AwaySince = stream.AwaySince ?? now, InFlight = [], BytesInFlight = 0 };
 
     /// <summary>Returns what to send now, or null. Call it through <see cref="PrimaryState.NextFor"/>.</summary>
     public static StreamStep? Next(ReplicaStream stream, LogIndex log, BackupRules rules, TimeSpan now)
     {
-        if (!stream.IsLinked || now < stream.HoldUntil || stream.BytesOnTheWay >= ReplicaStream.WindowBytes)
+        if (!stream.IsLinked || now < stream.HoldUntil || stream.BytesInFlight >= ReplicaStream.WindowBytes)
             return null;
         if (stream.Phase == StreamPhase.Snapshot)
             return StreamStep.Entries;
         if (stream.Phase == StreamPhase.Sending && stream.Sent.Sequence < log.Last.Sequence)
             return stream.Sent.Sequence >= log.Base.Sequence ? StreamStep.Records : StreamStep.Entries;
-        var isIdle = now >= stream.SentAt + rules.HeartbeatEvery || (stream.Phase == StreamPhase.Probing && stream.OnTheWay.IsEmpty);
+        var isIdle = now >= stream.SentAt + rules.HeartbeatInterval || (stream.Phase == StreamPhase.Probing && stream.InFlight.IsEmpty);
         return isIdle ? StreamStep.Nothing : null;
     }
 
@@ -37,8 +37,8 @@ internal static class Streaming
     {
         Sent = last,
         SentAt = at,
-        OnTheWay = stream.OnTheWay.Enqueue(new SentItem(at, bytes)),
-        BytesOnTheWay = stream.BytesOnTheWay + bytes,
+        InFlight = stream.InFlight.Enqueue(new SentItem(at, bytes)),
+        BytesInFlight = stream.BytesInFlight + bytes,
     };
 
     /// <summary>Returns a unique timestamp for the next message. Read it before sending.</summary>
@@ -70,7 +70,7 @@ internal static class Streaming
         // Probing the same point again means that the two logs share no retained record.
         return Common(log, last) is { } common && common != known.Sent
             ? Probe(known, common, known.SentAt + TimeSpan.FromTicks(1))
-            : known with { Phase = StreamPhase.Snapshot, ProbedAt = known.SentAt + TimeSpan.FromTicks(1), OnTheWay = [], BytesOnTheWay = 0 };
+            : known with { Phase = StreamPhase.Snapshot, ProbedAt = known.SentAt + TimeSpan.FromTicks(1), InFlight = [], BytesInFlight = 0 };
     }
 
     /// <summary>The replica cannot accept this term yet.</summary>
@@ -102,18 +102,18 @@ internal static class Streaming
     }
 
     private static ReplicaStream Probe(ReplicaStream stream, LogPoint at, TimeSpan since) =>
-        stream with { Phase = StreamPhase.Probing, Sent = at, ProbedAt = since, OnTheWay = [], BytesOnTheWay = 0 };
+        stream with { Phase = StreamPhase.Probing, Sent = at, ProbedAt = since, InFlight = [], BytesInFlight = 0 };
 
     private static ReplicaStream Answered(ReplicaStream stream, TimeSpan sentAt)
     {
-        var (waiting, bytes) = (stream.OnTheWay, stream.BytesOnTheWay);
+        var (waiting, bytes) = (stream.InFlight, stream.BytesInFlight);
         while (!waiting.IsEmpty && waiting.Peek().At <= sentAt)
         {
             bytes -= waiting.Peek().Bytes;
             waiting = waiting.Dequeue();
         }
 
-        return stream with { AwaySince = stream.IsLinked ? null : stream.AwaySince, OnTheWay = waiting, BytesOnTheWay = bytes };
+        return stream with { AwaySince = stream.IsLinked ? null : stream.AwaySince, InFlight = waiting, BytesInFlight = bytes };
     }
 }
 
@@ -182,12 +182,12 @@ internal sealed record ReplicaStream(string Node)
     public TimeSpan ProbedAt { get; init; } = TimeSpan.MinValue;
 
     /// <summary>The unacknowledged messages.</summary>
-    public ImmutableQueue<SentItem> OnTheWay { get; init; } = [];
+    public ImmutableQueue<SentItem> InFlight { get; init; } = [];
 
-    public int BytesOnTheWay { get; init; }
+    public int BytesInFlight { get; init; }
 
     /// <summary>The replica's identity; null until it has replied.</summary>
-    public ReplicaId? Copy => Store is { } store ? new ReplicaId(Node, store) : null;
+    public ReplicaId? Replica => Store is { } store ? new ReplicaId(Node, store) : null;
 
     /// <summary>
     /// Returns how long the replica has been disconnected, or silent beyond what a slow disk explains; null while it
@@ -197,9 +197,9 @@ internal sealed record ReplicaStream(string Node)
     {
         if (AwaySince is { } since)
             return now - since;
-        if (OnTheWay.IsEmpty)
+        if (InFlight.IsEmpty)
             return null;
-        var sentAt = OnTheWay.Peek().At;
+        var sentAt = InFlight.Peek().At;
         var silence = now - (sentAt > ListeningSince ? sentAt : ListeningSince);
         return silence > rules.Validity ? silence : null;
     }

@@ -37,7 +37,7 @@ internal sealed class HoconFiles
         var text = EncodedText.Read(ReadBytes(file, full, origin));
         _open.Push(full);
         var section = HoconParser.Parse(
-            text, file, new HoconSurroundings(within, (name, path, from) => Read(Beside(file, name), path, from), _mentioned));
+            text, file, new HoconContext(within, (name, path, from) => Read(Beside(file, name), path, from), _mentioned));
         _open.Pop();
         return section;
     }

@@ -8,11 +8,11 @@ namespace ClusterActors.Actors.Configuration.Hocon;
 /// <param name="Include">Reads an included file, given its name, its <see cref="Within"/> and the location of the
 /// include.</param>
 /// <param name="Mentioned">Collects the first path segment of every substitution.</param>
-internal sealed record HoconSurroundings(
+internal sealed record HoconContext(
     ImmutableArray<string> Within, Func<string, ImmutableArray<string>, HoconOrigin, HoconSection> Include, ISet<string> Mentioned)
 {
     /// <summary>An empty context, which rejects includes.</summary>
-    public static HoconSurroundings None =>
+    public static HoconContext None =>
         new([], (_, _, origin) => throw new HoconSyntaxException(origin, "include is not allowed here"), new HashSet<string>(StringComparer.Ordinal));
 }
 
@@ -34,24 +34,24 @@ internal sealed class HoconParser
     private static readonly char[] FullWidthSigns = ['\uFF1D', '\uFF1A', '\uFF5B'];
 
     private readonly HoconCursor _cursor;
-    private readonly HoconSurroundings _surroundings;
+    private readonly HoconContext _context;
     private int _depth;
 
-    private HoconParser(string text, HoconOrigin begin, HoconSurroundings surroundings)
+    private HoconParser(string text, HoconOrigin begin, HoconContext context)
     {
         _cursor = new HoconCursor(text, begin);
-        _surroundings = surroundings;
+        _context = context;
     }
 
     /// <summary>Reads a whole text.</summary>
     /// <param name="text">The text, whose lines end with LF.</param>
     /// <param name="source">The name of the text in error messages.</param>
-    /// <param name="surroundings">The context of the text.</param>
+    /// <param name="context">The context of the text.</param>
     /// <returns>The root section, with unresolved substitutions (see <see cref="HoconResolver"/>).</returns>
     /// <exception cref="HoconSyntaxException">The text cannot be read.</exception>
-    public static HoconSection Parse(string text, string source, HoconSurroundings surroundings)
+    public static HoconSection Parse(string text, string source, HoconContext context)
     {
-        var parser = new HoconParser(text, new HoconOrigin(source, 1), surroundings);
+        var parser = new HoconParser(text, new HoconOrigin(source, 1), context);
         return parser.ParseRoot(new HoconOrigin(source, 0));
     }
 
@@ -59,7 +59,7 @@ internal sealed class HoconParser
     /// <exception cref="HoconSyntaxException">The text is not exactly one value.</exception>
     public static HoconNode ParseValue(string text, HoconOrigin origin)
     {
-        var parser = new HoconParser(text, origin, HoconSurroundings.None);
+        var parser = new HoconParser(text, origin, HoconContext.None);
         var value = parser.ParseValue([], inList: false);
         parser._cursor.SkipLines();
         return parser._cursor.AtEnd ? value with { Origin = origin } : throw parser._cursor.Error("expected a single value");
@@ -96,7 +96,7 @@ internal sealed class HoconParser
     {
         _cursor.SkipLines();
         var opened = _cursor.Here;
-        var root = ParseMembers(_surroundings.Within, origin, _cursor.TryTake("{") ? opened : null);
+        var root = ParseMembers(_context.Within, origin, _cursor.TryTake("{") ? opened : null);
         _cursor.SkipLines();
         return _cursor.AtEnd ? root : throw _cursor.Error($"unexpected '{_cursor.Current}' after the end of the configuration");
     }
@@ -140,7 +140,7 @@ internal sealed class HoconParser
         string? file = null;
         if (_cursor.TryTake("include", () => (file = ParseFileName()) is not null))
         {
-            return section.Under(_surroundings.Include(file!, path, origin));
+            return section.Under(_context.Include(file!, path, origin));
         }
 
         var names = ImmutableArray.CreateBuilder<string>();
@@ -283,8 +283,8 @@ internal sealed class HoconParser
 
         var name = written.ToString().Trim();
         var path = SplitPath(name);
-        var within = _surroundings.Within.AddRange(path);
-        _surroundings.Mentioned.UnionWith([path[0], within[0]]);
+        var within = _context.Within.AddRange(path);
+        _context.Mentioned.UnionWith([path[0], within[0]]);
         return new HoconReference(name, within.Length == path.Length ? [path] : [within, path], isOptional, origin);
     }
 

@@ -19,7 +19,7 @@ internal sealed class HoconResolver
 
     // The resolved nodes, and for each node being resolved, the previous value of its name.
     private readonly Dictionary<HoconNode, HoconNode?> _found = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<HoconNode, HoconNode?> _underWay = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<HoconNode, HoconNode?> _resolving = new(ReferenceEqualityComparer.Instance);
     private int _depth;
     private int _expansion;
 
@@ -73,9 +73,9 @@ internal sealed class HoconResolver
 
     private HoconList SettleItems(HoconNode node, HoconList list)
     {
-        _underWay[node] = (node as HoconOver)?.Below;
+        _resolving[node] = (node as HoconOver)?.Below;
         var items = list.Items.Select(ResolveNode).OfType<HoconNode>().ToImmutableArray();
-        _underWay.Remove(node);
+        _resolving.Remove(node);
         return list with { Items = items };
     }
 
@@ -87,7 +87,7 @@ internal sealed class HoconResolver
         if (_found.TryGetValue(node, out var found))
             return found;
         Descend(node.Origin);
-        _underWay[node] = null;
+        _resolving[node] = null;
         found = node switch
         {
             HoconReference reference => Refer(reference),
@@ -96,7 +96,7 @@ internal sealed class HoconResolver
             HoconOver layers => Layer(layers),
             _ => throw new InvalidOperationException($"{node.GetType().Name} is not a value."),
         };
-        _underWay.Remove(node);
+        _resolving.Remove(node);
         _depth--;
         _found[node] = found;
         return found;
@@ -128,7 +128,7 @@ internal sealed class HoconResolver
             if ((Find(node) as HoconSection)?.Members.GetValueOrDefault(name) is not { } member)
                 return null;
             node = member;
-            while (node is not null && _underWay.TryGetValue(node, out var before))
+            while (node is not null && _resolving.TryGetValue(node, out var before))
                 node = before;
             if (node is null)
             {
@@ -149,7 +149,7 @@ internal sealed class HoconResolver
         while (rest is not null && value is null)
         {
             (var above, rest) = rest is HoconOver over ? (over.Above, over.Below) : (rest, null);
-            _underWay[layers] = rest;
+            _resolving[layers] = rest;
             if (above is HoconAppend append && sections.Count == 0)
                 appended.Push(append.Item);
             else if (Find(above) is HoconSection section && appended.Count == 0)

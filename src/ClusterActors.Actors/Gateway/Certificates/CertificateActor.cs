@@ -12,9 +12,9 @@ namespace ClusterActors.Actors.Gateway.Certificates;
 /// </summary>
 internal sealed class CertificateActor : UntypedActor
 {
-    private sealed record Look : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    private sealed record Poll : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        public static Look Instance { get; } = new();
+        public static Poll Instance { get; } = new();
     }
 
     /// <summary>The problems and warnings that were seen for one certificate.</summary>
@@ -24,7 +24,7 @@ internal sealed class CertificateActor : UntypedActor
 
         public string? Problem { get; set; }
 
-        public bool IsTold { get; set; }
+        public bool IsLogged { get; set; }
 
         public TimeSpan? Warned { get; set; }
     }
@@ -48,19 +48,19 @@ internal sealed class CertificateActor : UntypedActor
     {
         foreach (var each in _watched)
         {
-            _log.Info("Client ports use the TLS certificate of {Certificate}", each.Tls.Current.Words);
-            WarnOfEnd(each);
+            _log.Info("Client ports use the TLS certificate of {Certificate}", each.Tls.Current.Description);
+            WarnOfExpiry(each);
         }
 
         var self = Self;
-        _timer = _time.CreateTimer(_ => self.Tell(Look.Instance, ActorRefs.NoSender), null, Interval, Interval);
+        _timer = _time.CreateTimer(_ => self.Tell(Poll.Instance, ActorRefs.NoSender), null, Interval, Interval);
     }
 
     protected override void PostStop() => _timer?.Dispose();
 
     protected override void OnReceive(object message)
     {
-        if (message is not Look)
+        if (message is not Poll)
         {
             Unhandled(message);
             return;
@@ -69,7 +69,7 @@ internal sealed class CertificateActor : UntypedActor
         foreach (var each in _watched)
         {
             Renew(each);
-            WarnOfEnd(each);
+            WarnOfExpiry(each);
         }
     }
 
@@ -80,13 +80,13 @@ internal sealed class CertificateActor : UntypedActor
         // Certificate and key are written one after the other, so log a problem only if two polls in a row see it.
         if (problem is null || problem != watched.Problem)
         {
-            (watched.Problem, watched.IsTold) = (problem, false);
+            (watched.Problem, watched.IsLogged) = (problem, false);
         }
-        else if (!watched.IsTold)
+        else if (!watched.IsLogged)
         {
-            watched.IsTold = true;
+            watched.IsLogged = true;
             _log.Warning(
-                "The changed certificate files cannot be used, so clients still get the certificate of {Certificate}: {Problem}", watched.Tls.Current.Words, problem);
+                "The changed certificate files cannot be used, so clients still get the certificate of {Certificate}: {Problem}", watched.Tls.Current.Description, problem);
         }
     }
 
@@ -100,9 +100,9 @@ internal sealed class CertificateActor : UntypedActor
                 return null;
             var renewed = PortCertificate.Create(tls.Settings, bytes);
             if (renewed.End <= _time.GetUtcNow() && tls.Current.End > renewed.End)
-                return $"{tls.Settings.Certificate}: the certificate of {renewed.Words}, has expired";
+                return $"{tls.Settings.Certificate}: the certificate of {renewed.Description}, has expired";
             tls.Current = renewed;
-            _log.Info("New connections use the TLS certificate of {Certificate}", renewed.Words);
+            _log.Info("New connections use the TLS certificate of {Certificate}", renewed.Description);
             foreach (var warning in renewed.Warnings)
                 _log.Warning("{Warning}", warning);
             return null;
@@ -113,16 +113,16 @@ internal sealed class CertificateActor : UntypedActor
         }
     }
 
-    private void WarnOfEnd(Watched watched)
+    private void WarnOfExpiry(Watched watched)
     {
         var (certificate, now) = (watched.Tls.Current, _time.GetUtcNow());
         var due = CertificateTerm.Warning(certificate.Certificate.NotBefore, certificate.End, now);
         if (due is { } time && time != watched.Warned)
         {
             if (time == TimeSpan.Zero)
-                _log.Error("The certificate of {Certificate}, has expired, so clients refuse to connect. Put a new one into {File}", certificate.Words, watched.Tls.Settings.Certificate);
+                _log.Error("The certificate of {Certificate}, has expired, so clients refuse to connect. Put a new one into {File}", certificate.Description, watched.Tls.Settings.Certificate);
             else
-                _log.Warning("The certificate of {Certificate}, expires in {Left}. Put a new one into {File}", certificate.Words, CertificateTerm.Words(certificate.End - now), watched.Tls.Settings.Certificate);
+                _log.Warning("The certificate of {Certificate}, expires in {Left}. Put a new one into {File}", certificate.Description, CertificateTerm.Format(certificate.End - now), watched.Tls.Settings.Certificate);
         }
 
         watched.Warned = due;
@@ -156,6 +156,6 @@ internal static class CertificateTerm
     }
 
     /// <summary>Formats a duration in days, or in hours if it is less than two days.</summary>
-    public static string Words(TimeSpan left) =>
+    public static string Format(TimeSpan left) =>
         left.TotalDays >= 2 ? FormattableString.Invariant($"{left.TotalDays:0} days") : FormattableString.Invariant($"{Math.Max(1, left.TotalHours):0} h");
 }

@@ -27,7 +27,7 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
     public string Names => NameOf(Certificate);
 
     /// <summary>The name and expiry time, for the log.</summary>
-    public string Words => string.Create(CultureInfo.InvariantCulture, $"{NameOf(Certificate)}, valid until {Certificate.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC");
+    public string Description => string.Create(CultureInfo.InvariantCulture, $"{NameOf(Certificate)}, valid until {Certificate.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC");
 
     /// <summary>Loads the certificate from its files.</summary>
     /// <exception cref="CertificateException">A file cannot be used. The exception names the setting and the cause.</exception>
@@ -63,7 +63,7 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
         var context = SslStreamCertificateContext.Create(own, others, offline: true, trust);
         var clients = authorities is null ? null : new ClientCertificateRule(authorities, settings.ClientCertificates == ClientCertificateDemand.Require);
         string[] skipped = [.. Skipped(settings.Certificate, file), .. Skipped(settings.Key, keys == file ? null : keys), .. Skipped(settings.ClientAuthorities, authorityFile)];
-        return new PortCertificate(new TlsRole.Public(context, clients), bytes.Fingerprint, [.. skipped, .. Doubts(context, others), .. Readers(settings)]);
+        return new PortCertificate(new TlsRole.Public(context, clients), bytes.Fingerprint, [.. skipped, .. CompatibilityWarnings(context, others), .. PermissionWarnings(settings)]);
     }
 
     private static IEnumerable<string> Skipped(string path, CertificateFile? file) =>
@@ -116,7 +116,7 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
     private static X509Certificate2? IssuerOf(X509Certificate2 certificate, IEnumerable<X509Certificate2> among) =>
         among.Prepend(certificate).FirstOrDefault(other => other.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData));
 
-    private static IEnumerable<string> Doubts(SslStreamCertificateContext context, X509Certificate2Collection others)
+    private static IEnumerable<string> CompatibilityWarnings(SslStreamCertificateContext context, X509Certificate2Collection others)
     {
         var own = context.TargetCertificate;
         if (!own.Extensions.OfType<X509SubjectAlternativeNameExtension>().Any())
@@ -145,7 +145,7 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
         }
     }
 
-    private static IEnumerable<string> Readers(PortTlsSettings settings)
+    private static IEnumerable<string> PermissionWarnings(PortTlsSettings settings)
     {
         var file = settings.Key.Length > 0 ? settings.Key : settings.Certificate;
         if (OwnerFiles.IsOpenToOthers(file))
@@ -198,11 +198,11 @@ internal sealed class CertificateException(string problem, string? setting = nul
         {
             return read();
         }
-        catch (CertificateException failure) when (failure.IsUnsaid)
+        catch (CertificateException failure) when (failure.LacksSetting)
         {
             throw new CertificateException(failure.Message, setting);
         }
     }
 
-    private bool IsUnsaid => setting is null;
+    private bool LacksSetting => setting is null;
 }

@@ -42,7 +42,7 @@ internal sealed class ClientActor : AcceptedActor
     private bool _isCshBBrain;
     private bool _isWebSocket;
     private int? _heartbeatSeconds;
-    private Peer? _asking;
+    private Peer? _pendingPeer;
     private ICancelable? _end;
     private ClientMemberships? _memberships;
 
@@ -59,7 +59,7 @@ internal sealed class ClientActor : AcceptedActor
         Akka.Actor.Props.Create(() => new ClientActor(connection, context));
 
     /// <summary>The index in the <see cref="ClientSet"/>; -1 if the client is not in it.</summary>
-    internal int HubSlot { get; set; } = -1;
+    internal int SetIndex { get; set; } = -1;
 
     protected override bool IsBusy => _dispatcher.IsBusy || _handle.HasDiverted;
 
@@ -113,7 +113,7 @@ internal sealed class ClientActor : AcceptedActor
     /// <summary>Gives the next call its own grace period when the client has sent several messages before its close frame.</summary>
     internal void OnCallCompleted()
     {
-        if (HasFarEndClosed && OwnCode is null)
+        if (HasPeerClosed && OwnCode is null)
             ExtendClose(CloseGrace);
     }
 
@@ -136,7 +136,7 @@ internal sealed class ClientActor : AcceptedActor
 
     protected override void PostStop()
     {
-        _handle.Hub.Remove(this);
+        _handle.LaneClients.Remove(this);
         _handle.Present = null;
         _memberships?.RemoveAll();
         _handle.Gone();
@@ -148,7 +148,7 @@ internal sealed class ClientActor : AcceptedActor
         base.PostStop();
     }
 
-    protected override void OnRefused(ClientCount why) => _handle.Hub.Counters.Add(why);
+    protected override void OnRefused(ClientCount why) => _handle.LaneClients.Counters.Add(why);
 
     protected override void OnLost()
     {
@@ -156,7 +156,7 @@ internal sealed class ClientActor : AcceptedActor
         base.OnLost();
     }
 
-    protected override void Judge(Peer peer, ReadOnlySpan<byte> opening)
+    protected override void Admit(Peer peer, ReadOnlySpan<byte> opening)
     {
         // The client has reached this worker, even if it is refused below.
         if (peer.Lease is { } lease)
@@ -167,7 +167,7 @@ internal sealed class ClientActor : AcceptedActor
             return;
         }
 
-        _asking = peer;
+        _pendingPeer = peer;
         Connection.PauseReading();
         gatekeeper.Ask(gatekeeper.Describe(Connection, peer, opening), Self);
     }
@@ -183,9 +183,9 @@ internal sealed class ClientActor : AcceptedActor
     protected override void OnOpened()
     {
         _wasOpen = true;
-        _handle.Hub.Counters.Add(ClientCount.Accepted);
+        _handle.LaneClients.Counters.Add(ClientCount.Accepted);
         Throttle = _context.Reading is { } limits ? new ReadThrottle(limits, Self) : null;
-        _handle.Hub.Add(this);
+        _handle.LaneClients.Add(this);
         _handle.Present = this;
         if (_heartbeatSeconds is { } seconds)
         {
@@ -194,7 +194,7 @@ internal sealed class ClientActor : AcceptedActor
         }
 
         if (_dispatcher.CanCancel)
-            Connection.WhenFarEndEnds = CancelWhenGone;
+            Connection.OnPeerClosed = CancelWhenGone;
 
         // Only the gatekeeper names a user, and reading is still paused when it has decided.
         if (_context.AddToUserGroup?.Invoke(_handle) is { IsCompleted: false } announced)
@@ -207,7 +207,7 @@ internal sealed class ClientActor : AcceptedActor
 
     protected override void OnFrame(FrameEventKind kind, ReadOnlySpan<byte> payload)
     {
-        _handle.Hub.Counters.Received(payload.Length);
+        _handle.LaneClients.Counters.Received(payload.Length);
         if (!_dispatcher.Receive(kind == FrameEventKind.Text ? MessageKind.Text : MessageKind.Binary, payload))
             Connection.PauseReading();
     }
@@ -239,7 +239,7 @@ internal sealed class ClientActor : AcceptedActor
         if (_isWebSocket || !IsBusy)
             base.OnSilent();
         else
-            Connection.Heard();
+            Connection.ResetIdleTimer();
     }
 
     protected override void OnDisconnected(ConnectionEvents.Disconnected disconnected)
@@ -266,7 +266,7 @@ internal sealed class ClientActor : AcceptedActor
                 OnReadEnd();
                 break;
             case Gatekeeper.Decided decided when !IsOpen && !Connection.IsClosing:
-                HandleDecision(_asking!, decided.Admission, decided.Stay);
+                HandleDecision(_pendingPeer!, decided.Admission, decided.Stay);
                 break;
             case PortOpening.Drained drained:
                 if (drained.Opening == _context.Opening)
@@ -304,17 +304,17 @@ internal sealed class ClientActor : AcceptedActor
 
     private void HandleDecision(Peer peer, ClientAdmission admission, TimeSpan? stay)
     {
-        _asking = null;
+        _pendingPeer = null;
         if (admission.RefusedWith is not null)
         {
-            TurnAway(peer, AdmissionRefusals.Of(admission), ClientCount.RefusedAdmission);
+            Reject(peer, AdmissionRefusals.Of(admission), ClientCount.RefusedAdmission);
             return;
         }
 
         _handle.Admission = admission;
         if (stay is { } time)
         {
-            var goodbye = new SayGoodbye(CloseCode.PolicyViolation, "Credentials expired. Reconnect with a new token.", CloseGrace);
+            var goodbye = new CloseRequest(CloseCode.PolicyViolation, "Credentials expired. Reconnect with a new token.", CloseGrace);
             _end = Context.System.Scheduler.ScheduleTellOnceCancelable(time, Self, goodbye, Self);
         }
 
@@ -324,7 +324,7 @@ internal sealed class ClientActor : AcceptedActor
         OnReadEnd();
     }
 
-    private void LeavePort(SayGoodbye? goodbye)
+    private void LeavePort(CloseRequest? goodbye)
     {
         if (goodbye is null)
             Context.Stop(Self);
@@ -346,7 +346,7 @@ internal sealed class ClientActor : AcceptedActor
             return;
         Connection.DefersEnd = IsBusy;
         if (WantsInput)
-            ReadOn();
+            ResumeIfReady();
         else
             Connection.PauseReading();
     }
@@ -354,7 +354,7 @@ internal sealed class ClientActor : AcceptedActor
     // A raw client may close its side after a request and wait for the reply. A WebSocket that does so without a close frame is gone.
     private void CancelWhenGone()
     {
-        if (Connection.IsPaused && _dispatcher.IsBusy && !HasFarEndClosed && (_isWebSocket || Connection.IsBroken))
+        if (Connection.IsPaused && _dispatcher.IsBusy && !HasPeerClosed && (_isWebSocket || Connection.IsBroken))
             _handle.Cancel();
     }
 
@@ -366,7 +366,7 @@ internal sealed class ClientActor : AcceptedActor
 
     private void CountEnd()
     {
-        _handle.Hub.Counters.Add(ClientEnding.CountOf(_ended, OwnCode, HasFarEndClosed, _isLost));
+        _handle.LaneClients.Counters.Add(ClientEnding.CountOf(_ended, OwnCode, HasPeerClosed, _isLost));
         if (_context.Metrics.ConnectionDuration.Enabled)
             _context.Metrics.ConnectionDuration.Record(Connection.Age.TotalSeconds);
     }

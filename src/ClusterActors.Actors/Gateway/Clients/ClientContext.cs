@@ -15,7 +15,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 /// <param name="Handler">The handler.</param>
 /// <param name="CreateDispatcher">Creates the dispatcher that calls the handler for one client.</param>
 /// <param name="Threads">The worker threads.</param>
-/// <param name="Hubs">The clients of all lanes.</param>
+/// <param name="Broadcaster">The clients of all lanes.</param>
 /// <param name="Worker">Is notified of claimed leases.</param>
 /// <param name="Failures">Reports exceptions of the handler.</param>
 /// <param name="OutputLimit">The limit on a client's pending output: <c>connection.outputLimit</c>.</param>
@@ -28,9 +28,9 @@ internal sealed record ClientContext(
     IBusinessHandler Handler,
     Func<ClientHandle, ClientDispatcher> CreateDispatcher,
     WorkerThreads Threads,
-    Broadcaster Hubs,
+    Broadcaster Broadcaster,
     IActorRef Worker,
-    BusinessFailures Failures,
+    HandlerFailures Failures,
     int OutputLimit,
     int OutputHighWater,
     PortOpening Opening,

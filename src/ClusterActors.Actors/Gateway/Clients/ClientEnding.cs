@@ -10,9 +10,9 @@ internal static class ClientEnding
     /// <summary>Returns the counter for a closed connection.</summary>
     /// <param name="end">The reason from the transport; null if the actor stopped by itself.</param>
     /// <param name="code">The code that this side closed with, if it did.</param>
-    /// <param name="hasFarEndClosed">Whether the client sent a close frame.</param>
+    /// <param name="hasPeerClosed">Whether the client sent a close frame.</param>
     /// <param name="isLost">Whether it did not answer a ping.</param>
-    public static ClientCount CountOf(ConnectionEnd? end, int? code, bool hasFarEndClosed, bool isLost) => (end, code) switch
+    public static ClientCount CountOf(ConnectionEnd? end, int? code, bool hasPeerClosed, bool isLost) => (end, code) switch
     {
         _ when isLost => ClientCount.ClosedIdle,
         (ConnectionEnd.SlowConsumer, _) => ClientCount.ClosedSlow,
@@ -23,7 +23,7 @@ internal static class ClientEnding
         (_, CloseCode.InternalError) => ClientCount.ClosedForFailure,
         (_, CloseCode.PolicyViolation) => ClientCount.ClosedByPolicy,
         (_, not null) => ClientCount.ClosedForViolation,
-        _ when hasFarEndClosed => ClientCount.ClosedByClient,
+        _ when hasPeerClosed => ClientCount.ClosedByClient,
         (ConnectionEnd.EndOfStream, _) => ClientCount.ClosedByClient,
         (null, _) => ClientCount.ClosedLeaving,
         _ => ClientCount.ClosedLost,

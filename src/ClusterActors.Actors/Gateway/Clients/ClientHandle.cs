@@ -75,7 +75,7 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, Clien
     internal Connection Connection => connection;
 
     /// <summary>The clients of the same lane. On the event loop only.</summary>
-    internal ClientSet Hub { get; } = context.Hubs.Of(connection.LaneNumber);
+    internal ClientSet LaneClients { get; } = context.Broadcaster.Of(connection.LaneNumber);
 
     /// <summary>Whether the client accepts compressed messages.</summary>
     internal bool Compresses { get; set; }
@@ -178,7 +178,7 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, Clien
     {
         if (_sentMessages == 0)
             return;
-        Hub.Counters.Sent(_sentMessages, _sentBytes);
+        LaneClients.Counters.Sent(_sentMessages, _sentBytes);
         _sentMessages = 0;
         _sentBytes = 0;
     }
@@ -282,7 +282,7 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, Clien
             if (!connection.IsClosing)
             {
                 connection.Output.Write(frames);
-                Hub.Counters.Sent(messages, bytes);
+                LaneClients.Counters.Sent(messages, bytes);
             }
 
             _isFull = connection.PendingOutput > context.OutputHighWater;

@@ -18,14 +18,14 @@ namespace ClusterActors.Actors.Gateway.Clients;
 internal sealed class ClientSearchActor : UntypedActor
 {
     /// <summary>A lane has scanned a batch of its clients.</summary>
-    private sealed record LaneLooked(Search Search) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    private sealed record LaneScanned(Search Search) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>One command. Its parts belong to the lanes while they scan, and to this actor afterwards.</summary>
-    private sealed class Search(long run, IActorRef asker, ServerCommand command)
+    private sealed class Search(long run, IActorRef replyTo, ServerCommand command)
     {
         public long Run => run;
 
-        public IActorRef Asker => asker;
+        public IActorRef ReplyTo => replyTo;
 
         public ServerCommand Command => command;
 
@@ -34,10 +34,10 @@ internal sealed class ClientSearchActor : UntypedActor
         public int LanesLeft { get; set; }
     }
 
-    private const string UsualReason = "an operator of this server has closed the connection";
+    private const string DefaultReason = "an operator of this server has closed the connection";
 
     // How long the handler may keep processing the client's earlier messages.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(5);
 
     private readonly LoopGroup _loops;
     private readonly Broadcaster _clients;
@@ -59,10 +59,10 @@ internal sealed class ClientSearchActor : UntypedActor
         switch (message)
         {
             case WorkerCommands.Execute { Command: ServerCommand.ListClients or ServerCommand.Disconnect } execute:
-                Look(new Search(execute.Run, Sender, execute.Command));
+                Scan(new Search(execute.Run, Sender, execute.Command));
                 break;
-            case LaneLooked looked:
-                HandleLooked(looked.Search);
+            case LaneScanned scanned:
+                HandleScanned(scanned.Search);
                 break;
             default:
                 Unhandled(message);
@@ -75,29 +75,29 @@ internal sealed class ClientSearchActor : UntypedActor
         ServerCommand.ListClients list => new ClientSearch(list.Which, list.Before ?? long.MaxValue, list.Most),
         ServerCommand.Disconnect disconnect => new ClientSearch(disconnect.Which)
         {
-            Goodbye = new FramedActor.SayGoodbye(CloseCode.PolicyViolation, disconnect.Reason ?? UsualReason, Patience),
+            Goodbye = new FramedActor.CloseRequest(CloseCode.PolicyViolation, disconnect.Reason ?? DefaultReason, GracePeriod),
         },
         _ => throw new ArgumentException($"{command.GetType().Name} is not about clients.", nameof(command)),
     };
 
-    private void Look(Search search)
+    private void Scan(Search search)
     {
         var (self, clients) = (Self, _clients);
         search.LanesLeft = _loops.RunOnEachLane(lane =>
         {
-            search.Parts.GetOrAdd(lane, _ => Part(search.Command)).Look(clients.Of(lane));
-            self.Tell(new LaneLooked(search), ActorRefs.NoSender);
+            search.Parts.GetOrAdd(lane, _ => Part(search.Command)).Scan(clients.Of(lane));
+            self.Tell(new LaneScanned(search), ActorRefs.NoSender);
         });
     }
 
-    private void HandleLooked(Search search)
+    private void HandleScanned(Search search)
     {
         if (--search.LanesLeft > 0)
             return;
         if (search.Parts.Values.All(part => part.IsDone))
-            search.Asker.Tell(new WorkerEvents.Executed(search.Run, Outcome(search)));
+            search.ReplyTo.Tell(new WorkerEvents.Executed(search.Run, Outcome(search)));
         else
-            Look(search);
+            Scan(search);
     }
 
     private CommandOutcome Outcome(Search search)
@@ -112,16 +112,16 @@ internal sealed class ClientSearchActor : UntypedActor
 }
 
 /// <summary>Scans one lane for matching clients, and collects the newest or disconnects them. Not thread-safe.</summary>
-/// <param name="which">The filter.</param>
+/// <param name="filter">The filter.</param>
 /// <param name="before">Only clients with a lower id are collected.</param>
-/// <param name="most">The maximum number to collect.</param>
-internal sealed class ClientSearch(ClientFilter which, long before = 0, int most = 0)
+/// <param name="maxCount">The maximum number to collect.</param>
+internal sealed class ClientSearch(ClientFilter filter, long before = 0, int maxCount = 0)
 {
     // A batch takes at most a millisecond or two. Closing a client is much slower than inspecting it.
-    private const int LooksAtOnce = 512;
-    private const int ClosesAtOnce = 32;
+    private const int ScanBatchSize = 512;
+    private const int CloseBatchSize = 32;
 
-    private readonly IPAddress? _address = which.Address is null ? null : Plain(IPAddress.Parse(which.Address));
+    private readonly IPAddress? _address = filter.Address is null ? null : Plain(IPAddress.Parse(filter.Address));
 
     // Keyed by id, so that a client that is seen twice is listed once.
     private readonly SortedDictionary<long, ClientView> _kept = [];
@@ -129,7 +129,7 @@ internal sealed class ClientSearch(ClientFilter which, long before = 0, int most
     private int _older;
 
     /// <summary>The close request for matching clients; null to only list them.</summary>
-    public FramedActor.SayGoodbye? Goodbye { get; init; }
+    public FramedActor.CloseRequest? Goodbye { get; init; }
 
     /// <summary>The number of matches so far.</summary>
     public int Count { get; private set; }
@@ -137,13 +137,13 @@ internal sealed class ClientSearch(ClientFilter which, long before = 0, int most
     public bool IsDone => _next == 0;
 
     /// <summary>Scans the next batch.</summary>
-    public void Look(ClientSet clients) => _next = clients.Show(_next, Goodbye is null ? LooksAtOnce : ClosesAtOnce, Look);
+    public void Scan(ClientSet clients) => _next = clients.Scan(_next, Goodbye is null ? ScanBatchSize : CloseBatchSize, Scan);
 
     /// <summary>Returns the newest matches of all lanes. The first client may exceed <paramref name="maxBytes"/>.</summary>
-    public static ClientPage Page(ICollection<ClientSearch> parts, int most, int maxBytes)
+    public static ClientPage Page(ICollection<ClientSearch> parts, int maxCount, int maxBytes)
     {
         var clients = new List<ClientView>();
-        foreach (var client in parts.SelectMany(part => part._kept.Values).OrderByDescending(client => client.Id).Take(most))
+        foreach (var client in parts.SelectMany(part => part._kept.Values).OrderByDescending(client => client.Id).Take(maxCount))
         {
             maxBytes -= ClientPage.SizeOf(client);
             if (maxBytes < 0 && clients.Count > 0)
@@ -156,13 +156,13 @@ internal sealed class ClientSearch(ClientFilter which, long before = 0, int most
 
     private static IPAddress Plain(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 
-    private void Look(ClientActor client)
+    private void Scan(ClientActor client)
     {
         var handle = client.Client;
         if (client.IsLeaving
-            || (which.Id is { } id && handle.Id != id)
+            || (filter.Id is { } id && handle.Id != id)
             || (_address is not null && !_address.Equals(handle.Remote.Address))
-            || (which.User is { } user && handle.Admission.User != user))
+            || (filter.User is { } user && handle.Admission.User != user))
             return;
         Count++;
         if (Goodbye is not null)
@@ -174,10 +174,10 @@ internal sealed class ClientSearch(ClientFilter which, long before = 0, int most
     private void Keep(ClientActor client)
     {
         _older++;
-        if (_kept.Count == most && client.Client.Id < _kept.First().Key)
+        if (_kept.Count == maxCount && client.Client.Id < _kept.First().Key)
             return;
         _kept[client.Client.Id] = client.Describe();
-        if (_kept.Count > most)
+        if (_kept.Count > maxCount)
             _ = _kept.Remove(_kept.First().Key);
     }
 }

@@ -55,19 +55,19 @@ internal sealed class ClientSet(LoopGroup loops)
 
     public void Add(ClientActor client)
     {
-        client.HubSlot = _clients.Count;
+        client.SetIndex = _clients.Count;
         _clients.Add(client);
     }
 
     public void Remove(ClientActor client)
     {
-        if (client.HubSlot < 0)
+        if (client.SetIndex < 0)
             return;
         var last = _clients[^1];
-        _clients[client.HubSlot] = last;
-        last.HubSlot = client.HubSlot;
+        _clients[client.SetIndex] = last;
+        last.SetIndex = client.SetIndex;
         _clients.RemoveAt(_clients.Count - 1);
-        client.HubSlot = -1;
+        client.SetIndex = -1;
         if (_clients.Count > 0)
             return;
         _pack?.Release();
@@ -82,10 +82,10 @@ internal sealed class ClientSet(LoopGroup loops)
     /// </summary>
     /// <remarks>It goes downward, so changes between two calls cannot hide a client that stays connected.</remarks>
     /// <returns>The index for the next call; 0 at the end.</returns>
-    public int Show(int from, int most, Action<ClientActor> to)
+    public int Scan(int from, int maxCount, Action<ClientActor> to)
     {
         var next = Math.Min(from, _clients.Count);
-        for (var end = Math.Max(0, next - most); next > end;)
+        for (var end = Math.Max(0, next - maxCount); next > end;)
             to(_clients[--next]);
         return next;
     }
@@ -154,16 +154,16 @@ internal sealed class Broadcaster(LoopGroup loops)
         }
     }
 
-    private readonly ConcurrentDictionary<int, ClientSet> _hubs = new();
+    private readonly ConcurrentDictionary<int, ClientSet> _sets = new();
 
     /// <summary>The clients of one lane.</summary>
-    public ClientSet Of(int lane) => _hubs.GetOrAdd(lane, _ => new ClientSet(loops));
+    public ClientSet Of(int lane) => _sets.GetOrAdd(lane, _ => new ClientSet(loops));
 
     /// <summary>Sums a counter over all lanes. Thread-safe.</summary>
     public long Total(ClientCount what)
     {
         var total = 0L;
-        foreach (var (_, clients) in _hubs)
+        foreach (var (_, clients) in _sets)
             total += clients.Counters[what];
         return total;
     }

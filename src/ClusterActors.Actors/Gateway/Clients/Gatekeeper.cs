@@ -11,12 +11,12 @@ namespace ClusterActors.Actors.Gateway.Clients;
 
 /// <summary>Admits clients by running the gates in sequence, off the event loops. Thread-safe.</summary>
 /// <param name="tokens">The gate that validates tokens, if any.</param>
-/// <param name="business">The application's gate, if any.</param>
+/// <param name="application">The application's gate, if any.</param>
 /// <param name="cookie">The cookie that holds the token, if any.</param>
-/// <param name="patience">The timeout of a decision.</param>
+/// <param name="timeout">The timeout of a decision.</param>
 /// <param name="time">The clock.</param>
 /// <param name="log">Logs exceptions of the gates.</param>
-internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? business, TokenCookie? cookie, TimeSpan patience, TimeProvider time, ILoggingAdapter log)
+internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? application, TokenCookie? cookie, TimeSpan timeout, TimeProvider time, ILoggingAdapter log)
 {
     /// <summary>The decision for a client. <c>Stay</c> is how long it may stay connected; null for no limit.</summary>
     public sealed record Decided(ClientAdmission Admission, TimeSpan? Stay) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -24,7 +24,7 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? business, Tok
     private const string Bearer = "Bearer ";
 
     // Just under int.MaxValue milliseconds, which every timer accepts.
-    private static readonly TimeSpan LongestStay = TimeSpan.FromDays(24);
+    private static readonly TimeSpan MaxStay = TimeSpan.FromDays(24);
 
     /// <summary>Starts the admission of a client. <paramref name="client"/> receives <see cref="Decided"/>.</summary>
     /// <remarks>
@@ -57,8 +57,8 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? business, Tok
             Cookies = cookies,
             Origin = head.Headers.GetValueOrDefault("Origin"),
             Subprotocols = [.. (head.Headers.GetValueOrDefault("Sec-WebSocket-Protocol") ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)],
-            Token = head.Headers.GetValueOrDefault("Authorization") is { } said && said.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase)
-                ? said[Bearer.Length..].Trim()
+            Token = head.Headers.GetValueOrDefault("Authorization") is { } authorization && authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase)
+                ? authorization[Bearer.Length..].Trim()
                 : query.GetValueOrDefault("access_token") ?? cookie?.Find(head.Headers, cookies),
         };
     }
@@ -72,18 +72,18 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? business, Tok
     private TimeSpan StayUntil(DateTimeOffset end)
     {
         var left = end - time.GetUtcNow();
-        return left < TimeSpan.Zero ? TimeSpan.Zero : left > LongestStay ? LongestStay : left;
+        return left < TimeSpan.Zero ? TimeSpan.Zero : left > MaxStay ? MaxStay : left;
     }
 
     private async Task<ClientAdmission> DecideAsync(ClientRequest request)
     {
-        using var over = new CancellationTokenSource(patience, time);
+        using var over = new CancellationTokenSource(timeout, time);
         try
         {
             var proven = tokens is null ? ClientAdmission.Anonymous : await tokens.AdmitAsync(request, over.Token).ConfigureAwait(false);
-            if (business is null || proven.RefusedWith is not null)
+            if (application is null || proven.RefusedWith is not null)
                 return proven;
-            var admission = await business.AdmitAsync(request with { Proven = proven }, over.Token).ConfigureAwait(false);
+            var admission = await application.AdmitAsync(request with { Proven = proven }, over.Token).ConfigureAwait(false);
             return admission.RefusedWith is null ? Join(proven, admission) : admission;
         }
         catch (OperationCanceledException) when (over.IsCancellationRequested)

@@ -9,15 +9,15 @@ using ClusterActors.Transport.Loops;
 namespace ClusterActors.Actors.Gateway.Clients;
 
 /// <summary>Adds, removes and sends to group members on their own lanes. Calls from one thread run in order.</summary>
-internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
+internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
 {
     /// <summary>A client has left a group, or could not be added.</summary>
     public sealed record Left(LaneMembers Members) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     // Per worker, so that a page of users fits into one message.
-    private const int MostUsers = 1000;
+    private const int MaxUsers = 1000;
 
-    private static readonly FramedActor.SayGoodbye GapGoodbye = new(
+    private static readonly FramedActor.CloseRequest GapGoodbye = new(
         CloseCode.MessageGap, "Messages were lost between servers. Reconnect and catch up.", TimeSpan.FromSeconds(1));
 
     /// <summary>Adds a client. If it has disconnected or is already a member, <see cref="Left"/> undoes the addition.</summary>
@@ -26,17 +26,17 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
     /// <summary>
     /// Adds a client and replays messages to it before any later group message, even if it is already a member.
     /// </summary>
-    /// <remarks><paramref name="told"/> is called on any thread with whether the client is still connected.</remarks>
-    public void Add(LaneMembers members, ClientHandle client, ImmutableArray<ExchangeMessage> messages, Action<bool> told)
+    /// <remarks><paramref name="report"/> is called on any thread with whether the client is still connected.</remarks>
+    public void Add(LaneMembers members, ClientHandle client, ImmutableArray<ExchangeMessage> messages, Action<bool> report)
     {
         var isRunning = loops.RunOnLane(members.Lane, _ =>
         {
             members.Admit(client);
             HistoryReplay.Start(client, messages);
-            told(client.Present is not null);
+            report(client.Present is not null);
         });
         if (!isRunning)
-            told(false);
+            report(false);
     }
 
     /// <summary>Removes a client. <see cref="Left"/> confirms it.</summary>
@@ -70,13 +70,13 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
 
         using var frames = new OutputBuffer();
         FrameWriter.Write(frames, ClientHandle.ToOpcode(message.Kind), message.Payload.Span);
-        hubs.Publish(frames, lanes, message.Payload.Length, done);
+        broadcaster.Publish(frames, lanes, message.Payload.Length, done);
     }
 
-    /// <summary>Passes the number of members and their user names to <paramref name="told"/>, on any thread.</summary>
-    public void Count(ImmutableArray<LaneMembers> lanes, Action<int, IEnumerable<string>> told)
+    /// <summary>Passes the number of members and their user names to <paramref name="report"/>, on any thread.</summary>
+    public void Count(ImmutableArray<LaneMembers> lanes, Action<int, IEnumerable<string>> report)
     {
-        var roll = new RollOfMembers(lanes.Length, told);
+        var roll = new MemberTally(lanes.Length, report);
         foreach (var members in lanes)
         {
             if (!loops.RunOnLane(members.Lane, _ => roll.Add(members.Clients)))
@@ -84,7 +84,7 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
         }
     }
 
-    private sealed class RollOfMembers(int lanes, Action<int, IEnumerable<string>> told)
+    private sealed class MemberTally(int lanes, Action<int, IEnumerable<string>> report)
     {
         private ImmutableSortedSet<string> _users = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
         private int _count;
@@ -95,7 +95,7 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
             var users = ImmutableArray.CreateBuilder<string>();
             foreach (var client in clients)
             {
-                if (client.Client.Admission.User is { } user && users.Count < MostUsers)
+                if (client.Client.Admission.User is { } user && users.Count < MaxUsers)
                     users.Add(user);
             }
 
@@ -103,7 +103,7 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
             ImmutableInterlocked.Update(ref _users, static (all, some) => all.Union(some), some);
             Interlocked.Add(ref _count, clients.Length);
             if (Interlocked.Decrement(ref _left) == 0)
-                told(_count, _users.Take(MostUsers));
+                report(_count, _users.Take(MaxUsers));
         }
     }
 }
@@ -112,8 +112,8 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster hubs)
 /// <param name="lane">Number of the lane.</param>
 /// <param name="group">The state of the group in <paramref name="owner"/>.</param>
 /// <param name="owner">Is notified when a member leaves.</param>
-/// <param name="places">Counts the memberships; null if they are not counted.</param>
-internal sealed class LaneMembers(int lane, object group, IActorRef owner, MembershipLimit? places)
+/// <param name="limit">Counts the memberships; null if they are not counted.</param>
+internal sealed class LaneMembers(int lane, object group, IActorRef owner, MembershipLimit? limit)
 {
     private ClientActor[] _clients = new ClientActor[1];
     private int _count;
@@ -126,13 +126,13 @@ internal sealed class LaneMembers(int lane, object group, IActorRef owner, Membe
     public ReadOnlySpan<ClientActor> Clients => _clients.AsSpan(0, _count);
 
     /// <summary>Where memberships are counted; <see langword="null"/> if these are not.</summary>
-    public MembershipLimit? Places => places;
+    public MembershipLimit? Limit => limit;
 
     /// <summary>Makes a client a member, unless it is one or has disconnected.</summary>
     public void Admit(ClientHandle client)
     {
         if (client.Present is null)
-            places?.FreeAll(client);
+            limit?.FreeAll(client);
         if (client.Present?.Memberships.Add(this) != true)
             Leave();
     }
@@ -147,14 +147,14 @@ internal sealed class LaneMembers(int lane, object group, IActorRef owner, Membe
     }
 
     /// <summary>Removes the client at an index. Returns the client that moved to that index, if any.</summary>
-    public ClientActor? Free(int place)
+    public ClientActor? Free(int slot)
     {
         var last = _clients[--_count];
-        _clients[place] = last;
+        _clients[slot] = last;
         _clients[_count] = null!;
         if (_count < _clients.Length / 4)
             Array.Resize(ref _clients, _clients.Length / 2);
-        return place == _count ? null : last;
+        return slot == _count ? null : last;
     }
 
     /// <summary>Reports that a client has left, or could not be added.</summary>
@@ -165,7 +165,7 @@ internal sealed class LaneMembers(int lane, object group, IActorRef owner, Membe
 internal sealed class ClientMemberships(ClientActor client)
 {
     private readonly List<(LaneMembers Members, int Place)> _all = [];
-    private MembershipLimit? _places;
+    private MembershipLimit? _limit;
 
     /// <summary>Makes the client a member. Returns false if it already is one.</summary>
     public bool Add(LaneMembers members)
@@ -173,7 +173,7 @@ internal sealed class ClientMemberships(ClientActor client)
         if (Find(members) >= 0)
             return false;
         _all.Add((members, members.Add(client)));
-        _places ??= members.Places;
+        _limit ??= members.Limit;
         return true;
     }
 
@@ -187,7 +187,7 @@ internal sealed class ClientMemberships(ClientActor client)
     /// <summary>Ends all memberships after the client has disconnected.</summary>
     public void RemoveAll()
     {
-        _places?.FreeAll(client.Client);
+        _limit?.FreeAll(client.Client);
         for (var index = _all.Count - 1; index >= 0; index--)
             RemoveAt(index);
     }
@@ -202,12 +202,12 @@ internal sealed class ClientMemberships(ClientActor client)
 
     private void RemoveAt(int index)
     {
-        var (members, place) = _all[index];
+        var (members, slot) = _all[index];
         _all[index] = _all[^1];
         _all.RemoveAt(_all.Count - 1);
-        members.Free(place)?.Memberships.Move(members, place);
+        members.Free(slot)?.Memberships.Move(members, slot);
         members.Leave();
     }
 
-    private void Move(LaneMembers members, int place) => _all[Find(members)] = (members, place);
+    private void Move(LaneMembers members, int slot) => _all[Find(members)] = (members, slot);
 }

@@ -28,7 +28,7 @@ internal sealed class HistoryReplay(ClientHandle client, ImmutableArray<Exchange
         {
             var message = messages[_next++];
             client.WriteFrame(output, ClientHandle.ToOpcode(message.Kind), message.Payload.Span);
-            client.Hub.Counters.Sent(1, message.Payload.Length);
+            client.LaneClients.Counters.Sent(1, message.Payload.Length);
         }
     }
 }

@@ -18,9 +18,9 @@ internal sealed class DialActor : UntypedActor, IWithTimers
     private sealed record Connected(Socket Socket) : INoSerializationVerificationNeeded;
 
     /// <summary>The peer disconnected before an event loop adopted the socket.</summary>
-    private sealed record NotTaken : INoSerializationVerificationNeeded
+    private sealed record NotAdopted : INoSerializationVerificationNeeded
     {
-        public static NotTaken Instance { get; } = new();
+        public static NotAdopted Instance { get; } = new();
     }
 
     private sealed class Factory(Func<Connection, IActorRef, Props> link, IActorRef dialer, bool isForReserved) : IConnectionFactory
@@ -33,34 +33,34 @@ internal sealed class DialActor : UntypedActor, IWithTimers
     private readonly CancellationTokenSource _stopping = new();
     private readonly HostAndPort _address;
     private readonly Func<Connection, IActorRef, Props> _link;
-    private readonly GatewayPlan _plan;
+    private readonly GatewayOptions _options;
     private readonly bool _isForReserved;
     private readonly int _firstAddress;
     private LinkEvents.Ended _end = Failure("this server is leaving");
 
-    public DialActor(HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayPlan plan, bool isForReserved, int firstAddress)
+    public DialActor(HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayOptions options, bool isForReserved, int firstAddress)
     {
         _firstAddress = firstAddress;
         _isForReserved = isForReserved;
         _address = address;
         _link = link;
-        _plan = plan;
+        _options = options;
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <param name="address">Where to dial.</param>
     /// <param name="link">Creates the props of the connection's <see cref="DialedActor"/>, given the dialer.</param>
-    /// <param name="plan">The gateway's settings and dependencies.</param>
+    /// <param name="options">The gateway's settings and dependencies.</param>
     /// <param name="isForReserved">Whether the link belongs on the reserved event loop.</param>
     /// <param name="firstAddress">Index of the address to try first, if the name has several.</param>
     public static Props Props(
-        HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayPlan plan, bool isForReserved = false, int firstAddress = 0) =>
-        Akka.Actor.Props.Create(() => new DialActor(address, link, plan, isForReserved, firstAddress));
+        HostAndPort address, Func<Connection, IActorRef, Props> link, GatewayOptions options, bool isForReserved = false, int firstAddress = 0) =>
+        Akka.Actor.Props.Create(() => new DialActor(address, link, options, isForReserved, firstAddress));
 
     protected override void PreStart() =>
-        new Dialer(_plan.Settings.Listen, _plan.Time) { FirstAddress = _firstAddress }
-            .ConnectAsync(_address.Host, _address.Port, _plan.Settings.HandshakeTimeout, _stopping.Token)
+        new Dialer(_options.Settings.Listen, _options.Time) { FirstAddress = _firstAddress }
+            .ConnectAsync(_address.Host, _address.Port, _options.Settings.HandshakeTimeout, _stopping.Token)
             .PipeTo(Self, success: socket => new Connected(socket), failure: error => Failure(Explain(error)));
 
     protected override void PostStop()
@@ -90,7 +90,7 @@ internal sealed class DialActor : UntypedActor, IWithTimers
         switch (message)
         {
             case LinkEvents.Started started:
-                Timers.Cancel(nameof(NotTaken));
+                Timers.Cancel(nameof(NotAdopted));
 
                 // An actor that fails during startup is stopped without sending Ended.
                 Context.WatchWith(started.Link, Failure("the connection failed"));
@@ -101,7 +101,7 @@ internal sealed class DialActor : UntypedActor, IWithTimers
             case LinkEvents.Ended ended:
                 End(ended);
                 break;
-            case NotTaken:
+            case NotAdopted:
                 End(Failure("the connection closed immediately"));
                 break;
             default:
@@ -114,7 +114,7 @@ internal sealed class DialActor : UntypedActor, IWithTimers
     {
         try
         {
-            _plan.Loops.Adopt(socket, new Factory(_link, Self, _isForReserved));
+            _options.Loops.Adopt(socket, new Factory(_link, Self, _isForReserved));
         }
         catch (InvalidOperationException noLoop)
         {
@@ -123,7 +123,7 @@ internal sealed class DialActor : UntypedActor, IWithTimers
             return;
         }
 
-        Timers.StartSingleTimer(nameof(NotTaken), NotTaken.Instance, _plan.Settings.HandshakeTimeout);
+        Timers.StartSingleTimer(nameof(NotAdopted), NotAdopted.Instance, _options.Settings.HandshakeTimeout);
         Become(Following);
     }
 
@@ -147,17 +147,17 @@ internal sealed class DialActor : UntypedActor, IWithTimers
 internal sealed class PeerLinksActor : UntypedActor
 {
     // Replication needs only a few links, so more indicate a leak. The exchange may link to every known worker.
-    private const int MostLinks = 256;
+    private const int MaxLinks = 256;
 
-    private readonly GatewayPlan _plan;
+    private readonly GatewayOptions _options;
 
     // What to do with the reason if a link does not open; null once it is open.
     private readonly Dictionary<IActorRef, Action<string>?> _links = [];
 
-    public PeerLinksActor(GatewayPlan plan) => _plan = plan;
+    public PeerLinksActor(GatewayOptions options) => _options = options;
 
-    /// <param name="plan">The gateway's settings, with the cluster port that was actually bound.</param>
-    public static Props Props(GatewayPlan plan) => Akka.Actor.Props.Create(() => new PeerLinksActor(plan));
+    /// <param name="options">The gateway's settings, with the cluster port that was actually bound.</param>
+    public static Props Props(GatewayOptions options) => Akka.Actor.Props.Create(() => new PeerLinksActor(options));
 
     // Each attempt gets one reply. Retrying is up to the caller.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
@@ -170,7 +170,7 @@ internal sealed class PeerLinksActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
-        var (settings, owner) = (_plan.Settings, Sender);
+        var (settings, owner) = (_options.Settings, Sender);
         switch (message)
         {
             case PeerLinkCommands.Dial dial:
@@ -178,7 +178,7 @@ internal sealed class PeerLinksActor : UntypedActor
                     dial.Address,
                     (connection, dialer) => PeerLinkActor.Props(connection, settings, dial, owner, dialer),
                     reason => owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason)),
-                    MostLinks,
+                    MaxLinks,
                     dial.IsForReserved);
                 break;
             case ExchangeLinkCommands.Dial dial:
@@ -186,7 +186,7 @@ internal sealed class PeerLinksActor : UntypedActor
                     dial.Address,
                     (connection, dialer) => ExchangeLinkActor.Props(connection, settings, dial.To, owner, dialer),
                     reason => owner.Tell(new ExchangeLinkEvents.Failed(dial.To, reason)),
-                    2 * MostLinks); // one link for the exchange, one for groups
+                    2 * MaxLinks); // one link for the exchange, one for groups
                 break;
             case LinkEvents.Opened:
                 _links[Sender] = null;
@@ -206,6 +206,6 @@ internal sealed class PeerLinksActor : UntypedActor
         if (_links.Count >= maxLinks)
             fail($"this server has dialed {maxLinks} links to other workers already, which is the limit");
         else
-            _links.Add(Context.ActorOf(DialActor.Props(address, link, _plan, isForReserved)), fail);
+            _links.Add(Context.ActorOf(DialActor.Props(address, link, _options, isForReserved)), fail);
     }
 }

@@ -18,18 +18,18 @@ namespace ClusterActors.Actors.Gateway.Links;
 internal sealed class DialedLinkActor : DialedActor
 {
     // At this many unanswered commands, reading pauses and further ones wait in the socket.
-    private const int MostOwed = 16;
+    private const int MaxUnanswered = 16;
 
     // A manager that does not read gets no further reports. A command reply that is about to be flushed is smaller than this.
-    private const int MostPending = 4 * 1024;
+    private const int MaxPendingBytes = 4 * 1024;
 
     // Requests get a higher limit, because they are rare and a caller waits for each.
-    private const int MostPendingWithQuestions = 64 * 1024;
+    private const int MaxPendingRequestBytes = 64 * 1024;
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly DialProtocol _protocol;
     private readonly HandshakeRequest _request;
-    private readonly IActorRef? _duty;
+    private readonly IActorRef? _leadership;
     private readonly LeadershipCodec _authority;
     private readonly string _manager;
     private IActorRef _asker = ActorRefs.Nobody;
@@ -42,7 +42,7 @@ internal sealed class DialedLinkActor : DialedActor
         Connection connection, GatewaySettings settings, DialProtocol protocol, HandshakeRequest request, IActorRef dialer, IActorRef? authority, string name)
         : base(connection, settings, request, "the manager", dialer)
     {
-        _duty = authority;
+        _leadership = authority;
         _manager = name;
         _authority = new LeadershipCodec(authority, connection, accepted: false);
         _protocol = protocol;
@@ -94,11 +94,11 @@ internal sealed class DialedLinkActor : DialedActor
             base.OnDeadline();
     }
 
-    protected override bool MayRead() => base.MayRead() && _owed.Count < MostOwed;
+    protected override bool MayRead() => base.MayRead() && _owed.Count < MaxUnanswered;
 
     protected override void OnReadEnd()
     {
-        if (_owed.Count >= MostOwed)
+        if (_owed.Count >= MaxUnanswered)
             Connection.PauseReading();
     }
 
@@ -107,7 +107,7 @@ internal sealed class DialedLinkActor : DialedActor
         switch (message)
         {
             case LinkEvents.SendReport send:
-                if (IsOpen && !Connection.IsClosing && Connection.PendingOutput < MostPending)
+                if (IsOpen && !Connection.IsClosing && Connection.PendingOutput < MaxPendingBytes)
                     Send(send.Report);
                 break;
             case LinkEvents.Ask ask:
@@ -118,7 +118,7 @@ internal sealed class DialedLinkActor : DialedActor
                 Connection.ResumeReading();
                 CloseWhenIdle();
                 break;
-            case var said when IsOpen && _authority.TrySend(said, _toCshBBrain):
+            case var outgoing when IsOpen && _authority.TrySend(outgoing, _toCshBBrain):
                 break;
             default:
                 base.OnMessage(message);
@@ -132,7 +132,7 @@ internal sealed class DialedLinkActor : DialedActor
         var host = protocol.IsCshBBrain || settings.ClusterEndpoint is not { } own
             ? settings.Host
             : new HostAndPort(settings.Host, own.Port).ToString();
-        return settings.Asking(
+        return settings.WithChallenge(
             new HandshakeRequest(host, protocol.IsCshBBrain ? HandshakeKey.CreateHex() : HandshakeKey.Create(), protocol.Name));
     }
 
@@ -141,9 +141,9 @@ internal sealed class DialedLinkActor : DialedActor
         _toCshBBrain = response.IsCshBBrain || _request.IsCshBBrain;
         if (!TryOpen(response))
             return;
-        TellOpened(_toCshBBrain, hasOwner: false);
+        NotifyOpened(_toCshBBrain, hasOwner: false);
         if (!_toCshBBrain)
-            _duty?.Tell(new LeadershipEvents.LinkOpened(Self, _manager));
+            _leadership?.Tell(new LeadershipEvents.LinkOpened(Self, _manager));
     }
 
     private void RefuseEcho()
@@ -170,18 +170,18 @@ internal sealed class DialedLinkActor : DialedActor
 
     private void Ask(LinkEvents.Ask ask)
     {
-        if (!IsOpen || Connection.IsClosing || Connection.PendingOutput >= MostPendingWithQuestions)
+        if (!IsOpen || Connection.IsClosing || Connection.PendingOutput >= MaxPendingRequestBytes)
         {
-            ask.Asker.Tell(new LinkEvents.Answered(ask.Request.Seq!, null));
+            ask.ReplyTo.Tell(new LinkEvents.Answered(ask.Request.Seq!, null));
         }
         else if (_toCshBBrain)
         {
             // A CshBBrain server does not reply to unknown actions (PROTOCOL.md section 5).
-            ask.Asker.Tell(new LinkEvents.Answered(ask.Request.Seq!, Reply.Failed(FailureCode.UnknownAction, "an existing CshBBrain server does not support this request")));
+            ask.ReplyTo.Tell(new LinkEvents.Answered(ask.Request.Seq!, Reply.Failed(FailureCode.UnknownAction, "an existing CshBBrain server does not support this request")));
         }
         else
         {
-            _asker = ask.Asker;
+            _asker = ask.ReplyTo;
             Connection.Output.WriteMessage(ask.Request);
             ExpectAnswer();
         }
@@ -189,7 +189,7 @@ internal sealed class DialedLinkActor : DialedActor
 
     private void ExpectAnswer()
     {
-        if (_awaitsAnswer || _owed.Count >= MostOwed)
+        if (_awaitsAnswer || _owed.Count >= MaxUnanswered)
             return;
         _awaitsAnswer = true;
         Connection.SetDeadline(Settings.LinkTimeout);
@@ -204,7 +204,7 @@ internal sealed class DialedLinkActor : DialedActor
         else if (message is Reply { Code: FailureCode.DuplicateNode } duplicate)
             _log.Warning("The manager at {Remote} reports: {Reason}", Connection.Remote, Wording.Quote(duplicate.Msg ?? "", Wording.SentenceCharacters));
         else if (message is Reply { IsDone: false } failed)
-            Complain("The manager at {Remote} refused a report: {Code} {Reason}", Connection.Remote, failed.Code!, Wording.Quote(failed.Msg ?? "", Wording.SentenceCharacters));
+            WarnThrottled("The manager at {Remote} refused a report: {Code} {Reason}", Connection.Remote, failed.Code!, Wording.Quote(failed.Msg ?? "", Wording.SentenceCharacters));
         else if (message is not Reply)
             HandleRequest(message);
     }
@@ -212,8 +212,8 @@ internal sealed class DialedLinkActor : DialedActor
     private void HandleRequest(Message request)
     {
         _owed.Add(request);
-        if (request is CommandRequest command && _duty is not null)
-            _duty.Tell(new CommandEvents.Received(command, _manager, _toCshBBrain));
+        if (request is CommandRequest command && _leadership is not null)
+            _leadership.Tell(new CommandEvents.Received(command, _manager, _toCshBBrain));
         else
             Answer(request, Reply.Failed(FailureCode.UnknownAction, "this server does not support this command") with { Seq = request.Seq });
     }
@@ -232,13 +232,13 @@ internal sealed class DialedLinkActor : DialedActor
     private void LogFailure(ReadOnlySpan<byte> payload)
     {
         if (CshBBrainCompat.TryReadFailure(payload, out var reason))
-            Complain("The manager at {Remote} refused a report: {Reason}", Connection.Remote, Wording.Quote(reason!, Wording.SentenceCharacters));
+            WarnThrottled("The manager at {Remote} refused a report: {Reason}", Connection.Remote, Wording.Quote(reason!, Wording.SentenceCharacters));
         else
-            Complain("The manager at {Remote} sent an invalid message", Connection.Remote);
+            WarnThrottled("The manager at {Remote} sent an invalid message", Connection.Remote);
     }
 
     // Throttled, because a manager that refuses one report refuses one every second.
-    private void Complain(string line, params object[] values) =>
+    private void WarnThrottled(string line, params object[] values) =>
         LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, $"{line} {Connection.Remote}", line, values);
 }
 

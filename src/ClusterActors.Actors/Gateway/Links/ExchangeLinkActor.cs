@@ -17,9 +17,9 @@ internal sealed class ExchangeLinkActor : DialedActor
     private readonly string _to;
     private readonly IActorRef _owner;
     private bool _belongs;
-    private bool _farEndIsGone;
+    private bool _hasPeerClosed;
     private bool _hasSentAddress;
-    private int _owed;
+    private int _pendingReplies;
 
     public ExchangeLinkActor(Connection connection, GatewaySettings settings, string to, IActorRef owner, IActorRef dialer)
         : base(connection, settings with { IdleTimeout = settings.LinkTimeout }, settings.ToPeer(), "the peer", dialer)
@@ -35,7 +35,7 @@ internal sealed class ExchangeLinkActor : DialedActor
         Akka.Actor.Props.Create(() => new ExchangeLinkActor(connection, settings, to, owner, dialer));
 
     // Shutdown waits for pending replies.
-    protected override bool IsBusy => _owed > 0 && !_farEndIsGone;
+    protected override bool IsBusy => _pendingReplies > 0 && !_hasPeerClosed;
 
     protected override bool ReadsWhileBusy => true;
 
@@ -48,7 +48,7 @@ internal sealed class ExchangeLinkActor : DialedActor
 
     protected override void PostStop()
     {
-        if (_belongs && FarEndLeft)
+        if (_belongs && HasPeerLeft)
             _owner.Tell(new ExchangeEvents.PeerLeft(_to));
         if (_belongs)
             _owner.Tell(new ExchangeLinkEvents.Ended(_to, Self, End));
@@ -67,8 +67,8 @@ internal sealed class ExchangeLinkActor : DialedActor
             return;
         Connection.Settings = ExchangeRequestHandler.Bounds(Connection.Settings, ExchangeLinkCommands.Window, Settings.MaxMessageBytes);
         _belongs = true;
-        Context.WatchWith(_owner, new SayGoodbye(CloseCode.GoingAway, "this server no longer uses the link", TimeSpan.Zero));
-        TellOpened(isCshBBrain: false, hasOwner: true);
+        Context.WatchWith(_owner, new CloseRequest(CloseCode.GoingAway, "this server no longer uses the link", TimeSpan.Zero));
+        NotifyOpened(isCshBBrain: false, hasOwner: true);
         _owner.Tell(new ExchangeLinkEvents.Opened(_to, Self));
     }
 
@@ -83,7 +83,7 @@ internal sealed class ExchangeLinkActor : DialedActor
             HandleAnswer(number, message);
     }
 
-    protected override void OnFarEndClosed() => _farEndIsGone = true;
+    protected override void OnPeerClosed() => _hasPeerClosed = true;
 
     protected override void OnMessage(object message)
     {
@@ -111,14 +111,14 @@ internal sealed class ExchangeLinkActor : DialedActor
 
     private void HandleAnswer(long number, Message message)
     {
-        _owed--;
+        _pendingReplies--;
         _owner.Tell(new ExchangeLinkEvents.Answered(_to, number, ToReply(message)), Self);
         CloseWhenIdle();
     }
 
     private void Send(ExchangeLinkCommands.Send send)
     {
-        if (Connection.IsClosing || _farEndIsGone)
+        if (Connection.IsClosing || _hasPeerClosed)
         {
             Answer(send, FailureCode.Unreachable, "the link is being closed; it was not sent");
             return;
@@ -130,7 +130,7 @@ internal sealed class ExchangeLinkActor : DialedActor
         var size = Connection.Output.WriteExchange(request, Settings.MaxMessageBytes);
         if (size <= Settings.MaxMessageBytes)
         {
-            _owed++;
+            _pendingReplies++;
             _hasSentAddress |= address is not null;
             return;
         }

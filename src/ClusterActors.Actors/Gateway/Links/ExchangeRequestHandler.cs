@@ -14,7 +14,7 @@ namespace ClusterActors.Actors.Gateway.Links;
 /// </summary>
 internal sealed class ExchangeRequestHandler(RequestContext context, Connection connection)
 {
-    private const int MostOpen = 64;
+    private const int MaxPending = 64;
 
     private int _open;
 
@@ -35,8 +35,8 @@ internal sealed class ExchangeRequestHandler(RequestContext context, Connection 
         }
 
         if (_open++ == 0)
-            connection.Settings = Bounds(connection.Settings, MostOpen, context.Settings.MaxMessageBytes);
-        if (request is { Node: { } node, Address: { } address } && FarAddress.Of(address, connection.Remote.Address) is { Port: > 0 } peer)
+            connection.Settings = Bounds(connection.Settings, MaxPending, context.Settings.MaxMessageBytes);
+        if (request is { Node: { } node, Address: { } address } && PeerAddress.Of(address, connection.Remote.Address) is { Port: > 0 } peer)
             context.Exchange!.Tell(new ExchangeEvents.PeerConnected(node, new Configuration.HostAndPort(peer.Ip, peer.Port)), self);
         context.Exchange!.Tell(new ExchangeLinkEvents.Came(self, request.Node ?? connection.Remote.ToString(), request), self);
     }
@@ -63,7 +63,7 @@ internal sealed class ExchangeRequestHandler(RequestContext context, Connection 
     private Reply? WhyNot() => context switch
     {
         { Exchange: null } => Reply.Failed(FailureCode.UnknownAction, "this server runs no handler; send the request to a worker"),
-        _ when _open >= MostOpen => Reply.Failed(FailureCode.NoCapacity, $"{MostOpen} requests of this link are already pending; wait for their replies"),
+        _ when _open >= MaxPending => Reply.Failed(FailureCode.NoCapacity, $"{MaxPending} requests of this link are already pending; wait for their replies"),
         _ => null,
     };
 }

@@ -14,12 +14,12 @@ namespace ClusterActors.Actors.Gateway.Links;
 internal sealed class LeadershipCodec(IActorRef? authority, Connection connection, bool accepted)
 {
     // Messages to a peer that does not read are dropped. The protocol resends all of them.
-    private const int MostPending = 64 * 1024;
+    private const int MaxPendingBytes = 64 * 1024;
 
-    private const int StandingAction = 69;
+    private const int StatusAction = 69;
 
     // Distinguishes replies to these messages from command replies, including errors from a server without register support.
-    private const string NewsSeq = "authority";
+    private const string NotificationSeq = "authority";
 
     /// <summary>Sends a message if it is a leadership message.</summary>
     /// <param name="message">A message that the link's actor received.</param>
@@ -28,19 +28,19 @@ internal sealed class LeadershipCodec(IActorRef? authority, Connection connectio
     /// <returns>Whether it was a leadership message, even if it was dropped.</returns>
     public bool TrySend(object message, bool isCshBBrain)
     {
-        Message? said = message switch
+        Message? outgoing = message switch
         {
-            LinkCommands.Notify { Message: RegisterReplicaRequest or RegisterReplicaReply } notify => LeadershipMessageWriter.Write(notify.Message) with { Seq = NewsSeq },
+            LinkCommands.Notify { Message: RegisterReplicaRequest or RegisterReplicaReply } notify => LeadershipMessageWriter.Write(notify.Message) with { Seq = NotificationSeq },
             LinkCommands.Notify notify => LeadershipMessageWriter.Write(notify.Message),
             LinkCommands.Introduce introduce => LeadershipMessageWriter.Write(introduce.Standing),
             LinkCommands.Announce announce => Move(announce),
             _ => null,
         };
-        if (said is null)
+        if (outgoing is null)
             return message is LinkCommands.Announce;
-        if (isCshBBrain || connection.IsClosing || connection.PendingOutput >= MostPending)
+        if (isCshBBrain || connection.IsClosing || connection.PendingOutput >= MaxPendingBytes)
             return true;
-        connection.Output.WriteMessage(said);
+        connection.Output.WriteMessage(outgoing);
         return true;
     }
 
@@ -56,28 +56,28 @@ internal sealed class LeadershipCodec(IActorRef? authority, Connection connectio
                 authority.Tell(new LeadershipEvents.Moved(new HostAndPort(move.Ip!, move.Port!.Value).ToString(), move.Epoch!.Value), link);
                 connection.Output.WriteMessage(Reply.Done() with { Seq = move.Seq });
                 return true;
-            case Reply { Seq: NewsSeq }:
+            case Reply { Seq: NotificationSeq }:
                 return true;
             default:
                 return false;
         }
     }
 
-    private static AuthorityMove? Move(LinkCommands.Announce announce) => HostAndPort.TryParse(announce.Holder, out var address)
-        ? new AuthorityMove { Seq = NewsSeq, Ip = address.Host, Port = address.Port, Epoch = announce.Epoch }
+    private static AuthorityMove? Move(LinkCommands.Announce announce) => HostAndPort.TryParse(announce.Leader, out var address)
+        ? new AuthorityMove { Seq = NotificationSeq, Ip = address.Host, Port = address.Port, Epoch = announce.Epoch }
         : null;
 
     private void HandleNote(AuthorityNote note, IActorRef link)
     {
         string? reason;
-        if (note.Action == StandingAction)
+        if (note.Action == StatusAction)
         {
-            if (LeadershipMessageReader.ReadStanding(note, out reason) is { } standing)
-                authority!.Tell(new LeadershipEvents.StandingCame(link, accepted, standing), link);
+            if (LeadershipMessageReader.ReadStatus(note, out reason) is { } status)
+                authority!.Tell(new LeadershipEvents.StatusReceived(link, accepted, status), link);
         }
         else if (LeadershipMessageReader.Read(note, out reason) is { } message)
         {
-            authority!.Tell(new LeadershipEvents.MessageCame(link, message), link);
+            authority!.Tell(new LeadershipEvents.MessageReceived(link, message), link);
         }
 
         if (reason is not null)

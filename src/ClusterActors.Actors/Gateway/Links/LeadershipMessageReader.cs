@@ -27,10 +27,10 @@ internal static class LeadershipMessageReader
             60 => new VoterRequest.PreVote(from, set, fields.Number("n"), fields.Number("epoch"), fields.NumberOrNull("released")),
             61 => new VoterRequest.Vote(from, set, fields.Number("n"), fields.Number("epoch"), fields.NumberOrNull("released")),
             62 => new VoterRequest.Renew(from, set, fields.Number("n"), fields.Number("epoch")),
-            63 => new VoterRequest.TellPromised(from, set, fields.Number("n")),
+            63 => new VoterRequest.GetPromised(from, set, fields.Number("n")),
             64 => ReadVoterReply(fields, from, set),
             65 => new Transfer(from, set, fields.Number("epoch")),
-            66 => new WorkerRequest.Take(from, set, fields.Number("n"), fields.Number("epoch")),
+            66 => new WorkerRequest.Claim(from, set, fields.Number("n"), fields.Number("epoch")),
             67 => ReadWorkerReply(fields, from, set),
             68 => ReadOfVoters(fields, from, set),
             AuthorityNote.RegisterAction => ReadOfRegisters(fields, from, set),
@@ -44,11 +44,11 @@ internal static class LeadershipMessageReader
     /// Parses a node's status (action 69). If the note is invalid, returns null and the reason for a
     /// <see cref="FailureCode.BadRequest"/>.
     /// </summary>
-    public static VoterStanding? ReadStanding(AuthorityNote note, out string? reason)
+    public static PeerStatus? ReadStatus(AuthorityNote note, out string? reason)
     {
         var fields = new LeadershipFields(note);
         var from = fields.From();
-        var standing = new VoterStanding(
+        var status = new PeerStatus(
             from.Node,
             from.Run,
             fields.Set(),
@@ -57,7 +57,7 @@ internal static class LeadershipMessageReader
             (int)fields.Number("workers", max: int.MaxValue),
             fields.Has("promised") || fields.Has("admitted") ? ReadReport(fields) : null);
         reason = note.Action == 69 ? fields.Reason : $"action {note.Action} is not 69";
-        return reason is null ? standing : null;
+        return reason is null ? status : null;
     }
 
     private static VoterReply ReadVoterReply(LeadershipFields fields, ManagerRun from, VoterSetId set) => new(
@@ -88,7 +88,7 @@ internal static class LeadershipMessageReader
             LeadershipWords.Readmit => new IncarnationMessage.Readmit(from, set, fields.Incarnation("new")),
             LeadershipWords.Readmitted => ReadReadmitted(fields, from, set),
             LeadershipWords.Ask => new VoterSetMessage.Ask(from, set),
-            _ => fields.Voters(set) is { } voters ? new VoterSetMessage.Told(from, voters) : null,
+            _ => fields.Voters(set) is { } voters ? new VoterSetMessage.Announcement(from, voters) : null,
         };
 
     private static LeadershipMessage ReadOfRegisters(LeadershipFields fields, ManagerRun from, VoterSetId set)

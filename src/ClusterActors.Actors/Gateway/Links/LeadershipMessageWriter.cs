@@ -19,10 +19,10 @@ internal static class LeadershipMessageWriter
         VoterRequest.PreVote ask => Note(60, ask, Number("n", ask.Seq), Number("epoch", ask.Epoch), Number("released", ask.Released)),
         VoterRequest.Vote ask => Note(61, ask, Number("n", ask.Seq), Number("epoch", ask.Epoch), Number("released", ask.Released)),
         VoterRequest.Renew renew => Note(62, renew, Number("n", renew.Seq), Number("epoch", renew.Epoch)),
-        VoterRequest.TellPromised ask => Note(63, ask, Number("n", ask.Seq)),
+        VoterRequest.GetPromised ask => Note(63, ask, Number("n", ask.Seq)),
         VoterReply reply => Write(reply),
         Transfer transfer => Note(65, transfer, Number("epoch", transfer.Epoch)),
-        WorkerRequest.Take take => Note(66, take, Number("n", take.Seq), Number("epoch", take.Epoch)),
+        WorkerRequest.Claim claim => Note(66, claim, Number("n", claim.Seq), Number("epoch", claim.Epoch)),
         WorkerReply reply => Write(reply),
         IncarnationMessage.Confirm confirm => OfVoters(LeadershipWords.Confirm, confirm, Text("id", confirm.Id)),
         IncarnationMessage.Confirmed confirmed => OfVoters(
@@ -30,8 +30,8 @@ internal static class LeadershipMessageWriter
         IncarnationMessage.Readmit readmit => OfVoters(LeadershipWords.Readmit, readmit, Incarnation("new", readmit.New)),
         IncarnationMessage.Readmitted readmitted => Write(readmitted),
         VoterSetMessage.Ask ask => OfVoters(LeadershipWords.Ask, ask),
-        VoterSetMessage.Told told => OfVoters(
-            LeadershipWords.Told, told, Text("voters", LeadershipLists.Write(told.Voters.Voters)), Time("lease", told.Voters.Lease)),
+        VoterSetMessage.Announcement announcement => OfVoters(
+            LeadershipWords.Told, announcement, Text("voters", LeadershipLists.Write(announcement.Voters.Voters)), Time("lease", announcement.Voters.Lease)),
         RegisterReplicaRequest.Read read => OfRegisters(
             LeadershipWords.Read, read, Number("n", read.Seq), Number("epoch", read.Epoch), read.After is { } after ? Text("after", after) : null),
         RegisterReplicaRequest.Write write => OfRegisters(
@@ -55,15 +55,15 @@ internal static class LeadershipMessageWriter
     };
 
     /// <summary>Writes a node's status as action 69.</summary>
-    public static AuthorityNote Write(VoterStanding standing) => Note(
+    public static AuthorityNote Write(PeerStatus status) => Note(
         69,
-        new ManagerRun(standing.Address, standing.Run),
-        standing.Set,
+        new ManagerRun(status.Address, status.Run),
+        status.Set,
         [
-            Text("node", standing.Node),
-            Number("role", standing.Role),
-            Number("workers", standing.Workers),
-            .. standing.Voter is { } voter ? Values(voter) : [],
+            Text("node", status.Node),
+            Number("role", status.Role),
+            Number("workers", status.Workers),
+            .. status.Voter is { } voter ? Values(voter) : [],
         ]);
 
     private static AuthorityNote Write(VoterReply reply) => Note(
@@ -113,7 +113,7 @@ internal static class LeadershipMessageWriter
         Number("admitted", voter.Admitted ? 1 : 0),
         Time("silent", Left(voter.Silent)),
         Time("lease", Left(voter.Lease)),
-        voter.Holder is { } holder ? Text("holder", holder) : null,
+        voter.Leader is { } leader ? Text("holder", leader) : null,
         Number("epoch", voter.Epoch),
     ];
 
@@ -197,7 +197,7 @@ internal static class LeadershipWords
     [
         ("accepted", FenceVerdict.Accepted),
         ("stale", FenceVerdict.Stale),
-        ("another-holder", FenceVerdict.AnotherHolder),
+        ("another-holder", FenceVerdict.AnotherLeader),
         ("unknown", FenceVerdict.Unknown),
     ];
 

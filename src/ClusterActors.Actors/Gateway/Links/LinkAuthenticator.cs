@@ -44,21 +44,21 @@ internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPN
     /// <param name="sent">The handshake request.</param>
     /// <param name="response">The handshake response.</param>
     /// <param name="node">This server's node id.</param>
-    /// <param name="far">The connection to the peer.</param>
+    /// <param name="peer">The connection to the peer.</param>
     /// <param name="proof">The proof to send as the first message, if any.</param>
     /// <returns>Why the peer is not trusted, or null if it is.</returns>
-    public string? WhyNot(HandshakeRequest sent, HandshakeResponse response, string node, Connection far, out AuthenticateRequest? proof)
+    public string? WhyNot(HandshakeRequest sent, HandshakeResponse response, string node, Connection peer, out AuthenticateRequest? proof)
     {
         proof = null;
         if (response.Challenge is { } challenge && sent.Auth == AccessScope.Node && KeyOf(node) is { } key)
         {
-            return key.TryAnswer(sent, challenge, far.TlsOutcome?.Binding ?? "", out proof) || !AsksForProof
+            return key.TryAnswer(sent, challenge, peer.TlsOutcome?.Binding ?? "", out proof) || !AsksForProof
                 ? null
                 : "it does not know the secret of this server; security.secretFile must contain the same secret on both";
         }
 
         if (response.IsCshBBrain)
-            return Knows(far.Remote.Address) ? null : "it is an existing CshBBrain server, which cannot prove that it belongs to the fleet; compat.peers must list its address";
+            return Knows(peer.Remote.Address) ? null : "it is an existing CshBBrain server, which cannot prove that it belongs to the fleet; compat.peers must list its address";
         return AsksForProof ? "it does not prove that it belongs to the fleet; security.secretFile must contain the same secret on both" : null;
     }
 
@@ -125,11 +125,11 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
 
     /// <summary>Refuses an unauthorized message, and audits it if it is a command.</summary>
     /// <param name="message">The received message.</param>
-    /// <param name="goodbye">The reason to close the link, set if more such messages would follow.</param>
+    /// <param name="closeReason">The reason to close the link, set if more such messages would follow.</param>
     /// <returns>Whether the message was refused.</returns>
-    public bool Refuses(Message message, out string? goodbye)
+    public bool Refuses(Message message, out string? closeReason)
     {
-        goodbye = null;
+        closeReason = null;
         var needed = _policy.Needed(message);
         var isUnproven = needed > _scope;
         if ((isUnproven ? WhatIsMissing(needed) : WhyNotHere(message)) is not { } reason)
@@ -140,7 +140,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
 
         // A CshBBrain server never reconnects (PROTOCOL.md section 5), so its link stays open.
         else if (isUnproven && needed == AccessScope.Node && !_isCshBBrain)
-            throttle.Log(log, LogLevel.InfoLevel, $"server {connection.Remote.Address}", "Refused the server at {Remote}: {Reason}", connection.Remote, goodbye = reason);
+            throttle.Log(log, LogLevel.InfoLevel, $"server {connection.Remote.Address}", "Refused the server at {Remote}: {Reason}", connection.Remote, closeReason = reason);
         return true;
     }
 

@@ -18,11 +18,11 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
         public static Redial Instance { get; } = new();
     }
 
-    private static readonly TimeSpan RepeatEvery = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly HostAndPort _address;
-    private readonly GatewayPlan _plan;
+    private readonly GatewayOptions _options;
     private readonly GatewaySettings _settings;
     private RedialBackoff _backoff;
     private bool _reports;
@@ -36,20 +36,20 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     private long _lossLoggedAt;
     private bool _isRepeating;
 
-    public ManagerDialActor(HostAndPort address, bool reports, GatewayPlan plan)
+    public ManagerDialActor(HostAndPort address, bool reports, GatewayOptions options)
     {
         _address = address;
         _reports = reports;
-        _plan = plan;
-        _settings = plan.Settings;
+        _options = options;
+        _settings = options.Settings;
         _backoff = new RedialBackoff(_settings.RedialMin, _settings.RedialMax);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <remarks><paramref name="reports"/> is true if the peer is a manager that this server reports to.</remarks>
-    public static Props Props(HostAndPort address, bool reports, GatewayPlan plan) =>
-        Akka.Actor.Props.Create(() => new ManagerDialActor(address, reports, plan));
+    public static Props Props(HostAndPort address, bool reports, GatewayOptions options) =>
+        Akka.Actor.Props.Create(() => new ManagerDialActor(address, reports, options));
 
     // A crashed attempt is retried after a pause, like any other failed attempt.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
@@ -97,7 +97,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
                 Lose(ended.Reason);
                 break;
             case LinkEvents.Leave:
-                _link.Tell(new FramedActor.SayGoodbye(CloseCode.GoingAway, "this server is leaving"));
+                _link.Tell(new FramedActor.CloseRequest(CloseCode.GoingAway, "this server is leaving"));
                 Become(Leaving);
                 break;
             default:
@@ -137,7 +137,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
                 _reports = true;
                 break;
             case LinkEvents.Ask ask:
-                ask.Asker.Tell(new LinkEvents.Answered(ask.Request.Seq!, null));
+                ask.ReplyTo.Tell(new LinkEvents.Answered(ask.Request.Seq!, null));
                 break;
             case LinkEvents.SendReport:
                 break;
@@ -149,9 +149,9 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
 
     private void Dial()
     {
-        var (plan, protocol, name) = (_plan, _protocol, _address.ToString());
+        var (options, protocol, name) = (_options, _protocol, _address.ToString());
         Context.ActorOf(DialActor.Props(
-            _address, (connection, dialer) => DialedLinkActor.Props(connection, plan.Settings, protocol, dialer, plan.Authority, name), plan, firstAddress: _firstAddress));
+            _address, (connection, dialer) => DialedLinkActor.Props(connection, options.Settings, protocol, dialer, options.Authority, name), options, firstAddress: _firstAddress));
         Become(Dialing);
     }
 
@@ -171,7 +171,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     private void Link(LinkEvents.Opened opened)
     {
         _link = opened.Link;
-        _linkedAt = _plan.Time.GetTimestamp();
+        _linkedAt = _options.Time.GetTimestamp();
         _lastFailure = null;
         _log.Log(
             _isRepeating ? LogLevel.DebugLevel : LogLevel.InfoLevel,
@@ -187,15 +187,15 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     private void Lose(string reason)
     {
         _protocol = _protocol.AfterLink();
-        _backoff = _backoff.Lost(_plan.Time.GetElapsedTime(_linkedAt));
+        _backoff = _backoff.Lost(_options.Time.GetElapsedTime(_linkedAt));
         Context.Parent.Tell(new GatewayEvents.ManagerLost(_address));
 
         // If a manager refuses this server on every attempt, warn only once per minute.
-        _isRepeating = reason == _lossLogged && _plan.Time.GetElapsedTime(_lossLoggedAt) < RepeatEvery;
+        _isRepeating = reason == _lossLogged && _options.Time.GetElapsedTime(_lossLoggedAt) < RepeatInterval;
         if (!_isRepeating)
         {
             _log.Warning("Lost the manager at {Manager}: {Reason}; dialing again until it answers", _address, reason);
-            (_lossLogged, _lossLoggedAt) = (reason, _plan.Time.GetTimestamp());
+            (_lossLogged, _lossLoggedAt) = (reason, _options.Time.GetTimestamp());
         }
 
         _lastFailure = reason;
@@ -211,7 +211,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
             _log.Warning("Cannot reach the manager at {Manager}: {Reason}; dialing again until it answers", _address, reason);
         _lastFailure = reason;
 
-        (var pause, _backoff) = _backoff.Fail(_plan.Random.NextDouble());
+        (var pause, _backoff) = _backoff.Fail(_options.Random.NextDouble());
         Timers.StartSingleTimer(nameof(Redial), Redial.Instance, pause);
         Become(Waiting);
     }
@@ -226,7 +226,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
 /// <param name="Attempt">Failures since the last success.</param>
 internal sealed record RedialBackoff(TimeSpan Min, TimeSpan Max, int Attempt = 0)
 {
-    private const int MostDoublings = 20;
+    private const int MaxDoublings = 20;
 
     /// <summary>The pause before the next attempt, and the state after it.</summary>
     /// <param name="random">In [0, 1). Spreads the redials of a fleet over half of the pause.</param>
@@ -241,7 +241,7 @@ internal sealed record RedialBackoff(TimeSpan Min, TimeSpan Max, int Attempt = 0
 
     private TimeSpan Full(int attempt)
     {
-        var doubled = Min * Math.Pow(2, Math.Min(attempt, MostDoublings));
+        var doubled = Min * Math.Pow(2, Math.Min(attempt, MaxDoublings));
         return doubled < Max ? doubled : Max;
     }
 }
@@ -252,7 +252,7 @@ internal sealed record RedialBackoff(TimeSpan Min, TimeSpan Max, int Attempt = 0
 /// </summary>
 internal sealed class ReportRelay(TimeProvider time)
 {
-    private const int MostLeases = 10_000;
+    private const int MaxLeases = 10_000;
 
     /// <summary>The minimum time between two forwarded reports.</summary>
     public static readonly TimeSpan Spacing = TimeSpan.FromMilliseconds(50);
@@ -266,7 +266,7 @@ internal sealed class ReportRelay(TimeProvider time)
     private ServerReport? _waiting;
     private bool _inFlight;
     private bool _waits;
-    private long _handedOn;
+    private long _forwardedAt;
 
     /// <summary>Whether a report of this link has ever been forwarded.</summary>
     public bool HasReported { get; private set; }
@@ -275,7 +275,7 @@ internal sealed class ReportRelay(TimeProvider time)
     public void Add(ServerReport report)
     {
         if (_waiting is { Leases.Count: > 0 } earlier)
-            report = report with { Leases = [.. earlier.Leases.Concat(report.Leases).TakeLast(MostLeases)] };
+            report = report with { Leases = [.. earlier.Leases.Concat(report.Leases).TakeLast(MaxLeases)] };
         if (_waiting is { Events.Count: > 0 } eventful)
             report = report with { Events = [.. eventful.Events.Concat(report.Events).TakeLast(FleetEvent.MaxReported)] };
         _waiting = report;
@@ -288,7 +288,7 @@ internal sealed class ReportRelay(TimeProvider time)
         wait = null;
         if (_waiting is not { } report || _waits)
             return null;
-        var since = HasReported ? time.GetElapsedTime(_handedOn) : TimeSpan.MaxValue;
+        var since = HasReported ? time.GetElapsedTime(_forwardedAt) : TimeSpan.MaxValue;
         if (_inFlight && since < ReceiptLimit)
             return null;
         if (since < Spacing)
@@ -298,11 +298,11 @@ internal sealed class ReportRelay(TimeProvider time)
             return null;
         }
 
-        return HandOn(report);
+        return Forward(report);
     }
 
     /// <summary>Returns the waiting report even if it is not due, so that the link's next message cannot overtake it.</summary>
-    public ServerReport? Hurry() => _waiting is { } report ? HandOn(report) : null;
+    public ServerReport? Flush() => _waiting is { } report ? Forward(report) : null;
 
     /// <summary>Notes that the manager has accepted or refused the report in flight.</summary>
     public void Receipt() => _inFlight = false;
@@ -310,11 +310,11 @@ internal sealed class ReportRelay(TimeProvider time)
     /// <summary>Notes that the delay from <see cref="Next"/> has elapsed.</summary>
     public void IsDue() => _waits = false;
 
-    private ServerReport HandOn(ServerReport report)
+    private ServerReport Forward(ServerReport report)
     {
         _waiting = null;
         _inFlight = HasReported = true;
-        _handedOn = time.GetTimestamp();
+        _forwardedAt = time.GetTimestamp();
         return report;
     }
 }

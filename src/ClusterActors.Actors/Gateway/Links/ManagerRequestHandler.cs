@@ -51,7 +51,7 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
     /// browser, cannot follow a redirect to the leader's cluster port.
     /// </summary>
     /// <returns>False if the request was not forwarded and still needs a reply.</returns>
-    public bool AsksHolder(IActorRef self)
+    public bool TryForwardToLeader(IActorRef self)
     {
         if (context.IsClusterPort || _open is not AllocateRequest allocate)
             return false;
@@ -106,7 +106,7 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
 
     private Reply NoManager()
     {
-        if (context.Gate.Holder is not null)
+        if (context.Gate.Leader is not null)
             return LeadershipReplies.NotAuthority(context.Gate);
         return context.Settings.OtherManager is { } other
             ? Reply.Failed(
@@ -142,7 +142,7 @@ internal static class ManagerReplies
         {
             ManagerQueries.AllocationGranted stale when !gate.MayAct(stale.Epoch) => LeadershipReplies.NotAuthority(gate),
             ManagerQueries.NotAuthority => LeadershipReplies.NotAuthority(gate),
-            LeadershipQueries.Answer said => said.Reply,
+            LeadershipQueries.Answer result => result.Reply,
             GatewayEvents.AllocationAnswered answered => answered.Reply ?? LeadershipReplies.NotAuthority(gate),
             ManagerQueries.AllocationGranted granted => Write(granted, request),
             ManagerQueries.AllocationRefused refused => Write(refused, request),

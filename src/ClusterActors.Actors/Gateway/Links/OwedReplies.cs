@@ -13,14 +13,14 @@ namespace ClusterActors.Actors.Gateway.Links;
 /// </summary>
 internal sealed class OwedReplies
 {
-    private sealed class Debt(Message request)
+    private sealed class Entry(Message request)
     {
         public Message Request { get; } = request;
 
         public Reply? Reply { get; set; }
     }
 
-    private readonly Queue<Debt> _inOrder = new();
+    private readonly Queue<Entry> _inOrder = new();
     private int _withSeq;
 
     public int Count => _inOrder.Count + _withSeq;
@@ -28,7 +28,7 @@ internal sealed class OwedReplies
     public void Add(Message request)
     {
         if (request.Seq is null)
-            _inOrder.Enqueue(new Debt(request));
+            _inOrder.Enqueue(new Entry(request));
         else
             _withSeq++;
     }
@@ -43,10 +43,10 @@ internal sealed class OwedReplies
             return [reply];
         }
 
-        foreach (var debt in _inOrder)
+        foreach (var entry in _inOrder)
         {
-            if (ReferenceEquals(debt.Request, request))
-                debt.Reply = reply;
+            if (ReferenceEquals(entry.Request, request))
+                entry.Reply = reply;
         }
 
         var ready = new List<Reply>();

@@ -15,22 +15,22 @@ namespace ClusterActors.Actors.Gateway.Links;
 internal sealed class PeerLinkActor : DialedActor
 {
     private readonly PeerLinkCommands.Dial _dial;
-    private readonly IActorRef _owner;
+    private readonly IActorRef _consumer;
     private bool _granted;
 
-    public PeerLinkActor(Connection connection, GatewaySettings settings, PeerLinkCommands.Dial dial, IActorRef owner, IActorRef dialer)
+    public PeerLinkActor(Connection connection, GatewaySettings settings, PeerLinkCommands.Dial dial, IActorRef consumer, IActorRef dialer)
         : base(connection, settings, settings.ToPeer(), "the peer", dialer)
     {
         _dial = dial;
-        _owner = owner;
+        _consumer = consumer;
     }
 
     /// <summary>
-    /// <paramref name="owner"/> receives <see cref="PeerLinkEvents"/> once the link is open. <paramref name="dialer"/>
+    /// <paramref name="consumer"/> receives <see cref="PeerLinkEvents"/> once the link is open. <paramref name="dialer"/>
     /// receives <see cref="LinkEvents"/>.
     /// </summary>
-    public static Props Props(Connection connection, GatewaySettings settings, PeerLinkCommands.Dial dial, IActorRef owner, IActorRef dialer) =>
-        Akka.Actor.Props.Create(() => new PeerLinkActor(connection, settings, dial, owner, dialer));
+    public static Props Props(Connection connection, GatewaySettings settings, PeerLinkCommands.Dial dial, IActorRef consumer, IActorRef dialer) =>
+        Akka.Actor.Props.Create(() => new PeerLinkActor(connection, settings, dial, consumer, dialer));
 
     // A deadline detects a silent peer until the stream is granted, and the stream does so afterwards.
     protected override bool ProbesIdle => false;
@@ -72,8 +72,8 @@ internal sealed class PeerLinkActor : DialedActor
     private void OpenStream(string node)
     {
         _granted = true;
-        BeginStream(_owner, node, isDialed: true);
-        TellOpened(isCshBBrain: false, hasOwner: true);
+        BeginStream(_consumer, node, isDialed: true);
+        NotifyOpened(isCshBBrain: false, hasOwner: true);
     }
 }
 
@@ -84,7 +84,7 @@ internal sealed class PeerLinkActor : DialedActor
 /// </summary>
 internal sealed class PeerIntake(IActorRef link)
 {
-    private const int Most = 8 * 1024 * 1024;
+    private const int MaxBytes = 8 * 1024 * 1024;
 
     private long _bytes;
     private int _isFull;
@@ -94,7 +94,7 @@ internal sealed class PeerIntake(IActorRef link)
     /// free.</returns>
     public bool TryAdd(int bytes)
     {
-        if (Interlocked.Add(ref _bytes, bytes) <= Most)
+        if (Interlocked.Add(ref _bytes, bytes) <= MaxBytes)
             return true;
 
         // A release after this line sees the flag. A release before it is seen by the read below.
@@ -103,23 +103,23 @@ internal sealed class PeerIntake(IActorRef link)
     }
 
     /// <summary>Releases bytes that have been processed.</summary>
-    public void GiveBack(int bytes)
+    public void Release(int bytes)
     {
         if (MayReadOn(Interlocked.Add(ref _bytes, -bytes)))
             link.Tell(PeerLinkCommands.ReadOn.Instance, ActorRefs.NoSender);
     }
 
-    private bool MayReadOn(long bytes) => bytes <= Most / 2 && Volatile.Read(ref _isFull) == 1 && Interlocked.Exchange(ref _isFull, 0) == 1;
+    private bool MayReadOn(long bytes) => bytes <= MaxBytes / 2 && Volatile.Read(ref _isFull) == 1 && Interlocked.Exchange(ref _isFull, 0) == 1;
 }
 
 /// <summary>
-/// Sends and receives the replication messages of one link (PROTOCOL.md section 4.10). <paramref name="owner"/> receives
+/// Sends and receives the replication messages of one link (PROTOCOL.md section 4.10). <paramref name="consumer"/> receives
 /// <see cref="PeerLinkEvents"/>.
 /// </summary>
-internal sealed class PeerStream(Connection connection, IActorRef link, IActorRef owner)
+internal sealed class PeerStream(Connection connection, IActorRef link, IActorRef consumer)
 {
     // A primary may have 16 MiB of records in flight. Parameters double the size of small records.
-    private const int MostPending = 2 * BackupMessage.MaxBytes;
+    private const int MaxPendingBytes = 2 * BackupMessage.MaxBytes;
 
     private readonly BackupMessageReader _reader = new();
     private readonly BackupMessageWriter _writer = new();
@@ -133,7 +133,7 @@ internal sealed class PeerStream(Connection connection, IActorRef link, IActorRe
     /// Returns the connection limits for a stream. <paramref name="timeout"/> is how long the peer may go without reading.
     /// </summary>
     public static ConnectionSettings Bounds(ConnectionSettings usual, TimeSpan timeout) =>
-        usual with { OutputHighWater = MostPending, OutputLimit = MostPending, SlowConsumerTimeout = timeout, CountsInTotals = false };
+        usual with { OutputHighWater = MaxPendingBytes, OutputLimit = MaxPendingBytes, SlowConsumerTimeout = timeout, CountsInTotals = false };
 
     /// <summary>
     /// Delivers a message to the consumer. Returns an error if the message is invalid; the link must then be closed.
@@ -146,7 +146,7 @@ internal sealed class PeerStream(Connection connection, IActorRef link, IActorRe
             return reason;
 
         IsFull |= !_intake.TryAdd(payload.Length);
-        owner.Tell(new PeerLinkEvents.Came(link, message!, payload.Length) { Intake = _intake }, link);
+        consumer.Tell(new PeerLinkEvents.Came(link, message!, payload.Length) { Intake = _intake }, link);
         return null;
     }
 
@@ -170,6 +170,6 @@ internal sealed class PeerStream(Connection connection, IActorRef link, IActorRe
         if (_ended)
             return;
         _ended = true;
-        owner.Tell(new PeerLinkEvents.Ended(link, reason), link);
+        consumer.Tell(new PeerLinkEvents.Ended(link, reason), link);
     }
 }

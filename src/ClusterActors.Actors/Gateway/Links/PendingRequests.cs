@@ -3,16 +3,16 @@ using System.Collections.Immutable;
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>Requests to other servers that are waiting for replies, in the order in which they were sent.</summary>
-/// <param name="Most">The maximum number of pending requests.</param>
+/// <param name="Capacity">The maximum number of pending requests.</param>
 /// <typeparam name="T">The state stored for each request.</typeparam>
-internal sealed record PendingRequests<T>(int Most)
+internal sealed record PendingRequests<T>(int Capacity)
     where T : class
 {
     private ImmutableSortedDictionary<long, (T Request, TimeSpan Due)> Open { get; init; } = ImmutableSortedDictionary<long, (T Request, TimeSpan Due)>.Empty;
 
     public bool IsEmpty => Open.IsEmpty;
 
-    public bool IsFull => Open.Count >= Most;
+    public bool IsFull => Open.Count >= Capacity;
 
     /// <summary>The deadline of the oldest request. Throws if there is none.</summary>
     public TimeSpan NextDue => Open.First().Value.Due;

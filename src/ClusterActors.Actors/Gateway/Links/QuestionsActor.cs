@@ -27,21 +27,21 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
     public const string SeqPrefix = "ask-";
 
     /// <summary>The timeout of a request.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    private const int MostOpen = 1024;
+    private const int MaxPending = 1024;
 
     private readonly TimeProvider _time;
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _timeout;
     private readonly long _start;
-    private PendingRequests<Question> _pending = new(MostOpen);
+    private PendingRequests<Question> _pending = new(MaxPending);
     private long _last;
     private long _clusterRound;
 
-    public QuestionsActor(TimeProvider time, TimeSpan patience)
+    public QuestionsActor(TimeProvider time, TimeSpan timeout)
     {
         _time = time;
-        _patience = patience;
+        _timeout = timeout;
         _start = time.GetTimestamp();
     }
 
@@ -49,23 +49,23 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
 
     private TimeSpan Now => _time.GetElapsedTime(_start);
 
-    public static Props Props(TimeProvider time, TimeSpan patience) => Akka.Actor.Props.Create(() => new QuestionsActor(time, patience));
+    public static Props Props(TimeProvider time, TimeSpan timeout) => Akka.Actor.Props.Create(() => new QuestionsActor(time, timeout));
 
     protected override void OnReceive(object message)
     {
-        var asker = Sender;
+        var replyTo = Sender;
         switch (message)
         {
             case AskLeader { Dial: null } ask:
-                Fail(asker, ask.Question, "no leader is known, or there is no link to it");
+                Fail(replyTo, ask.Question, "no leader is known, or there is no link to it");
                 break;
             case AskLeader ask:
-                Send(Request(ask.Question), ask.Dial, new Question(reply => Answer(asker, ask.Question, reply), reason => Fail(asker, ask.Question, reason)));
+                Send(Request(ask.Question), ask.Dial, new Question(reply => Answer(replyTo, ask.Question, reply), reason => Fail(replyTo, ask.Question, reason)));
                 break;
             case AskCluster ask:
                 var round = ++_clusterRound;
                 foreach (var (manager, dial) in ask.Dials)
-                    Send(new ClusterQuery(ask.Known), dial, new Question(reply => Answer(asker, manager, round == _clusterRound ? reply : null), _ => { }));
+                    Send(new ClusterQuery(ask.Known), dial, new Question(reply => Answer(replyTo, manager, round == _clusterRound ? reply : null), _ => { }));
                 break;
             case LinkEvents.Answered answered when long.TryParse(answered.Seq.AsSpan(SeqPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var number):
                 (_pending, var question) = _pending.Complete(number);
@@ -84,13 +84,13 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
     {
         if (_pending.IsFull)
         {
-            question.Fail($"{MostOpen} requests to the leader are already pending");
+            question.Fail($"{MaxPending} requests to the leader are already pending");
             return;
         }
 
-        _pending = _pending.Add(++_last, question, Now + _patience);
+        _pending = _pending.Add(++_last, question, Now + _timeout);
         if (!Timers.IsTimerActive(nameof(Late)))
-            Timers.StartSingleTimer(nameof(Late), Late.Instance, _patience);
+            Timers.StartSingleTimer(nameof(Late), Late.Instance, _timeout);
         dial.Tell(new LinkEvents.Ask(request with { Seq = string.Create(CultureInfo.InvariantCulture, $"{SeqPrefix}{_last}") }, Self));
     }
 
@@ -100,18 +100,18 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
         var now = Now;
         (_pending, var late) = _pending.Expire(now);
         foreach (var question in late)
-            question.Fail($"the leader did not answer within {_patience.TotalSeconds:0.#} s");
+            question.Fail($"the leader did not answer within {_timeout.TotalSeconds:0.#} s");
         if (!_pending.IsEmpty)
             Timers.StartSingleTimer(nameof(Late), Late.Instance, _pending.NextDue - now);
     }
 
     /// <summary>Forwards a manager's reply. A missing, late or malformed reply is dropped.</summary>
-    private static void Answer(IActorRef asker, HostAndPort manager, Reply? reply)
+    private static void Answer(IActorRef replyTo, HostAndPort manager, Reply? reply)
     {
         if (reply?.Code == FailureCode.UnknownAction)
-            asker.Tell(new GatewayEvents.ClusterAnswered(manager, [], Forming: false));
+            replyTo.Tell(new GatewayEvents.ClusterAnswered(manager, [], Forming: false));
         else if (reply is not null && ClusterAnswer.TryRead(reply, out var answer, out _))
-            asker.Tell(new GatewayEvents.ClusterAnswered(manager, answer!.Members, answer.Forming));
+            replyTo.Tell(new GatewayEvents.ClusterAnswered(manager, answer!.Members, answer.Forming));
     }
 
     private static Message Request(GatewayCommands.ILeaderQuestion question) => question switch
@@ -123,30 +123,30 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
         _ => throw new ArgumentException($"{question.GetType().Name} is not a request to the leader.", nameof(question)),
     };
 
-    private static void Answer(IActorRef asker, GatewayCommands.ILeaderQuestion question, Reply? reply)
+    private static void Answer(IActorRef replyTo, GatewayCommands.ILeaderQuestion question, Reply? reply)
     {
         if (reply is null)
-            Fail(asker, question, "the link to the leader is not open");
-        else if (question is GatewayCommands.AskRegister register && RegisterReply.TryRead(reply, out var said, out _))
-            asker.Tell(new GatewayEvents.RegisterAnswered(register.Query.Ticket, Outcome(said!)));
+            Fail(replyTo, question, "the link to the leader is not open");
+        else if (question is GatewayCommands.AskRegister register && RegisterReply.TryRead(reply, out var result, out _))
+            replyTo.Tell(new GatewayEvents.RegisterAnswered(register.Query.Ticket, Outcome(result!)));
         else if (question is GatewayCommands.AskWorkers asked && reply.IsDone && WorkerLists.Read(reply) is { } workers)
-            asker.Tell(new GatewayEvents.WorkersAnswered(asked.Ticket, workers.Settled, workers.Workers));
+            replyTo.Tell(new GatewayEvents.WorkersAnswered(asked.Ticket, workers.Settled, workers.Workers));
         else if (question is GatewayCommands.AskAllocation)
-            asker.Tell(new GatewayEvents.AllocationAnswered(reply));
+            replyTo.Tell(new GatewayEvents.AllocationAnswered(reply));
         else
-            Fail(asker, question, reply.IsDone ? "the leader sent a reply that cannot be read" : $"{reply.Code}: {reply.Msg}");
+            Fail(replyTo, question, reply.IsDone ? "the leader sent a reply that cannot be read" : $"{reply.Code}: {reply.Msg}");
     }
 
-    private static RegisterOutcome Outcome(RegisterReply said) =>
-        said.IsConflict ? new RegisterOutcome.Conflict(said.Revision, said.Value) : new RegisterOutcome.Value(said.Revision, said.Value);
+    private static RegisterOutcome Outcome(RegisterReply result) =>
+        result.IsConflict ? new RegisterOutcome.Conflict(result.Revision, result.Value) : new RegisterOutcome.Value(result.Revision, result.Value);
 
-    private static void Fail(IActorRef asker, GatewayCommands.ILeaderQuestion question, string reason)
+    private static void Fail(IActorRef replyTo, GatewayCommands.ILeaderQuestion question, string reason)
     {
         if (question is GatewayCommands.AskRegister register)
-            asker.Tell(new GatewayEvents.RegisterAnswered(register.Query.Ticket, new RegisterOutcome.Unavailable(reason)));
+            replyTo.Tell(new GatewayEvents.RegisterAnswered(register.Query.Ticket, new RegisterOutcome.Unavailable(reason)));
         else if (question is GatewayCommands.AskWorkers workers)
-            asker.Tell(new GatewayEvents.WorkersUnavailable(workers.Ticket, reason));
+            replyTo.Tell(new GatewayEvents.WorkersUnavailable(workers.Ticket, reason));
         else
-            asker.Tell(new GatewayEvents.AllocationAnswered(Reply: null));
+            replyTo.Tell(new GatewayEvents.AllocationAnswered(Reply: null));
     }
 }

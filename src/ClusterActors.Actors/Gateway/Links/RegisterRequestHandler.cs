@@ -14,7 +14,7 @@ namespace ClusterActors.Actors.Gateway.Links;
 /// </summary>
 internal sealed class RegisterRequestHandler(IActorRef? authority, LeadershipGate gate)
 {
-    private const int MostOpen = 64;
+    private const int MaxPending = 64;
 
     private int _open;
 
@@ -47,7 +47,7 @@ internal sealed class RegisterRequestHandler(IActorRef? authority, LeadershipGat
     {
         { Seq: null } => Reply.Failed(FailureCode.BadRequest, "action 48 needs seq: its replies come in any order"),
         { Value: not null } when IsSecond => Reply.Failed(FailureCode.DuplicateNode, "another server already uses this name (node), so this server cannot take over its data"),
-        _ when _open >= MostOpen => Reply.Failed(FailureCode.NoCapacity, $"{MostOpen} register requests of this link are already pending; wait for their replies"),
+        _ when _open >= MaxPending => Reply.Failed(FailureCode.NoCapacity, $"{MaxPending} register requests of this link are already pending; wait for their replies"),
         _ => null,
     };
 }
@@ -58,14 +58,14 @@ internal sealed class ClusterRequestHandler(RequestContext context)
     // Queries normally arrive once per second. Faster ones get a reply but are not forwarded.
     private static readonly TimeSpan Spacing = TimeSpan.FromMilliseconds(500);
 
-    private long? _toldAt;
+    private long? _forwardedAt;
 
     public void Answer(ClusterQuery query, LinkId link, IBufferWriter<byte> output)
     {
         output.WriteMessage((context.Cluster?.Current ?? ClusterAnswer.None).ToReply(query.Seq));
-        if (query.Known.Count == 0 || (_toldAt is { } at && context.Time.GetElapsedTime(at) < Spacing))
+        if (query.Known.Count == 0 || (_forwardedAt is { } at && context.Time.GetElapsedTime(at) < Spacing))
             return;
-        _toldAt = context.Time.GetTimestamp();
+        _forwardedAt = context.Time.GetTimestamp();
         context.Gateway.Tell(new GatewayEvents.ClusterTold(link, query.Known), Akka.Actor.ActorRefs.NoSender);
     }
 }

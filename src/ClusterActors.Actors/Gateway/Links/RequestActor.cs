@@ -42,13 +42,13 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
     private static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(1);
 
     // The largest anonymous request: an allocation with a 256-character key and 16 workers to avoid, fully escaped.
-    private const int MostUnproven = 16 * 1024;
+    private const int MaxAnonymousBytes = 16 * 1024;
 
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(10);
 
     private readonly RequestContext _context;
     private readonly LeadershipCodec _authority;
-    private readonly ManagerRequestHandler _desk;
+    private readonly ManagerRequestHandler _requests;
     private readonly ReportRelay? _relay;
     private readonly ReportOutbox _reports;
     private readonly ClusterRequestHandler _cluster;
@@ -57,18 +57,18 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
     private readonly LinkAuthenticator _access;
     private LinkedServer? _server;
     private CommandRequest? _command;
-    private bool _toldClosed;
+    private bool _closeNotified;
     private bool _isUsed;
     private bool _isJava;
-    private bool _toldLinked;
+    private bool _linkNotified;
     private bool _keepsPause;
     private string? _warning;
 
     public RequestActor(Connection connection, RequestContext context)
-        : base(connection, context.Settings, context.Places, takesHttp: !context.IsClusterPort)
+        : base(connection, context.Settings, context.Slots, takesHttp: !context.IsClusterPort)
     {
         _context = context;
-        _desk = new ManagerRequestHandler(context, connection);
+        _requests = new ManagerRequestHandler(context, connection);
         _authority = new LeadershipCodec(context.IsClusterPort ? context.Authority : null, connection, accepted: true);
         _cluster = new ClusterRequestHandler(context);
         _registers = new RegisterRequestHandler(context.Authority, context.Gate);
@@ -99,18 +99,18 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
     public static Props Props(Connection connection, RequestContext context) =>
         Akka.Actor.Props.Create(() => new RequestActor(connection, context));
 
-    protected override bool IsBusy => _desk.IsWaiting || _exchanges.IsWaiting;
+    protected override bool IsBusy => _requests.IsWaiting || _exchanges.IsWaiting;
 
     // A CshBBrain server is silent for its first minute and fails on a ping (PROTOCOL.md section 5).
     protected override bool ProbesIdle => _server?.Kind != PeerKind.CshBBrain;
 
-    protected override int MaxMessageBytes => _access.IsAnonymous ? Math.Min(MostUnproven, Settings.MaxMessageBytes) : Settings.MaxMessageBytes;
+    protected override int MaxMessageBytes => _access.IsAnonymous ? Math.Min(MaxAnonymousBytes, Settings.MaxMessageBytes) : Settings.MaxMessageBytes;
 
     protected override AccessChallenge? Challenge => _access.Challenge;
 
     protected override void PostStop()
     {
-        TellClosed();
+        NotifyClosed();
         EndPause();
         base.PostStop();
     }
@@ -125,7 +125,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
         if (_isJava && _relay is not null)
             Timers.StartSingleTimer(nameof(StillSilent), StillSilent.Instance, SilentAfter);
         var host = request?.Host ?? "";
-        var (ip, port) = FarAddress.Of(host, Connection.Remote.Address);
+        var (ip, port) = PeerAddress.Of(host, Connection.Remote.Address);
         _server = new LinkedServer(new LinkId(Connection.Id.Value), kind, ip, port);
         Log.Debug("Link {Link} from {Remote} is open: {Kind} at {Host}", _server.Link, Connection.Remote, kind, host);
     }
@@ -154,22 +154,22 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
             HandleUnreadable(payload, refusal);
         else if (message is AuthenticateRequest proof)
             HandleProof(proof);
-        else if (!_access.Refuses(message!, out var goodbye))
+        else if (!_access.Refuses(message!, out var closeReason))
             HandleMessage(message!);
-        else if (goodbye is not null)
-            CloseWith(CloseCode.PolicyViolation, goodbye);
+        else if (closeReason is not null)
+            CloseWith(CloseCode.PolicyViolation, closeReason);
         _isUsed |= message is not (BackupStreamRequest or AuthenticateRequest);
     }
 
-    protected override bool MayRead() => !_desk.IsWaiting && base.MayRead();
+    protected override bool MayRead() => !_requests.IsWaiting && base.MayRead();
 
-    protected override void OnReadEnd() => HandOnReport();
+    protected override void OnReadEnd() => ForwardReport();
 
     // Notify the manager immediately, so that no client is allocated to a peer that is slow to finish closing.
-    protected override void OnFarEndClosed()
+    protected override void OnPeerClosed()
     {
-        HandOnReport();
-        TellClosed();
+        ForwardReport();
+        NotifyClosed();
     }
 
     protected override void OnDisconnected(ConnectionEvents.Disconnected disconnected)
@@ -177,7 +177,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
         base.OnDisconnected(disconnected);
         if (_server is null)
             return;
-        if (_server.Kind == PeerKind.CshBBrain && (_toldLinked || _relay is { HasReported: true }))
+        if (_server.Kind == PeerKind.CshBBrain && (_linkNotified || _relay is { HasReported: true }))
             Log.Warning("Lost the CshBBrain server at {Remote}: {End} {Reason}; it does not dial again by itself, restart it", Connection.Remote, disconnected.End, EndReason);
         else
             Log.Debug("Link {Link} from {Remote} ended: {End} {Reason}", _server.Link, Connection.Remote, disconnected.End, EndReason);
@@ -185,13 +185,13 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
 
     protected override void OnDeadline()
     {
-        if (!_desk.IsWaiting)
+        if (!_requests.IsWaiting)
         {
             base.OnDeadline();
             return;
         }
 
-        _desk.GiveUp(Connection.Output);
+        _requests.GiveUp(Connection.Output);
         CloseWith(CloseCode.InternalError, "this server did not answer");
     }
 
@@ -210,17 +210,17 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
                 _relay!.Receipt();
                 if (receipt is ManagerEvents.ReportTaken taken)
                     (_warning, _registers.IsSecond) = (taken.Warning ?? _warning, taken.IsSecond);
-                HandOnReport();
+                ForwardReport();
                 break;
             case ReportDue:
                 _relay!.IsDue();
-                HandOnReport();
+                ForwardReport();
                 break;
             case PauseOver:
                 EndPause();
                 break;
             case StillSilent:
-                TellLinked();
+                NotifyLinked();
                 break;
             case LeadershipQueries.RegisterAnswer answer:
                 if (!Connection.IsClosing)
@@ -230,15 +230,15 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
                 _exchanges.Answer(answer);
                 CloseWhenIdle();
                 break;
-            case var said when IsOpen && _authority.TrySend(said, _server!.Kind == PeerKind.CshBBrain):
+            case var outgoing when IsOpen && _authority.TrySend(outgoing, _server!.Kind == PeerKind.CshBBrain):
                 break;
-            case PeerLinkCommands.Accept accept when _desk.Open is BackupStreamRequest stream:
+            case PeerLinkCommands.Accept accept when _requests.Open is BackupStreamRequest stream:
                 Answer(accept);
                 BeginStream(accept.Owner, stream.Node);
                 break;
-            case ManagerQueries.NotAuthority when _desk.AsksHolder(Self):
+            case ManagerQueries.NotAuthority when _requests.TryForwardToLeader(Self):
                 break;
-            case var answer when _desk.IsWaiting && Answer(answer):
+            case var answer when _requests.IsWaiting && Answer(answer):
                 break;
             default:
                 base.OnMessage(message);
@@ -283,7 +283,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
     private void Send(CommandRequest command)
     {
         // The manager is notified when the link closes, and then expects no reply.
-        if (!IsOpen || Connection.IsClosing || _toldClosed)
+        if (!IsOpen || Connection.IsClosing || _closeNotified)
             return;
 
         // The final check before sending (A4). The process may have been paused since the decision.
@@ -308,7 +308,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
 
     private void HandleReply(Reply reply)
     {
-        if (_command is not { } command || _toldClosed || (command.Seq is { } seq && seq != reply.Seq))
+        if (_command is not { } command || _closeNotified || (command.Seq is { } seq && seq != reply.Seq))
         {
             Log.Debug("A reply on link {Link} matches no pending command", _server!.Link);
             return;
@@ -317,14 +317,14 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
         _command = null;
 
         // A report from before the command must not arrive after the command's result.
-        if (_relay!.Hurry() is { } report)
+        if (_relay!.Flush() is { } report)
             ManagerAfterReports.Tell(new ManagerEvents.ServerReported(_server!, report));
         ManagerAfterReports.Tell(new ManagerEvents.CommandAnswered(_server!.Link, reply));
     }
 
-    private void HandOnReport()
+    private void ForwardReport()
     {
-        if (_relay is null || _server is null || _toldClosed)
+        if (_relay is null || _server is null || _closeNotified)
             return;
         if (_relay.Next(out var wait) is { } report)
         {
@@ -346,25 +346,25 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
         _keepsPause = false;
     }
 
-    private void TellLinked()
+    private void NotifyLinked()
     {
-        if (!IsOpen || Connection.IsClosing || _toldClosed || !_access.IsNode || _context.Manager.Current is null)
+        if (!IsOpen || Connection.IsClosing || _closeNotified || !_access.IsNode || _context.Manager.Current is null)
             return;
-        _toldLinked = true;
+        _linkNotified = true;
         Manager.Tell(new ManagerEvents.ServerLinked(_server!));
     }
 
-    private void TellClosed()
+    private void NotifyClosed()
     {
-        if (_toldClosed || !(_toldLinked || _relay is { HasReported: true }))
+        if (_closeNotified || !(_linkNotified || _relay is { HasReported: true }))
             return;
-        _toldClosed = true;
-        ManagerAfterReports.Tell(new ManagerEvents.LinkClosed(_server!.Link, FarEndLeft, EndReason ?? "connection lost"));
+        _closeNotified = true;
+        ManagerAfterReports.Tell(new ManagerEvents.LinkClosed(_server!.Link, HasPeerLeft, EndReason ?? "connection lost"));
     }
 
     private bool Answer(object answer)
     {
-        if (!_desk.TryAnswer(answer, Connection.Output))
+        if (!_requests.TryAnswer(answer, Connection.Output))
             return false;
         Connection.SetDeadline(null);
         Connection.ResumeReading();
@@ -393,14 +393,14 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
         }
 
         // The manager must see this link's earlier reports before it answers the request.
-        HandOnReport();
+        ForwardReport();
         if (_context.Manager.Current is { } manager)
             _reports.SendGathered(manager);
-        _desk.Ask(request, Self, Connection.Output);
-        if (!_desk.IsWaiting)
+        _requests.Ask(request, Self, Connection.Output);
+        if (!_requests.IsWaiting)
             return;
         Connection.PauseReading();
-        Connection.SetDeadline(request is AllocateRequest or ViewRequest or BackupStreamRequest ? AnswerLimit : Settings.CommandAnswerLimit);
+        Connection.SetDeadline(request is AllocateRequest or ViewRequest or BackupStreamRequest ? ReplyTimeout : Settings.CommandAnswerLimit);
     }
 
     private void Refuse(ManagerEvents.ReportRefused refused)
@@ -421,7 +421,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
 /// <summary>The dependencies shared by all connections that carry requests for the manager.</summary>
 /// <param name="Settings">Limits and timeouts.</param>
 /// <param name="Manager">This node's manager, which can be started on demand.</param>
-/// <param name="Places">Limits the number of concurrent connections.</param>
+/// <param name="Slots">Limits the number of concurrent connections.</param>
 /// <param name="IsClusterPort">The cluster port accepts reports but not HTTP. A manager-only server's client port does the
 /// reverse.</param>
 /// <param name="Time">The clock.</param>
@@ -434,7 +434,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
 internal sealed record RequestContext(
     GatewaySettings Settings,
     ManagerOnDemand Manager,
-    ConnectionLimit Places,
+    ConnectionLimit Slots,
     bool IsClusterPort,
     TimeProvider Time,
     LeadershipGate Gate,

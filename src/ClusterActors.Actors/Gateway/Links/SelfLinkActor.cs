@@ -26,7 +26,7 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly HostAndPort _address;
     private readonly string _name;
-    private readonly GatewayPlan _plan;
+    private readonly GatewayOptions _options;
     private readonly IActorRef _manager;
     private readonly IActorRef _authority;
     private readonly LinkedServer _server;
@@ -36,26 +36,26 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
     private int _unanswered;
     private bool _isLeaving;
 
-    public SelfLinkActor(HostAndPort address, string name, GatewayPlan plan)
+    public SelfLinkActor(HostAndPort address, string name, GatewayOptions options)
     {
         _address = address;
         _name = name;
-        _plan = plan;
-        _manager = plan.Manager.Current!;
-        _authority = plan.Authority!;
-        var (ip, port) = FarAddress.Of(new HostAndPort(plan.Settings.Host, address.Port).ToString(), IPAddress.Parse(address.Host));
-        _server = new LinkedServer(new LinkId(plan.Loops.NextId().Value), PeerKind.ClusterActors, ip, port);
-        _relay = new ReportRelay(plan.Time);
-        _registers = new RegisterRequestHandler(_authority, plan.Gate);
+        _options = options;
+        _manager = options.Manager.Current!;
+        _authority = options.Authority!;
+        var (ip, port) = PeerAddress.Of(new HostAndPort(options.Settings.Host, address.Port).ToString(), IPAddress.Parse(address.Host));
+        _server = new LinkedServer(new LinkId(options.Loops.NextId().Value), PeerKind.ClusterActors, ip, port);
+        _relay = new ReportRelay(options.Time);
+        _registers = new RegisterRequestHandler(_authority, options.Gate);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <param name="address">The address at which this server would dial itself. Used in the log.</param>
     /// <param name="name">This server's name among the voters.</param>
-    /// <param name="plan">The gateway's options. They must include a manager and a leadership actor.</param>
-    public static Props Props(HostAndPort address, string name, GatewayPlan plan) =>
-        Akka.Actor.Props.Create(() => new SelfLinkActor(address, name, plan));
+    /// <param name="options">The gateway's options. They must include a manager and a leadership actor.</param>
+    public static Props Props(HostAndPort address, string name, GatewayOptions options) =>
+        Akka.Actor.Props.Create(() => new SelfLinkActor(address, name, options));
 
     // A failed request gets no reply, and its caller times out.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
@@ -79,11 +79,11 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
         {
             case LinkEvents.SendReport send:
                 _relay.Add(send.Report);
-                HandOnReport();
+                ForwardReport();
                 break;
             case ReportDue:
                 _relay.IsDue();
-                HandOnReport();
+                ForwardReport();
                 break;
             case ManagerEvents.IReportReceipt receipt:
                 HandleReceipt(receipt);
@@ -95,10 +95,10 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
                 HandleAnswer(answered.Reply);
                 break;
             case LinkCommands.Notify notify:
-                _authority.Tell(new LeadershipEvents.MessageCame(Self, notify.Message));
+                _authority.Tell(new LeadershipEvents.MessageReceived(Self, notify.Message));
                 break;
             case LinkCommands.Announce announce:
-                _authority.Tell(new LeadershipEvents.Moved(announce.Holder, announce.Epoch));
+                _authority.Tell(new LeadershipEvents.Moved(announce.Leader, announce.Epoch));
                 break;
             case LinkEvents.Ask ask:
                 Ask(ask);
@@ -119,7 +119,7 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
         }
     }
 
-    private void HandOnReport()
+    private void ForwardReport()
     {
         if (_relay.Next(out var wait) is { } report)
             _manager.Tell(new ManagerEvents.ServerReported(_server, report));
@@ -142,7 +142,7 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
             LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, $"report {refused.Link} {refused.Code}", Line, refused.Link, refused.Reason);
         }
 
-        HandOnReport();
+        ForwardReport();
     }
 
     private void Send(CommandRequest command)
@@ -152,9 +152,9 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
             return;
 
         // The final check before sending (A4). The process may have been paused since the decision.
-        if (!_plan.Gate.MayAct(command.Epoch))
+        if (!_options.Gate.MayAct(command.Epoch))
         {
-            _manager.Tell(new ManagerEvents.CommandAnswered(_server.Link, LeadershipReplies.NotAuthority(_plan.Gate) with { Seq = command.Seq }));
+            _manager.Tell(new ManagerEvents.CommandAnswered(_server.Link, LeadershipReplies.NotAuthority(_options.Gate) with { Seq = command.Seq }));
             return;
         }
 
@@ -165,7 +165,7 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
     private void HandleAnswer(Reply reply)
     {
         // A report from before the command must not arrive after the command's result.
-        if (_relay.Hurry() is { } report)
+        if (_relay.Flush() is { } report)
             _manager.Tell(new ManagerEvents.ServerReported(_server, report));
         _manager.Tell(new ManagerEvents.CommandAnswered(_server.Link, reply));
         _unanswered--;
@@ -174,11 +174,11 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
 
     private void Ask(LinkEvents.Ask ask)
     {
-        _asker = ask.Asker;
+        _asker = ask.ReplyTo;
         if (ask.Request is not RegisterRequest register)
-            Context.ActorOf(OwnQuestionActor.Props(ask, _address.Host, _manager, _plan.Gate));
+            Context.ActorOf(LocalRequestActor.Props(ask, _address.Host, _manager, _options.Gate));
         else if (_registers.Ask(register, Self) is { } refusal)
-            ask.Asker.Tell(new LinkEvents.Answered(register.Seq!, refusal));
+            ask.ReplyTo.Tell(new LinkEvents.Answered(register.Seq!, refusal));
     }
 
     private void EndWhenAnswered()
@@ -192,14 +192,14 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
 /// Sends one request from this node to its own manager and replies as a remote link would. It stops after the reply or the
 /// caller's timeout.
 /// </summary>
-internal sealed class OwnQuestionActor : UntypedActor
+internal sealed class LocalRequestActor : UntypedActor
 {
     private readonly LinkEvents.Ask _ask;
     private readonly string _from;
     private readonly IActorRef _manager;
     private readonly LeadershipGate _gate;
 
-    public OwnQuestionActor(LinkEvents.Ask ask, string from, IActorRef manager, LeadershipGate gate)
+    public LocalRequestActor(LinkEvents.Ask ask, string from, IActorRef manager, LeadershipGate gate)
     {
         _ask = ask;
         _from = from;
@@ -212,14 +212,14 @@ internal sealed class OwnQuestionActor : UntypedActor
     /// <param name="manager">This node's manager.</param>
     /// <param name="gate">Checks whether the reply may still be sent.</param>
     public static Props Props(LinkEvents.Ask ask, string from, IActorRef manager, LeadershipGate gate) =>
-        Akka.Actor.Props.Create(() => new OwnQuestionActor(ask, from, manager, gate));
+        Akka.Actor.Props.Create(() => new LocalRequestActor(ask, from, manager, gate));
 
     protected override void PreStart()
     {
         if (ManagerReplies.Question(_ask.Request, _from) is { } question)
         {
             _manager.Tell(question);
-            Context.SetReceiveTimeout(QuestionsActor.Patience);
+            Context.SetReceiveTimeout(QuestionsActor.RequestTimeout);
         }
         else
         {
@@ -239,7 +239,7 @@ internal sealed class OwnQuestionActor : UntypedActor
 
     private void Answer(Reply reply)
     {
-        _ask.Asker.Tell(new LinkEvents.Answered(_ask.Request.Seq!, reply));
+        _ask.ReplyTo.Tell(new LinkEvents.Answered(_ask.Request.Seq!, reply));
         Context.Stop(Self);
     }
 }

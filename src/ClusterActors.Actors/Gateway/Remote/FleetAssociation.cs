@@ -18,21 +18,21 @@ internal sealed class FleetAssociation : AssociationHandle
     private const int LengthBytes = 4;
 
     /// <summary>The capacity of the send queue. Akka buffers further messages until there is room.</summary>
-    private const int MostWaiting = 1000;
+    private const int MaxQueued = 1000;
 
     /// <summary>Queued messages are batched into one write until it reaches this size in bytes.</summary>
-    private const int FullWrite = 16 * 1024;
+    private const int MaxBatchBytes = 16 * 1024;
 
     /// <summary>Akka attaches its listener to a new connection immediately, or never if it has given up meanwhile.</summary>
-    private static readonly TimeSpan TakeoverLimit = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan ListenerTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>The time allowed for both sides to close after one has started.</summary>
-    private static readonly TimeSpan GoodbyeLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Socket _socket;
     private readonly SslStream _stream;
     private readonly int _maxBytes;
-    private readonly Channel<ByteString> _output = Channel.CreateBounded<ByteString>(new BoundedChannelOptions(MostWaiting) { SingleReader = true });
+    private readonly Channel<ByteString> _output = Channel.CreateBounded<ByteString>(new BoundedChannelOptions(MaxQueued) { SingleReader = true });
     private readonly TaskCompletionSource _leaving = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public FleetAssociation(Socket socket, SslStream stream, Address local, Address remote, int maxBytes)
@@ -61,7 +61,7 @@ internal sealed class FleetAssociation : AssociationHandle
         _output.Writer.TryComplete();
         try
         {
-            await Task.WhenAll(sending, receiving).WaitAsync(GoodbyeLimit).ConfigureAwait(false);
+            await Task.WhenAll(sending, receiving).WaitAsync(CloseTimeout).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -84,7 +84,7 @@ internal sealed class FleetAssociation : AssociationHandle
             while (await _output.Reader.WaitToReadAsync().ConfigureAwait(false))
             {
                 buffer.ResetWrittenCount();
-                while (buffer.WrittenCount < FullWrite && _output.Reader.TryRead(out var message))
+                while (buffer.WrittenCount < MaxBatchBytes && _output.Reader.TryRead(out var message))
                 {
                     BinaryPrimitives.WriteInt32LittleEndian(buffer.GetSpan(LengthBytes), message.Length);
                     buffer.Advance(LengthBytes);
@@ -108,7 +108,7 @@ internal sealed class FleetAssociation : AssociationHandle
         IHandleEventListener? listener = null;
         try
         {
-            listener = await ReadHandlerSource.Task.WaitAsync(TakeoverLimit).ConfigureAwait(false);
+            listener = await ReadHandlerSource.Task.WaitAsync(ListenerTimeout).ConfigureAwait(false);
             while (await ReadAsync().ConfigureAwait(false) is { } message)
                 listener.Notify(new InboundPayload(message));
         }
@@ -142,7 +142,7 @@ internal sealed class FleetAssociation : AssociationHandle
 internal sealed class Refusals(ILoggingAdapter log, TimeProvider time)
 {
     /// <summary>The maximum number of lines per minute.</summary>
-    public const int MostLines = 100;
+    public const int MaxLines = 100;
 
     /// <summary>The minimum interval between two lines for one address.</summary>
     public static readonly TimeSpan Silence = TimeSpan.FromMinutes(1);
@@ -155,7 +155,7 @@ internal sealed class Refusals(ILoggingAdapter log, TimeProvider time)
         var now = time.GetTimestamp();
         foreach (var named in _named.Where(named => time.GetElapsedTime(named.Value, now) >= Silence))
             _named.TryRemove(named);
-        if (_named.Count < MostLines && _named.TryAdd(from, now))
+        if (_named.Count < MaxLines && _named.TryAdd(from, now))
             log.Warning("refused {Remote} on the port of Akka.Remote: it {Reason}", from, reason);
     }
 }

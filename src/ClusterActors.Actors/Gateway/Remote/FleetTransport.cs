@@ -23,7 +23,7 @@ namespace ClusterActors.Actors.Gateway.Remote;
 internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposable
 {
     /// <summary>The maximum number of concurrent inbound handshakes. A further one evicts the oldest.</summary>
-    private const int MostUnproven = 256;
+    private const int MaxHandshakes = 256;
 
     /// <summary>Akka's overhead on top of <c>maximum-frame-size</c>, in bytes.</summary>
     private const int Envelope = 1024;
@@ -31,7 +31,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     private const string Unproven = "has not proven that it knows the secret in security.secretFile";
 
     /// <summary>The timeout to connect and authenticate. It is shorter than Akka's own.</summary>
-    private static readonly TimeSpan ProofLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
@@ -40,7 +40,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     private readonly Refusals _refusals;
     private readonly TaskCompletionSource<IAssociationEventListener> _owner = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<FleetAssociation, Task> _open = new(ReferenceEqualityComparer.Instance);
-    private readonly Socket?[] _unproven = new Socket?[MostUnproven];
+    private readonly Socket?[] _handshakes = new Socket?[MaxHandshakes];
     private Socket? _listening;
     private Address? _self;
 
@@ -83,7 +83,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
         Socket? socket = null;
-        using var limit = new CancellationTokenSource(ProofLimit);
+        using var limit = new CancellationTokenSource(HandshakeTimeout);
         try
         {
             socket = await AddressRace.ConnectAsync(remoteAddress.Host.Trim('[', ']'), remoteAddress.Port!.Value, limit.Token).ConfigureAwait(false);
@@ -132,13 +132,13 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     private async Task AcceptAsync(Socket listening)
     {
         var owner = await _owner.Task.ConfigureAwait(false);
-        for (var place = 0; ; place = (place + 1) % MostUnproven)
+        for (var slot = 0; ; slot = (slot + 1) % MaxHandshakes)
         {
             try
             {
                 var socket = await listening.AcceptAsync().ConfigureAwait(false);
-                Interlocked.Exchange(ref _unproven[place], socket)?.Dispose();
-                _ = WelcomeAsync(socket, place, owner);
+                Interlocked.Exchange(ref _handshakes[slot], socket)?.Dispose();
+                _ = AuthenticateAsync(socket, slot, owner);
             }
             catch (Exception failure) when (failure is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
             {
@@ -154,10 +154,10 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
         }
     }
 
-    private async Task WelcomeAsync(Socket socket, int place, IAssociationEventListener owner)
+    private async Task AuthenticateAsync(Socket socket, int slot, IAssociationEventListener owner)
     {
         IPEndPoint? from = null;
-        using var limit = new CancellationTokenSource(ProofLimit);
+        using var limit = new CancellationTokenSource(HandshakeTimeout);
         try
         {
             from = (IPEndPoint)socket.RemoteEndPoint!;
@@ -165,21 +165,21 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
                 from.Address = from.Address.MapToIPv4();
             var stream = StreamOn(socket);
             await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsServerAsync(_tls.Server, limit.Token)).ConfigureAwait(false);
-            if (!Leaves(place, socket))
+            if (!ReleaseSlot(slot, socket))
                 return; // a newer connection has evicted and closed this one
             owner.Notify(new InboundAssociation(Open(socket, stream, ToAddress(from.Address.ToString(), from.Port))));
         }
         catch (Exception)
         {
             // A failure caused by an unauthenticated peer must affect only its own connection.
-            Leaves(place, socket);
+            ReleaseSlot(slot, socket);
             socket.Dispose();
             if (from is not null)
                 _refusals.Add(from.Address, Unproven);
         }
     }
 
-    private bool Leaves(int place, Socket socket) => Interlocked.CompareExchange(ref _unproven[place], null, socket) == socket;
+    private bool ReleaseSlot(int slot, Socket socket) => Interlocked.CompareExchange(ref _handshakes[slot], null, socket) == socket;
 
     private FleetAssociation Open(Socket socket, SslStream stream, Address remote)
     {

@@ -167,7 +167,7 @@ internal static class FenceJson
     public static byte[] Write(Fence fence) => SealedJson.Write(json =>
     {
         json.WriteNumber(Epoch, fence.Epoch);
-        json.WriteRun(Holder, fence.Holder);
+        json.WriteRun(Holder, fence.Leader);
     });
 
     /// <summary>Reads a fence.</summary>

@@ -13,14 +13,14 @@ namespace ClusterActors.Actors.Leadership.Files;
 internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
 {
     /// <summary>Rereads the file after a failed write.</summary>
-    private sealed record LookAgain(StoreCommands.IStoreCommand Command, IActorRef Asker, int Looks) : INoSerializationVerificationNeeded;
+    private sealed record RetryRead(StoreCommands.IStoreCommand Command, IActorRef Asker, int Attempts) : INoSerializationVerificationNeeded;
 
     /// <summary>Defined in reference-akka.hocon.</summary>
     public const string Dispatcher = "cluster-actors.store-dispatcher";
 
     // A voter that abandons its ballot needs an operator to readmit it. So keep retrying if the file is unreadable for some
     // seconds, for example because the process has run out of file descriptors.
-    private const int MostLooks = 30;
+    private const int MaxReadAttempts = 30;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -46,8 +46,8 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
             case StoreCommands.IStoreCommand command:
                 Save(command);
                 break;
-            case LookAgain again:
-                Look(again);
+            case RetryRead again:
+                Reread(again);
                 break;
             default:
                 Unhandled(message);
@@ -75,11 +75,11 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
         {
             // After any failure the sender still needs a reply, and that reply is the file's current content.
             _log.Warning("{File} cannot be written: {Reason}", PathOf(command), failure.Message);
-            Look(new LookAgain(command, Sender, 0));
+            Reread(new RetryRead(command, Sender, 0));
         }
     }
 
-    private void Look(LookAgain failed)
+    private void Reread(RetryRead failed)
     {
         switch (failed.Command)
         {
@@ -96,7 +96,7 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
     /// Replies with the file's content. A missing file is reported after one pause, because the reply triggers the next
     /// write attempt. An unreadable file is reported only after many retries.
     /// </summary>
-    private void Answer<T>(LookAgain failed, Stored<T> stored, Func<T?, LeadershipInput> answer)
+    private void Answer<T>(RetryRead failed, Stored<T> stored, Func<T?, LeadershipInput> answer)
         where T : class
     {
         var damaged = stored as Stored<T>.Damaged;
@@ -104,9 +104,9 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
         {
             failed.Asker.Tell(answer(found.Value));
         }
-        else if (failed.Looks == 0 || (damaged is { IsUnreadable: true } && failed.Looks < MostLooks))
+        else if (failed.Attempts == 0 || (damaged is { IsUnreadable: true } && failed.Attempts < MaxReadAttempts))
         {
-            Timers.StartSingleTimer(failed.Command.GetType(), failed with { Looks = failed.Looks + 1 }, Pause);
+            Timers.StartSingleTimer(failed.Command.GetType(), failed with { Attempts = failed.Attempts + 1 }, Pause);
         }
         else
         {

@@ -42,7 +42,7 @@ internal sealed class RegisterReplicaActor : UntypedActor
     {
         if (_gate.Newest?.State is not { Voter: { } voter } state || (_replica ??= Load()) is not { } replica)
             return;
-        var (next, reply) = RegisterReplicaRules.Take(replica, request, state.Self, voter.Ballot);
+        var (next, reply) = RegisterReplicaRules.Handle(replica, request, state.Self, voter.Ballot);
         if (reply is not null && (next == replica || Save(next)))
             Sender.Tell(new RegisterCommands.Post(request.From.Node, reply));
     }
@@ -114,7 +114,7 @@ internal static class RegisterReplicaRules
 {
     /// <summary>Handles a request from the leader.</summary>
     /// <returns>The new replica, and the reply to send once it is durable; null for no reply.</returns>
-    public static (RegisterReplica RegisterReplica, RegisterReplicaReply? Reply) Take(RegisterReplica replica, RegisterReplicaRequest request, ManagerRun self, Ballot ballot)
+    public static (RegisterReplica RegisterReplica, RegisterReplicaReply? Reply) Handle(RegisterReplica replica, RegisterReplicaRequest request, ManagerRun self, Ballot ballot)
     {
         // The leader renews with every voter continuously, so an outdated ballot catches up soon.
         if (request.Set != ballot.Voters.Id || !ballot.Admitted || request.Epoch > ballot.Promised)
@@ -128,7 +128,7 @@ internal static class RegisterReplicaRules
                 replica = replica.Promised == read.Epoch ? replica : replica with { Promised = read.Epoch };
                 return (replica, Page(replica, read, self));
             case RegisterReplicaRequest.Write write when write.Run == self.Run && replica.Promised == write.Epoch:
-                return (Keep(replica, write), Taken(write, self, write.Epoch));
+                return (Store(replica, write), Taken(write, self, write.Epoch));
             case RegisterReplicaRequest.Settle settle when settle.Run == self.Run && replica.Promised == settle.Epoch:
                 return (MarkWhole(replica, settle), Taken(settle, self, settle.Epoch));
             default:
@@ -159,7 +159,7 @@ internal static class RegisterReplicaRules
     }
 
     // A delayed write must not replace a newer value.
-    private static RegisterReplica Keep(RegisterReplica replica, RegisterReplicaRequest.Write write)
+    private static RegisterReplica Store(RegisterReplica replica, RegisterReplicaRequest.Write write)
     {
         var registers = replica.Registers;
         foreach (var register in write.Registers)
@@ -277,5 +277,5 @@ internal sealed record Register(string Name, long Epoch, long Revision, string? 
     public bool IsNewerThan(Register other) => Epoch > other.Epoch || (Epoch == other.Epoch && Revision > other.Revision);
 
     /// <summary>Whether both have the same revision and value.</summary>
-    public bool SaysTheSameAs(Register? other) => Revision == (other?.Revision ?? 0) && Value == other?.Value;
+    public bool HasSameValueAs(Register? other) => Revision == (other?.Revision ?? 0) && Value == other?.Value;
 }

@@ -17,33 +17,33 @@ internal static class RegisterRequests
             Queues = state.Queues.SetItem(name, queue with { Waiting = queue.Waiting.Add(pending) }),
             Waiting = state.Waiting + 1,
         });
-        return RegisterRules.AskVoters(GoOn(step, name, now), now);
+        return RegisterRules.AskVoters(ServeQueue(step, name, now), now);
     }
 
     /// <summary>Serves a register's queue until it is empty or must wait for a change to be stored.</summary>
-    public static RegisterStep GoOn(RegisterStep step, string name, TimeSpan now)
+    public static RegisterStep ServeQueue(RegisterStep step, string name, TimeSpan now)
     {
         while (step.State is { Serves: true } state && state.Queues.TryGetValue(name, out var queue))
         {
             var register = state.Find(name);
-            if (queue.UnderWay is { } change)
+            if (queue.InFlight is { } change)
             {
-                if (state.Copies.Values.Count(copy => copy.Has(name)) < state.Voters.Majority)
+                if (state.Replicas.Values.Count(replica => replica.Has(name)) < state.Voters.Majority)
                     return step;
-                step = Put(step, name, queue with { UnderWay = null }).Answer(change, Say(register, isConflict: false));
+                step = Put(step, name, queue with { InFlight = null }).Answer(change, CreateReply(register, isConflict: false));
                 continue;
             }
 
             var next = queue.Waiting[0];
             queue = queue with { Waiting = queue.Waiting.RemoveAt(0) };
             if (next.Request is not { Revision: { } revision, Value: { } value })
-                step = Put(step, name, queue).Answer(next, Say(register, isConflict: false));
+                step = Put(step, name, queue).Answer(next, CreateReply(register, isConflict: false));
             else if (revision != register.Revision)
-                step = Put(step, name, queue).Answer(next, Say(register, isConflict: true));
+                step = Put(step, name, queue).Answer(next, CreateReply(register, isConflict: true));
             else if (revision == 0 && state.Registers!.Count >= RegisterLimits.MaxNames)
                 step = Put(step, name, queue).Answer(next, Reply.Failed(FailureCode.OutOfRange, $"the limit of {RegisterLimits.MaxNames} registers is reached"));
             else
-                step = Change(Put(step, name, queue with { UnderWay = next }), new Register(name, state.Epoch, revision + 1, value));
+                step = Change(Put(step, name, queue with { InFlight = next }), new Register(name, state.Epoch, revision + 1, value));
         }
 
         return step;
@@ -56,7 +56,7 @@ internal static class RegisterRequests
     {
         foreach (var (name, queue) in step.State.Queues)
         {
-            var late = queue.Waiting.FindAll(pending => now - pending.Since >= RegisterLimits.Patience);
+            var late = queue.Waiting.FindAll(pending => now - pending.Since >= RegisterLimits.QueueTimeout);
             if (late.IsEmpty)
                 continue;
             step = Put(step, name, queue with { Waiting = queue.Waiting.RemoveRange(0, late.Count) });
@@ -70,11 +70,11 @@ internal static class RegisterRequests
     private static RegisterStep Change(RegisterStep step, Register register)
     {
         step = step.With(step.State with { Registers = step.State.Registers!.SetItem(register.Name, register) });
-        foreach (var copy in step.State.Copies.Values)
+        foreach (var replica in step.State.Replicas.Values)
         {
             // A replica that is still being read is compared when the read finishes.
-            if (copy.IsRead)
-                step = step.With(copy with { Lacks = copy.Lacks.Add(register.Name) });
+            if (replica.IsRead)
+                step = step.With(replica with { Missing = replica.Missing.Add(register.Name) });
         }
 
         return step;
@@ -82,8 +82,8 @@ internal static class RegisterRequests
 
     private static RegisterStep Put(RegisterStep step, string name, RegisterQueue queue) => step.With(step.State with
     {
-        Queues = queue is { UnderWay: null, Waiting.IsEmpty: true } ? step.State.Queues.Remove(name) : step.State.Queues.SetItem(name, queue),
+        Queues = queue is { InFlight: null, Waiting.IsEmpty: true } ? step.State.Queues.Remove(name) : step.State.Queues.SetItem(name, queue),
     });
 
-    private static Reply Say(Register register, bool isConflict) => new RegisterReply(register.Revision, register.Value, isConflict).ToReply();
+    private static Reply CreateReply(Register register, bool isConflict) => new RegisterReply(register.Revision, register.Value, isConflict).ToReply();
 }

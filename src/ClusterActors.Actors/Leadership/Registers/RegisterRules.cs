@@ -17,30 +17,30 @@ internal static class RegisterRules
             Self = self,
             Voters = voters,
             Epoch = epoch,
-            Copies = voters.Voters.ToImmutableSortedDictionary(voter => voter, voter => new VoterReplica(voter), StringComparer.Ordinal),
+            Replicas = voters.Voters.ToImmutableSortedDictionary(voter => voter, voter => new VoterReplica(voter), StringComparer.Ordinal),
         }),
         now);
 
     public static RegisterStep HandleReply(RegisterLeaderState state, RegisterReplicaReply reply, TimeSpan now)
     {
         var step = RegisterStep.Of(state);
-        if (!state.Copies.TryGetValue(reply.From.Node, out var copy)
-            || copy.Open is not { } open
+        if (!state.Replicas.TryGetValue(reply.From.Node, out var replica)
+            || replica.Open is not { } open
             || reply.Set != state.Voters.Id
             || (open.Seq, open.Epoch, state.Self.Run) != (reply.Seq, reply.Epoch, reply.Run))
             return step;
         if (reply.Promised > state.Epoch)
-            return step.Then(new RegisterEffect.Outbid(copy.Voter, reply.Promised));
+            return step.Then(new RegisterEffect.Outbid(replica.Voter, reply.Promised));
 
         // A voter that has restarted, or was never read, may have lost everything.
-        if (reply.Promised < state.Epoch || (copy.Run is { } run && run != reply.From.Run))
-            return AskVoters(step.With(new VoterReplica(copy.Voter)), now);
-        copy = copy with { Run = reply.From.Run, Open = null, At = now };
+        if (reply.Promised < state.Epoch || (replica.Run is { } run && run != reply.From.Run))
+            return AskVoters(step.With(new VoterReplica(replica.Voter)), now);
+        replica = replica with { Run = reply.From.Run, Open = null, At = now };
         step = reply switch
         {
-            RegisterReplicaReply.Page page when open is RegisterReplicaRequest.Read => Read(step, copy, page),
-            RegisterReplicaReply.Taken when open is RegisterReplicaRequest.Write write => Stored(step, copy, write, now),
-            RegisterReplicaReply.Taken when open is RegisterReplicaRequest.Settle => Settled(step, copy, now),
+            RegisterReplicaReply.Page page when open is RegisterReplicaRequest.Read => Read(step, replica, page),
+            RegisterReplicaReply.Taken when open is RegisterReplicaRequest.Write write => Stored(step, replica, write, now),
+            RegisterReplicaReply.Taken when open is RegisterReplicaRequest.Settle => Settled(step, replica, now),
             _ => step,
         };
         return AskVoters(step, now);
@@ -50,10 +50,10 @@ internal static class RegisterRules
     public static RegisterStep Tick(RegisterLeaderState state, TimeSpan now)
     {
         var step = RegisterRequests.Expire(RegisterStep.Of(state), now);
-        foreach (var copy in state.Copies.Values)
+        foreach (var replica in state.Replicas.Values)
         {
-            if (copy.Open is { } open && now - copy.At >= RegisterLimits.AskAgainAfter)
-                step = step.With(copy with { At = now }).Then(new RegisterEffect.Send(copy.Voter, open));
+            if (replica.Open is { } open && now - replica.At >= RegisterLimits.RetryInterval)
+                step = step.With(replica with { At = now }).Then(new RegisterEffect.Send(replica.Voter, open));
         }
 
         return AskVoters(step, now);
@@ -62,41 +62,41 @@ internal static class RegisterRules
     /// <summary>Sends the next request to each voter that has none in flight.</summary>
     public static RegisterStep AskVoters(RegisterStep step, TimeSpan now)
     {
-        foreach (var copy in step.State.Copies.Values)
+        foreach (var replica in step.State.Replicas.Values)
         {
-            if (copy.Open is not null || Next(step.State, copy, step.State.Seq + 1, now) is not { } request)
+            if (replica.Open is not null || Next(step.State, replica, step.State.Seq + 1, now) is not { } request)
                 continue;
-            var told = request is RegisterReplicaRequest.Write write ? write.Registers[^1].Name : copy.LastTold;
+            var lastSent = request is RegisterReplicaRequest.Write write ? write.Registers[^1].Name : replica.LastSent;
             step = step.With(step.State with { Seq = request.Seq })
-                .With(copy with { Open = request, At = now, LastTold = told })
-                .Then(new RegisterEffect.Send(copy.Voter, request));
+                .With(replica with { Open = request, At = now, LastSent = lastSent })
+                .Then(new RegisterEffect.Send(replica.Voter, request));
         }
 
         return step;
     }
 
-    private static RegisterReplicaRequest? Next(RegisterLeaderState state, VoterReplica copy, long seq, TimeSpan now)
+    private static RegisterReplicaRequest? Next(RegisterLeaderState state, VoterReplica replica, long seq, TimeSpan now)
     {
         var (self, set, epoch) = (state.Self, state.Voters.Id, state.Epoch);
-        if (!copy.IsRead)
-            return new RegisterReplicaRequest.Read(self, set, seq, epoch, copy.Found.IsEmpty ? null : copy.Found.Keys.Last());
+        if (!replica.IsRead)
+            return new RegisterReplicaRequest.Read(self, set, seq, epoch, replica.Found.IsEmpty ? null : replica.Found.Keys.Last());
         if (state.Registers is null)
             return null;
-        if (!copy.Lacks.IsEmpty)
-            return new RegisterReplicaRequest.Write(self, set, seq, epoch, copy.Run!, Batch(state, copy));
+        if (!replica.Missing.IsEmpty)
+            return new RegisterReplicaRequest.Write(self, set, seq, epoch, replica.Run!, Batch(state, replica));
 
         // A complete replica can lose its data. A periodic check detects that before a second replica is lost.
-        return !copy.IsSettled || now - copy.At >= RegisterLimits.LookEvery ? new RegisterReplicaRequest.Settle(self, set, seq, epoch, copy.Run!) : null;
+        return !replica.IsSettled || now - replica.At >= RegisterLimits.CheckInterval ? new RegisterReplicaRequest.Settle(self, set, seq, epoch, replica.Run!) : null;
     }
 
-    private static ImmutableArray<Register> Batch(RegisterLeaderState state, VoterReplica copy)
+    private static ImmutableArray<Register> Batch(RegisterLeaderState state, VoterReplica replica)
     {
         var batch = ImmutableArray.CreateBuilder<Register>();
         var bytes = 0;
-        var first = copy.LastTold is { } last && copy.Lacks.IndexOf(last) is var place ? (place < 0 ? ~place : place + 1) : 0;
-        for (var i = 0; i < copy.Lacks.Count && bytes < RegisterLimits.PageBytes; i++)
+        var first = replica.LastSent is { } last && replica.Missing.IndexOf(last) is var place ? (place < 0 ? ~place : place + 1) : 0;
+        for (var i = 0; i < replica.Missing.Count && bytes < RegisterLimits.PageBytes; i++)
         {
-            var register = state.Find(copy.Lacks[(first + i) % copy.Lacks.Count]);
+            var register = state.Find(replica.Missing[(first + i) % replica.Missing.Count]);
             batch.Add(register);
             bytes += register.Size;
         }
@@ -104,18 +104,18 @@ internal static class RegisterRules
         return batch.ToImmutable();
     }
 
-    private static RegisterStep Read(RegisterStep step, VoterReplica copy, RegisterReplicaReply.Page page)
+    private static RegisterStep Read(RegisterStep step, VoterReplica replica, RegisterReplicaReply.Page page)
     {
-        copy = copy with
+        replica = replica with
         {
-            Found = copy.Found.SetItems(page.Registers.Select(register => KeyValuePair.Create(register.Name, register))),
+            Found = replica.Found.SetItems(page.Registers.Select(register => KeyValuePair.Create(register.Name, register))),
             IsRead = !page.More,
             Whole = page.Whole,
             IsWhole = page.IsWhole,
         };
-        if (!copy.IsRead)
-            return step.With(copy);
-        return step.State.Registers is { } wanted ? step.With(copy.Compare(wanted)) : Merge(step.With(copy));
+        if (!replica.IsRead)
+            return step.With(replica);
+        return step.State.Registers is { } wanted ? step.With(replica.Compare(wanted)) : Merge(step.With(replica));
     }
 
     /// <summary>
@@ -124,46 +124,46 @@ internal static class RegisterRules
     /// </summary>
     private static RegisterStep Merge(RegisterStep step)
     {
-        VoterReplica[] read = [.. step.State.Copies.Values.Where(copy => copy.IsRead)];
-        var whole = read.Count(copy => copy.IsWhole);
-        if (whole < step.State.Voters.Majority && read.Length < step.State.Copies.Count)
+        VoterReplica[] read = [.. step.State.Replicas.Values.Where(replica => replica.IsRead)];
+        var whole = read.Count(replica => replica.IsWhole);
+        if (whole < step.State.Voters.Majority && read.Length < step.State.Replicas.Count)
             return step;
 
         var registers = RegisterReplica.NoRegisters.ToBuilder();
-        foreach (var name in read.SelectMany(copy => copy.Found.Keys).Distinct(StringComparer.Ordinal))
+        foreach (var name in read.SelectMany(replica => replica.Found.Keys).Distinct(StringComparer.Ordinal))
         {
-            var newest = read.Select(copy => copy.Entry(name)).Aggregate((one, other) => other.IsNewerThan(one) ? other : one);
+            var newest = read.Select(replica => replica.Entry(name)).Aggregate((one, other) => other.IsNewerThan(one) ? other : one);
             if (newest.Revision > 0)
                 registers[name] = newest with { Epoch = step.State.Epoch };
         }
 
         var wanted = registers.ToImmutable();
         step = step.With(step.State with { Registers = wanted });
-        foreach (var copy in read)
-            step = step.With(copy.Compare(wanted));
-        return step.Then(new RegisterEffect.Found(wanted.Count, whole, read.Count(copy => copy.Whole > 0)));
+        foreach (var replica in read)
+            step = step.With(replica.Compare(wanted));
+        return step.Then(new RegisterEffect.Found(wanted.Count, whole, read.Count(replica => replica.Whole > 0)));
     }
 
-    private static RegisterStep Stored(RegisterStep step, VoterReplica copy, RegisterReplicaRequest.Write write, TimeSpan now)
+    private static RegisterStep Stored(RegisterStep step, VoterReplica replica, RegisterReplicaRequest.Write write, TimeSpan now)
     {
         // A register that has changed since the write is still missing.
-        var stored = write.Registers.Where(register => register.SaysTheSameAs(step.State.Find(register.Name))).Select(register => register.Name);
-        step = step.With(copy with { Lacks = copy.Lacks.Except(stored) });
+        var stored = write.Registers.Where(register => register.HasSameValueAs(step.State.Find(register.Name))).Select(register => register.Name);
+        step = step.With(replica with { Missing = replica.Missing.Except(stored) });
         foreach (var register in write.Registers)
-            step = RegisterRequests.GoOn(step, register.Name, now);
+            step = RegisterRequests.ServeQueue(step, register.Name, now);
         return step;
     }
 
-    private static RegisterStep Settled(RegisterStep step, VoterReplica copy, TimeSpan now)
+    private static RegisterStep Settled(RegisterStep step, VoterReplica replica, TimeSpan now)
     {
-        if (copy.IsSettled)
-            return step.With(copy);
-        step = step.With(copy with { IsSettled = true });
-        if (step.State.Copies.Values.Count(one => one.IsSettled) < step.State.Voters.Majority)
+        if (replica.IsSettled)
+            return step.With(replica);
+        step = step.With(replica with { IsSettled = true });
+        if (step.State.Replicas.Values.Count(one => one.IsSettled) < step.State.Voters.Majority)
             return step;
         step = step.With(step.State with { Serves = true });
         foreach (var name in step.State.Queues.Keys)
-            step = RegisterRequests.GoOn(step, name, now);
+            step = RegisterRequests.ServeQueue(step, name, now);
         return step;
     }
 }
@@ -207,7 +207,7 @@ internal sealed record RegisterLeaderState
     public long Seq { get; init; }
 
     /// <summary>The state of each voter's replica.</summary>
-    public required ImmutableSortedDictionary<string, VoterReplica> Copies { get; init; }
+    public required ImmutableSortedDictionary<string, VoterReplica> Replicas { get; init; }
 
     /// <summary>The values that the voters should store; null until enough voters have been read.</summary>
     public ImmutableSortedDictionary<string, Register>? Registers { get; init; }
@@ -223,12 +223,12 @@ internal sealed record RegisterLeaderState
 
     /// <summary>The tickets of all pending requests.</summary>
     public IEnumerable<long> Tickets =>
-        Queues.Values.SelectMany(queue => queue.UnderWay is { } first ? queue.Waiting.Prepend(first) : queue.Waiting).Select(pending => pending.Ticket);
+        Queues.Values.SelectMany(queue => queue.InFlight is { } first ? queue.Waiting.Prepend(first) : queue.Waiting).Select(pending => pending.Ticket);
 
     /// <summary>Returns the value that the voters should store for a name.</summary>
     public Register Find(string name) => Registers!.GetValueOrDefault(name) ?? Register.None(name, Epoch);
 
-    public RegisterLeaderState With(VoterReplica copy) => this with { Copies = Copies.SetItem(copy.Voter, copy) };
+    public RegisterLeaderState With(VoterReplica replica) => this with { Replicas = Replicas.SetItem(replica.Voter, replica) };
 }
 
 /// <summary>Size limits and timeouts for registers.</summary>
@@ -249,19 +249,19 @@ internal static class RegisterLimits
     public const int PageBytes = 8 * 1024;
 
     /// <summary>How long the leader waits for a voter's reply before it resends the request.</summary>
-    public static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How often the leader checks that a complete replica is still complete.</summary>
-    public static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a request may wait in the queue. The caller has timed out by then.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan QueueTimeout = TimeSpan.FromSeconds(2);
 }
 
 /// <summary>The requests for one register, in order of arrival.</summary>
-/// <param name="UnderWay">The change that the voters are storing. All other requests, including reads, wait for it.</param>
+/// <param name="InFlight">The change that the voters are storing. All other requests, including reads, wait for it.</param>
 /// <param name="Waiting">The other requests.</param>
-internal sealed record RegisterQueue(PendingRegister? UnderWay, ImmutableList<PendingRegister> Waiting)
+internal sealed record RegisterQueue(PendingRegister? InFlight, ImmutableList<PendingRegister> Waiting)
 {
     public static readonly RegisterQueue Empty = new(null, []);
 }
@@ -273,7 +273,7 @@ internal sealed record RegisterStep(RegisterLeaderState State, ImmutableList<Reg
 
     public RegisterStep With(RegisterLeaderState state) => new(state, Effects);
 
-    public RegisterStep With(VoterReplica copy) => With(State.With(copy));
+    public RegisterStep With(VoterReplica replica) => With(State.With(replica));
 
     public RegisterStep Then(RegisterEffect effect) => new(State, Effects.Add(effect));
 
@@ -303,10 +303,10 @@ internal sealed record VoterReplica(string Voter)
     public bool IsWhole { get; init; }
 
     /// <summary>The registers that the voter still has to store.</summary>
-    public ImmutableSortedSet<string> Lacks { get; init; } = Nothing;
+    public ImmutableSortedSet<string> Missing { get; init; } = Nothing;
 
     /// <summary>The last register sent. The next batch starts after it, so that no register starves.</summary>
-    public string? LastTold { get; init; }
+    public string? LastSent { get; init; }
 
     /// <summary>Whether the replica is marked complete. Only then does it count towards a write majority.</summary>
     public bool IsSettled { get; init; }
@@ -325,13 +325,13 @@ internal sealed record VoterReplica(string Voter)
         : Register.None(name, Whole);
 
     /// <summary>Whether the voter has stored the current value of a register.</summary>
-    public bool Has(string name) => IsSettled && !Lacks.Contains(name);
+    public bool Has(string name) => IsSettled && !Missing.Contains(name);
 
     /// <summary>Computes which registers the voter still has to store.</summary>
     public VoterReplica Compare(ImmutableSortedDictionary<string, Register> wanted) => this with
     {
-        Lacks = Nothing
-            .Union(wanted.Values.Where(register => !register.SaysTheSameAs(Found.GetValueOrDefault(register.Name))).Select(register => register.Name))
+        Missing = Nothing
+            .Union(wanted.Values.Where(register => !register.HasSameValueAs(Found.GetValueOrDefault(register.Name))).Select(register => register.Name))
             .Union(Found.Values.Where(found => found.Revision > 0 && !wanted.ContainsKey(found.Name)).Select(found => found.Name)),
         Found = RegisterReplica.NoRegisters,
     };

@@ -15,7 +15,7 @@ internal static class Admission
     }
 
     /// <summary>Runs the work that is due.</summary>
-    public static LeadershipStep Pass(LeadershipStep step, TimeSpan now)
+    public static LeadershipStep RunDue(LeadershipStep step, TimeSpan now)
     {
         if (!(now >= DueAt(step.State)))
             return step;
@@ -60,7 +60,7 @@ internal static class Admission
             return voter.NeedsReadmission
                 ? step
                 : step.With(step.State with { Voter = step.State.Voter! with { NeedsReadmission = true } })
-                    .Say(new LeadershipNotice.NeedsReadmission(confirmed.From.Node));
+                    .Log(new LeadershipNotice.NeedsReadmission(confirmed.From.Node));
         }
         if (!voter.ConfirmedBy.Contains(confirmed.From.Node))
             voter = voter with { ConfirmedBy = voter.ConfirmedBy.Add(confirmed.From.Node) };
@@ -72,7 +72,7 @@ internal static class Admission
         step.With(step.State with { Voter = voter with { Readmission = null, NeedsReadmission = false } })
             .Write(
                 voter.Ballot with { Admitted = true },
-                new LeadershipEffect.Say(new LeadershipNotice.Admitted(voter.Ballot.Incarnation)));
+                new LeadershipEffect.Log(new LeadershipNotice.Admitted(voter.Ballot.Incarnation)));
 }
 
 /// <summary>Readmits a voter that lost its ballot. A majority that excludes it reports what it may have promised (A6).</summary>
@@ -129,26 +129,26 @@ internal static class Readmitting
         voter = step.State.Voter!;
         readmission = voter.Readmission!;
         if (!step.State.Rules.Counts(step.State.Known, answer.From.Node, answer.Incarnation)
-            || readmission.Told.Any(told => told.From.Node == answer.From.Node))
+            || readmission.Replies.Any(reported => reported.From.Node == answer.From.Node))
             return step;
-        readmission = readmission with { Told = readmission.Told.Add(answer) };
+        readmission = readmission with { Replies = readmission.Replies.Add(answer) };
         step = step.With(step.State with { Voter = voter with { Readmission = readmission } });
-        return readmission.Told.Length < step.State.Voters.Majority ? step : Keep(step, voter, readmission, now);
+        return readmission.Replies.Length < step.State.Voters.Majority ? step : PersistPromise(step, voter, readmission, now);
     }
 
-    private static LeadershipStep Keep(LeadershipStep step, VoterState voter, Readmission readmission, TimeSpan now)
+    private static LeadershipStep PersistPromise(LeadershipStep step, VoterState voter, Readmission readmission, TimeSpan now)
     {
         var own = voter.Ballot;
-        var told = readmission.Told;
-        var longest = told.Max(one => one.LongestLease);
+        var reported = readmission.Replies;
+        var longest = reported.Max(one => one.LongestLease);
         var ballot = own with
         {
-            Promised = step.State.Rules.PromisedWhenReadmitted(Math.Max(own.Promised, told.Max(one => one.Promised))),
-            Table = told.Aggregate(own.Table, (table, one) => table.Merge(one.Table)).With(step.State.Self.Node, readmission.New),
+            Promised = step.State.Rules.PromisedWhenReadmitted(Math.Max(own.Promised, reported.Max(one => one.Promised))),
+            Table = reported.Aggregate(own.Table, (table, one) => table.Merge(one.Table)).With(step.State.Self.Node, readmission.New),
             LongestLease = longest > own.LongestLease ? longest : own.LongestLease,
         };
         var until = now + ballot.LongestLease;
-        step = step.With(step.State.See(ballot.Promised) with
+        step = step.With(step.State.ObserveEpoch(ballot.Promised) with
         {
             Voter = voter with
             {
@@ -182,18 +182,18 @@ internal static class ChangeOfVoters
     /// Whether to adopt a received set. A newer version is always adopted. A non-voter also adopts a different set with the
     /// same version from one of its voters, because voters know better than a non-voter's configuration.
     /// </summary>
-    public static bool IsNews(LeadershipState state, VoterSetMessage.Told told) =>
-        told.Set.Version > state.Voters.Id.Version
-        || (state.Voter is null && told.Set.Version == state.Voters.Id.Version && told.Set != state.Voters.Id
-            && told.Voters.Voters.Contains(told.From.Node));
+    public static bool ShouldAdopt(LeadershipState state, VoterSetMessage.Announcement reported) =>
+        reported.Set.Version > state.Voters.Id.Version
+        || (state.Voter is null && reported.Set.Version == state.Voters.Id.Version && reported.Set != state.Voters.Id
+            && reported.Voters.Voters.Contains(reported.From.Node));
 
     /// <summary>Handles a received set that is to be adopted.</summary>
-    public static LeadershipStep HandleVoterSet(LeadershipStep step, LeadershipInput.Received received, VoterSetMessage.Told told, TimeSpan now)
+    public static LeadershipStep HandleVoterSet(LeadershipStep step, LeadershipInput.Received received, VoterSetMessage.Announcement reported, TimeSpan now)
     {
         if (step.State.Voter is not null)
             return VoterRequestHandler.Receive(step, received, now);
-        step = GoBy(step, told.Voters);
-        if (!told.Voters.Voters.Contains(step.State.Self.Node))
+        step = SwitchTo(step, reported.Voters);
+        if (!reported.Voters.Voters.Contains(step.State.Self.Node))
             return step;
         var incarnation = step.State.Random.NextBits(out var rest).ToString("x16", null);
         return VoterRequestHandler.Open(step.With(step.State with { Random = rest }), null, incarnation, now);
@@ -206,11 +206,11 @@ internal static class ChangeOfVoters
             return step;
         var ballot = step.State.Voter!.Ballot;
         var longest = voters.Lease > ballot.LongestLease ? voters.Lease : ballot.LongestLease;
-        return GoBy(step, voters).Write(ballot with { Voters = voters, LongestLease = longest });
+        return SwitchTo(step, voters).Write(ballot with { Voters = voters, LongestLease = longest });
     }
 
     /// <summary>Switches to another voter set. Elections won and requests sent under the old set no longer count.</summary>
-    public static LeadershipStep GoBy(LeadershipStep step, VoterSet voters)
+    public static LeadershipStep SwitchTo(LeadershipStep step, VoterSet voters)
     {
         var state = step.State with
         {
@@ -221,17 +221,17 @@ internal static class ChangeOfVoters
             Release = null,
         };
         if (state.Fencing is { } fencing)
-            state = state with { Fencing = fencing with { Told = [], AskedSince = state.Seq + 1 } };
+            state = state with { Fencing = fencing with { Replies = [], AskedSince = state.Seq + 1 } };
         if (state.Voter is { } voter)
             state = state with { Voter = voter with { ConfirmedBy = [], Readmission = null } };
-        return step.With(state).Say(new LeadershipNotice.VotersChanged(voters));
+        return step.With(state).Log(new LeadershipNotice.VotersChanged(voters));
     }
 }
 
 /// <summary>The last resort when a majority of voters is permanently lost: new voters and a much higher epoch (A11).</summary>
 internal static class ForcedAuthority
 {
-    private const int ChanceBits = 20;
+    private const int RandomBits = 20;
 
     /// <summary>Handles <c>force-authority</c>. The operator has confirmed that the other voters are stopped.</summary>
     public static LeadershipStep HandleForce(LeadershipStep step, LeadershipInput.Force force, TimeSpan now)
@@ -241,10 +241,10 @@ internal static class ForcedAuthority
             return step.Then(new LeadershipEffect.RefuseRequest(force, reason));
 
         // Two halves of a fleet that are forced concurrently must not get the same set version or the same epoch.
-        var versions = (long)(state.Random.NextBits(out var random) >> (64 - ChanceBits));
-        var epochs = (long)(random.NextBits(out random) >> (64 - ChanceBits));
+        var versions = (long)(state.Random.NextBits(out var random) >> (64 - RandomBits));
+        var epochs = (long)(random.NextBits(out random) >> (64 - RandomBits));
         var voters = VoterSet.Create(force.Voters, state.ConfiguredLease, state.Voters.Id.Version + 1 + versions);
-        step = ChangeOfVoters.GoBy(step.With(state with { Random = random }), voters);
+        step = ChangeOfVoters.SwitchTo(step.With(state with { Random = random }), voters);
 
         var voter = step.State.Voter!;
         var ballot = voter.Ballot with
@@ -255,7 +255,7 @@ internal static class ForcedAuthority
             Admitted = voter.Ballot.Admitted || voters.Voters.Length == 1,
         };
         var until = now + ballot.LongestLease;
-        return step.With(step.State.See(ballot.Promised) with
+        return step.With(step.State.ObserveEpoch(ballot.Promised) with
         {
             Voter = voter with { SilentUntil = until > voter.SilentUntil ? until : voter.SilentUntil },
         }).Write(ballot);

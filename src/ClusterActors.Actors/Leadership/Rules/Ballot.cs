@@ -116,8 +116,8 @@ internal sealed class IncarnationTable
 
 /// <summary>The newest epoch that a worker has accepted. It is durable before the worker acknowledges or executes.</summary>
 /// <param name="Epoch">Older epochs are rejected.</param>
-/// <param name="Holder">The leader of the epoch; null if the epoch is known only from the voters.</param>
-internal sealed record Fence(long Epoch, ManagerRun? Holder);
+/// <param name="Leader">The leader of the epoch; null if the epoch is known only from the voters.</param>
+internal sealed record Fence(long Epoch, ManagerRun? Leader);
 
 /// <summary>The voters and the lease that they all use. A majority of them elects the leader.</summary>
 internal sealed record VoterSet

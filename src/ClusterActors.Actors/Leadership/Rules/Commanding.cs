@@ -4,85 +4,85 @@ namespace ClusterActors.Actors.Leadership.Rules;
 internal static class Commanding
 {
     /// <summary>Drops an expired epoch permanently and starts one election for a higher epoch (A10).</summary>
-    public static LeadershipStep Lapse(LeadershipStep step, TimeSpan now)
+    public static LeadershipStep Expire(LeadershipStep step, TimeSpan now)
     {
         var state = step.State;
-        if (state.LeaderState is not { } holding || now < holding.LapsesAt(state.Settings))
+        if (state.LeaderState is not { } leader || now < leader.ExpiresAt(state.Settings))
             return step;
-        step = step.With(state with { LeaderState = null, GaveUpAt = now }).Say(new LeadershipNotice.Lapsed(holding.Epoch));
-        return state.CandidateState is null ? Election.Stand(step, now) : step;
+        step = step.With(state with { LeaderState = null, GaveUpAt = now }).Log(new LeadershipNotice.Expired(leader.Epoch));
+        return state.CandidateState is null ? Election.Start(step, now) : step;
     }
 
     /// <summary>Sends a renewal if one is due, and claims the workers that have not acknowledged yet.</summary>
     public static LeadershipStep Renew(LeadershipStep step, TimeSpan now)
     {
-        if (step.State.LeaderState is not { } holding || now < holding.NextRenewalAt)
+        if (step.State.LeaderState is not { } leader || now < leader.NextRenewalAt)
             return step;
         var state = step.State.NextSeq();
         var settings = state.Settings;
-        holding = holding with
+        leader = leader with
         {
             NextRenewalAt = now + settings.RenewEvery,
-            Renewals = holding.Renewals.RemoveAll(old => old.SentAt + settings.Validity <= now).Add(new Renewal(state.Seq, now)),
+            Renewals = leader.Renewals.RemoveAll(old => old.SentAt + settings.Validity <= now).Add(new Renewal(state.Seq, now)),
         };
-        step = step.With(state with { LeaderState = holding })
-            .SendToVoters(new VoterRequest.Renew(state.Self, state.Voters.Id, state.Seq, holding.Epoch));
-        return TakeWorkers(step, now);
+        step = step.With(state with { LeaderState = leader })
+            .SendToVoters(new VoterRequest.Renew(state.Self, state.Voters.Id, state.Seq, leader.Epoch));
+        return ClaimWorkers(step, now);
     }
 
     /// <summary>Handles a voter's reply if it belongs to a renewal.</summary>
     public static LeadershipStep HandleRenewalReply(LeadershipStep step, VoterReply reply, TimeSpan now)
     {
         var state = step.State;
-        if (state.LeaderState is not { } holding || reply.Epoch != holding.Epoch || Find(holding, reply.Seq) is not { } renewal)
+        if (state.LeaderState is not { } leader || reply.Epoch != leader.Epoch || Find(leader, reply.Seq) is not { } renewal)
             return step;
         if (!reply.Granted)
-            return Outdate(step, holding, reply.Promised, reply.From.Node, now);
+            return HandleNewerEpoch(step, leader, reply.Promised, reply.From.Node, now);
         if (!state.Voters.Voters.Contains(reply.From.Node) || !state.Rules.Counts(state.Known, reply.From.Node, reply.Incarnation))
             return step;
 
-        var acted = holding.MayAct(now);
-        holding = VoteCount.Validate(state, Acknowledge(holding, new Acknowledgement(reply.From.Node, reply.Incarnation, renewal.SentAt)));
-        step = step.With(state with { LeaderState = holding });
-        if (!holding.MayAct(now))
+        var acted = leader.MayAct(now);
+        leader = VoteCount.Validate(state, Acknowledge(leader, new Acknowledgement(reply.From.Node, reply.Incarnation, renewal.SentAt)));
+        step = step.With(state with { LeaderState = leader });
+        if (!leader.MayAct(now))
             return step;
-        step = step.With(step.State.Hear(state.Self.Node, holding.Epoch, now));
-        return acted ? step : TakeWorkers(step.Say(new LeadershipNotice.Holds(holding.Epoch)), now);
+        step = step.With(step.State.ObserveLeader(state.Self.Node, leader.Epoch, now));
+        return acted ? step : ClaimWorkers(step.Log(new LeadershipNotice.BecameLeader(leader.Epoch)), now);
     }
 
     public static LeadershipStep HandleWorkerReply(LeadershipStep step, WorkerReply reply, TimeSpan now)
     {
-        step = step.With(step.State.See(reply.Fence));
-        if (step.State.LeaderState is not { } holding || reply.Run != step.State.Self.Run || reply.Epoch != holding.Epoch)
+        step = step.With(step.State.ObserveEpoch(reply.Fence));
+        if (step.State.LeaderState is not { } leader || reply.Run != step.State.Self.Run || reply.Epoch != leader.Epoch)
             return step;
         if (reply.Verdict != FenceVerdict.Accepted)
-            return Outdate(step, holding, reply.Verdict == FenceVerdict.AnotherHolder ? reply.Fence + 1 : reply.Fence, reply.From.Node, now);
-        return holding.Taken.Contains(reply.From.Node)
+            return HandleNewerEpoch(step, leader, reply.Verdict == FenceVerdict.AnotherLeader ? reply.Fence + 1 : reply.Fence, reply.From.Node, now);
+        return leader.Claimed.Contains(reply.From.Node)
             ? step
-            : step.With(step.State with { LeaderState = holding with { Taken = holding.Taken.Add(reply.From.Node) } });
+            : step.With(step.State with { LeaderState = leader with { Claimed = leader.Claimed.Add(reply.From.Node) } });
     }
 
     /// <summary>Handles the report of a higher epoch.</summary>
     public static LeadershipStep HandleOutbid(LeadershipStep step, LeadershipInput.Outbid outbid, TimeSpan now)
     {
-        step = step.With(step.State.See(outbid.Epoch));
-        return step.State.LeaderState is { } holding ? Outdate(step, holding, outbid.Epoch, outbid.Node, now) : step;
+        step = step.With(step.State.ObserveEpoch(outbid.Epoch));
+        return step.State.LeaderState is { } leader ? HandleNewerEpoch(step, leader, outbid.Epoch, outbid.Node, now) : step;
     }
 
     /// <summary>
     /// Claims a worker that has connected. A known worker is claimed again, because it may have lost its fence.
     /// </summary>
-    public static LeadershipStep Come(LeadershipStep step, LeadershipInput.WorkerCame came, TimeSpan now)
+    public static LeadershipStep AddWorker(LeadershipStep step, LeadershipInput.WorkerConnected connected, TimeSpan now)
     {
-        step = Go(step, new LeadershipInput.WorkerWent(came.Node));
-        return TakeWorkers(step.With(step.State with { Workers = step.State.Workers.Add(came.Node) }), now, came.Node);
+        step = RemoveWorker(step, new LeadershipInput.WorkerLeft(connected.Node));
+        return ClaimWorkers(step.With(step.State with { Workers = step.State.Workers.Add(connected.Node) }), now, connected.Node);
     }
 
     /// <summary>Removes a worker that has left the fleet.</summary>
-    public static LeadershipStep Go(LeadershipStep step, LeadershipInput.WorkerWent went)
+    public static LeadershipStep RemoveWorker(LeadershipStep step, LeadershipInput.WorkerLeft left)
     {
-        var state = step.State with { Workers = step.State.Workers.Remove(went.Node) };
-        return step.With(state.LeaderState is { } holding ? state with { LeaderState = holding with { Taken = holding.Taken.Remove(went.Node) } } : state);
+        var state = step.State with { Workers = step.State.Workers.Remove(left.Node) };
+        return step.With(state.LeaderState is { } leader ? state with { LeaderState = leader with { Claimed = leader.Claimed.Remove(left.Node) } } : state);
     }
 
     /// <summary>Sends a command if this node may command the worker now. Every command passes through here.</summary>
@@ -90,9 +90,9 @@ internal static class Commanding
     {
         var state = step.State;
         if (!state.MayAct(now))
-            return step.Then(new LeadershipEffect.RefuseOrder(order, OrderRefusal.NotHolder));
+            return step.Then(new LeadershipEffect.RefuseOrder(order, OrderRefusal.NotLeader));
         if (order.Worker is { } worker && !state.MayCommand(worker, now))
-            return step.Then(new LeadershipEffect.RefuseOrder(order, OrderRefusal.NotTaken));
+            return step.Then(new LeadershipEffect.RefuseOrder(order, OrderRefusal.NotClaimed));
         state = state.NextSeq();
         return step.With(state)
             .Send(order.Worker ?? "", new WorkerRequest.Command(state.Self, state.Voters.Id, state.Seq, state.LeaderState!.Epoch, order.Token));
@@ -111,37 +111,37 @@ internal static class Commanding
 
         var epoch = state.LeaderState!.Epoch;
         return step.With(state with { LeaderState = null, Release = new Release(epoch, request.Target, now + state.Settings.SuccessorWithin) })
-            .Say(new LeadershipNotice.Released(epoch, request.Target))
+            .Log(new LeadershipNotice.Released(epoch, request.Target))
             .Send(request.Target, new Transfer(state.Self, state.Voters.Id, epoch));
     }
 
-    private static LeadershipStep TakeWorkers(LeadershipStep step, TimeSpan now, string? only = null)
+    private static LeadershipStep ClaimWorkers(LeadershipStep step, TimeSpan now, string? only = null)
     {
         var state = step.State;
         if (!state.MayAct(now))
             return step;
         state = state.NextSeq();
-        var take = new WorkerRequest.Take(state.Self, state.Voters.Id, state.Seq, state.LeaderState!.Epoch);
+        var claim = new WorkerRequest.Claim(state.Self, state.Voters.Id, state.Seq, state.LeaderState!.Epoch);
         step = step.With(state);
         foreach (var worker in state.Workers)
         {
-            if (!state.LeaderState.Taken.Contains(worker) && (only is null || worker == only))
-                step = step.Send(worker, take);
+            if (!state.LeaderState.Claimed.Contains(worker) && (only is null || worker == only))
+                step = step.Send(worker, claim);
         }
         return step;
     }
 
     // The leader keeps its epoch during the election, because a majority may still acknowledge it.
-    private static LeadershipStep Outdate(LeadershipStep step, LeaderState holding, long newer, string node, TimeSpan now)
+    private static LeadershipStep HandleNewerEpoch(LeadershipStep step, LeaderState leader, long newer, string node, TimeSpan now)
     {
-        if (newer <= holding.Epoch || step.State.CandidateState is not null)
+        if (newer <= leader.Epoch || step.State.CandidateState is not null)
             return step;
-        return Election.Stand(step.Say(new LeadershipNotice.Outdated(holding.Epoch, newer, node)), now);
+        return Election.Start(step.Log(new LeadershipNotice.Outdated(leader.Epoch, newer, node)), now);
     }
 
-    private static Renewal? Find(LeaderState holding, long seq)
+    private static Renewal? Find(LeaderState leader, long seq)
     {
-        foreach (var renewal in holding.Renewals)
+        foreach (var renewal in leader.Renewals)
         {
             if (renewal.Seq == seq)
                 return renewal;
@@ -149,17 +149,17 @@ internal static class Commanding
         return null;
     }
 
-    private static LeaderState Acknowledge(LeaderState holding, Acknowledgement newer)
+    private static LeaderState Acknowledge(LeaderState leader, Acknowledgement newer)
     {
-        for (var i = 0; i < holding.Acknowledged.Length; i++)
+        for (var i = 0; i < leader.Acknowledged.Length; i++)
         {
-            var older = holding.Acknowledged[i];
+            var older = leader.Acknowledged[i];
             if (older.Voter != newer.Voter)
                 continue;
             return older.Incarnation == newer.Incarnation && older.SentAt >= newer.SentAt
-                ? holding
-                : holding with { Acknowledged = holding.Acknowledged.SetItem(i, newer) };
+                ? leader
+                : leader with { Acknowledged = leader.Acknowledged.SetItem(i, newer) };
         }
-        return holding with { Acknowledged = holding.Acknowledged.Add(newer) };
+        return leader with { Acknowledged = leader.Acknowledged.Add(newer) };
     }
 }

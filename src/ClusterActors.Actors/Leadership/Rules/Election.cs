@@ -6,49 +6,49 @@ namespace ClusterActors.Actors.Leadership.Rules;
 internal static class Election
 {
     /// <summary>When this node starts an election unless it sees a leader first; null if it starts none.</summary>
-    public static TimeSpan? StandsAt(LeadershipState state)
+    public static TimeSpan? StartsAt(LeadershipState state)
     {
         if (state is not { Rank: not null, Leaving: false, CandidateState: null, LeaderState: null, Release: null, Voter: { Ballot.Admitted: true } voter }
             || !state.Voters.Voters.Contains(state.Self.Node))
             return null;
         var from = voter.LeaseUntil > voter.SilentUntil ? voter.LeaseUntil : voter.SilentUntil;
-        return (from > state.GaveUpAt ? from : state.GaveUpAt) + state.StandDelay;
+        return (from > state.GaveUpAt ? from : state.GaveUpAt) + state.ElectionDelay;
     }
 
     /// <summary>Runs the work that is due.</summary>
-    public static LeadershipStep Pass(LeadershipStep step, TimeSpan now)
+    public static LeadershipStep RunDue(LeadershipStep step, TimeSpan now)
     {
         var state = step.State;
         if (state.CandidateState is { } candidacy && now >= candidacy.Deadline)
             step = GiveUp(step, candidacy, now);
-        if (state is { Release: { } release, CandidateState: null } && now >= release.StandAt)
+        if (state is { Release: { } release, CandidateState: null } && now >= release.ElectionAt)
         {
-            step = step.Say(new LeadershipNotice.SuccessorMissing(release.Epoch, release.Target));
-            return Stand(step.With(step.State with { Release = null }), now);
+            step = step.Log(new LeadershipNotice.SuccessorMissing(release.Epoch, release.Target));
+            return Start(step.With(step.State with { Release = null }), now);
         }
-        return now >= StandsAt(step.State) ? Stand(step, now) : step;
+        return now >= StartsAt(step.State) ? Start(step, now) : step;
     }
 
     /// <summary>Starts the pre-vote for an epoch above every epoch seen.</summary>
-    public static LeadershipStep Stand(LeadershipStep step, TimeSpan now)
+    public static LeadershipStep Start(LeadershipStep step, TimeSpan now)
     {
         if (step.State.Leaving)
             return step;
         var state = step.State.NextSeq();
         var epoch = state.HighestSeen + 1;
         state = state with { CandidateState = new CandidateState(epoch, false, state.Seq, now + state.Settings.VoteTimeout, null, 0, [], []) };
-        return step.With(state).Say(new LeadershipNotice.Stood(epoch))
+        return step.With(state).Log(new LeadershipNotice.ElectionStarted(epoch))
             .SendToVoters(new VoterRequest.PreVote(state.Self, state.Voters.Id, state.Seq, epoch, null));
     }
 
     /// <summary>Handles a handover to this node by requesting votes immediately.</summary>
     public static LeadershipStep HandleTransfer(LeadershipStep step, Transfer transfer, TimeSpan now)
     {
-        var state = step.State.See(transfer.Epoch);
+        var state = step.State.ObserveEpoch(transfer.Epoch);
         if (state.Leaving || state.LeaderState is not null || state.CandidateState?.Released >= transfer.Epoch)
             return step.With(state);
         return AskForVotes(
-            step.With(state).Say(new LeadershipNotice.Stood(state.HighestSeen + 1)), state.HighestSeen + 1, transfer.Epoch, LeadershipSettings.TransferTries - 1, now);
+            step.With(state).Log(new LeadershipNotice.ElectionStarted(state.HighestSeen + 1)), state.HighestSeen + 1, transfer.Epoch, LeadershipSettings.TransferTries - 1, now);
     }
 
     /// <summary>Starts an election at the operator's request, without the usual delay.</summary>
@@ -63,7 +63,7 @@ internal static class Election
             _ => null,
         };
         return reason is null
-            ? Stand(step.With(state with { Release = null }), now)
+            ? Start(step.With(state with { Release = null }), now)
             : step.Then(new LeadershipEffect.RefuseRequest(LeadershipInput.TakeOver.Instance, $"{state.Self.Node} {reason}"));
     }
 
@@ -103,19 +103,19 @@ internal static class Election
 
     private static LeadershipStep AskForVotes(LeadershipStep step, long epoch, long? released, int triesLeft, TimeSpan now)
     {
-        var state = step.State.NextSeq().See(epoch);
+        var state = step.State.NextSeq().ObserveEpoch(epoch);
         state = state with { CandidateState = new CandidateState(epoch, true, state.Seq, now + state.Settings.VoteTimeout, released, triesLeft, [], []) };
         return step.With(state).SendToVoters(new VoterRequest.Vote(state.Self, state.Voters.Id, state.Seq, epoch, released));
     }
 
     private static LeadershipStep Win(LeadershipStep step, CandidateState candidacy, TimeSpan now)
     {
-        var holding = new LeaderState { Epoch = candidacy.Epoch, WonAt = now, NextRenewalAt = now };
-        return step.With(step.State with { CandidateState = null, Release = null, LeaderState = holding }).Say(new LeadershipNotice.Won(candidacy.Epoch));
+        var leader = new LeaderState { Epoch = candidacy.Epoch, WonAt = now, NextRenewalAt = now };
+        return step.With(step.State with { CandidateState = null, Release = null, LeaderState = leader }).Log(new LeadershipNotice.Won(candidacy.Epoch));
     }
 
     private static LeadershipStep GiveUp(LeadershipStep step, CandidateState candidacy, TimeSpan now) =>
-        step.With((step.State with { CandidateState = null, GaveUpAt = now }).DrawDelay()).Say(new LeadershipNotice.GaveUp(candidacy.Epoch));
+        step.With((step.State with { CandidateState = null, GaveUpAt = now }).DrawDelay()).Log(new LeadershipNotice.ElectionLost(candidacy.Epoch));
 }
 
 /// <summary>Counts replies against the newest incarnation table, and recounts them when the table changes.</summary>
@@ -125,7 +125,7 @@ internal static class VoteCount
     public static LeadershipStep Learn(LeadershipStep step, IncarnationTable table, TimeSpan now)
     {
         var known = step.State.Known.Merge(table);
-        return ReferenceEquals(known, step.State.Known) ? step : GoBy(step, known, now);
+        return ReferenceEquals(known, step.State.Known) ? step : ApplyTable(step, known, now);
     }
 
     /// <summary>
@@ -136,44 +136,44 @@ internal static class VoteCount
     {
         var (state, self) = (step.State, step.State.Self.Node);
         var known = state.Known.With(self, new Incarnation(state.Known.Find(self)?.Number ?? 1, incarnation));
-        return GoBy(step, known, now);
+        return ApplyTable(step, known, now);
     }
 
     /// <summary>Recomputes the validity: the send time of the newest renewal that a majority has acknowledged, plus f.</summary>
-    public static LeaderState Validate(LeadershipState state, LeaderState holding)
+    public static LeaderState Validate(LeadershipState state, LeaderState leader)
     {
         var majority = state.Voters.Majority;
-        if (holding.Acknowledged.Length < majority)
-            return holding;
-        var sent = holding.Acknowledged.Select(acknowledged => acknowledged.SentAt).OrderDescending().ElementAt(majority - 1);
-        return holding with { ValidUntil = sent + state.Settings.Validity };
+        if (leader.Acknowledged.Length < majority)
+            return leader;
+        var sent = leader.Acknowledged.Select(acknowledged => acknowledged.SentAt).OrderDescending().ElementAt(majority - 1);
+        return leader with { ValidUntil = sent + state.Settings.Validity };
     }
 
-    private static LeadershipStep GoBy(LeadershipStep step, IncarnationTable known, TimeSpan now)
+    private static LeadershipStep ApplyTable(LeadershipStep step, IncarnationTable known, TimeSpan now)
     {
         var state = step.State;
         var rules = state.Rules;
         state = state with { Known = known };
         if (state.CandidateState is { } candidacy)
             state = state with { CandidateState = candidacy with { Granted = candidacy.Granted.RemoveAll(vote => !rules.Counts(known, vote.Key, vote.Value)) } };
-        if (state.Fencing is { Told.IsEmpty: false } fencing)
-            state = state with { Fencing = fencing with { Told = fencing.Told.RemoveAll(told => !rules.Counts(known, told.From.Node, told.Incarnation)) } };
+        if (state.Fencing is { Replies.IsEmpty: false } fencing)
+            state = state with { Fencing = fencing with { Replies = fencing.Replies.RemoveAll(reported => !rules.Counts(known, reported.From.Node, reported.Incarnation)) } };
         if (state.Voter is { Readmission: { AdmittedAt: null } readmission } voter)
         {
-            var told = readmission.Told.RemoveAll(answer => !rules.Counts(known, answer.From.Node, answer.Incarnation));
-            state = state with { Voter = voter with { Readmission = readmission with { Told = told } } };
+            var reported = readmission.Replies.RemoveAll(answer => !rules.Counts(known, answer.From.Node, answer.Incarnation));
+            state = state with { Voter = voter with { Readmission = readmission with { Replies = reported } } };
         }
 
-        return step.With(state.LeaderState is { } holding ? state with { LeaderState = Recount(state, holding, now) } : state);
+        return step.With(state.LeaderState is { } leader ? state with { LeaderState = Recount(state, leader, now) } : state);
     }
 
-    private static LeaderState Recount(LeadershipState state, LeaderState holding, TimeSpan now)
+    private static LeaderState Recount(LeadershipState state, LeaderState leader, TimeSpan now)
     {
-        var acknowledged = holding.Acknowledged.RemoveAll(one => !state.Rules.Counts(state.Known, one.Voter, one.Incarnation));
-        var left = holding with { Acknowledged = acknowledged };
+        var acknowledged = leader.Acknowledged.RemoveAll(one => !state.Rules.Counts(state.Known, one.Voter, one.Incarnation));
+        var left = leader with { Acknowledged = acknowledged };
         if (acknowledged.Length >= state.Voters.Majority)
             return Validate(state, left);
-        return holding.ValidUntil is null ? left : left with { ValidUntil = now };
+        return leader.ValidUntil is null ? left : left with { ValidUntil = now };
     }
 }
 

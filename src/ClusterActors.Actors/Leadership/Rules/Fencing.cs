@@ -7,13 +7,13 @@ internal static class Fencing
     public static TimeSpan? DueAt(LeadershipState state) => state.Fencing is { Fence: null } fencing ? fencing.NextAskAt : null;
 
     /// <summary>Requests the voters' promised epochs, while the fence is lost.</summary>
-    public static LeadershipStep Pass(LeadershipStep step, TimeSpan now)
+    public static LeadershipStep RunDue(LeadershipStep step, TimeSpan now)
     {
         if (!(now >= DueAt(step.State)))
             return step;
         var state = step.State.NextSeq();
         state = state with { Fencing = state.Fencing! with { NextAskAt = now + state.Settings.RenewEvery } };
-        return step.With(state).SendToVoters(new VoterRequest.TellPromised(state.Self, state.Voters.Id, state.Seq));
+        return step.With(state).SendToVoters(new VoterRequest.GetPromised(state.Self, state.Voters.Id, state.Seq));
     }
 
     /// <summary>
@@ -27,14 +27,14 @@ internal static class Fencing
             || reply.Seq < fencing.AskedSince
             || !state.Voters.Voters.Contains(reply.From.Node)
             || !state.Rules.Counts(state.Known, reply.From.Node, reply.Incarnation)
-            || fencing.Told.Any(told => told.From.Node == reply.From.Node))
+            || fencing.Replies.Any(reported => reported.From.Node == reply.From.Node))
             return step;
 
-        var told = fencing.Told.Add(reply);
-        step = step.With(state with { Fencing = fencing with { Told = told } });
-        return told.Length < state.Voters.Majority
+        var reported = fencing.Replies.Add(reply);
+        step = step.With(state with { Fencing = fencing with { Replies = reported } });
+        return reported.Length < state.Voters.Majority
             ? step
-            : step.Write(new Fence(told.Max(one => one.Promised), null), new LeadershipEffect.Say(new LeadershipNotice.FenceFound(told.Max(one => one.Promised))));
+            : step.Write(new Fence(reported.Max(one => one.Promised), null), new LeadershipEffect.Log(new LeadershipNotice.FenceRestored(reported.Max(one => one.Promised))));
     }
 
     /// <summary>Checks a manager's request, or queues it during a fence write.</summary>
@@ -45,7 +45,7 @@ internal static class Fencing
         if (fencing.Pending is null)
             return Judge(step, fencing, request, now);
         return fencing.Waiting.Count >= LeadershipSettings.MaxWaiting
-            ? step.Say(new LeadershipNotice.Dropped())
+            ? step.Log(new LeadershipNotice.Dropped())
             : step.With(step.State with { Fencing = fencing with { Waiting = fencing.Waiting.Add(request) } });
     }
 
@@ -54,7 +54,7 @@ internal static class Fencing
     {
         if (step.State.Fencing is not { Pending: { } pending } fencing || pending.Ticket != written.Ticket)
             return step;
-        return GoOn(step.With(step.State with { Fencing = fencing with { Pending = null } }).Then(pending.After), now);
+        return DrainQueue(step.With(step.State with { Fencing = fencing with { Pending = null } }).Then(pending.After), now);
     }
 
     /// <summary>Handles a failed write. No reply is sent. The fence reverts to the file's content, or is lost.</summary>
@@ -62,11 +62,11 @@ internal static class Fencing
     {
         if (step.State.Fencing is not { Pending: { } pending } fencing || pending.Ticket != failed.Ticket)
             return step;
-        fencing = fencing with { Fence = failed.OnDisk, Pending = null, Told = [], NextAskAt = now, AskedSince = step.State.Seq + 1 };
-        return GoOn(step.With(step.State with { Fencing = fencing }).Say(new LeadershipNotice.FenceNotWritten(failed.OnDisk is not null)), now);
+        fencing = fencing with { Fence = failed.OnDisk, Pending = null, Replies = [], NextAskAt = now, AskedSince = step.State.Seq + 1 };
+        return DrainQueue(step.With(step.State with { Fencing = fencing }).Log(new LeadershipNotice.FenceNotWritten(failed.OnDisk is not null)), now);
     }
 
-    private static LeadershipStep GoOn(LeadershipStep step, TimeSpan now)
+    private static LeadershipStep DrainQueue(LeadershipStep step, TimeSpan now)
     {
         while (step.State.Fencing is { Pending: null, Waiting: { IsEmpty: false } waiting } fencing)
         {
@@ -79,11 +79,11 @@ internal static class Fencing
     private static LeadershipStep Judge(LeadershipStep step, FencingState fencing, WorkerRequest request, TimeSpan now)
     {
         var state = step.State;
-        var verdict = Look(fencing.Fence, request);
+        var verdict = GetVerdict(fencing.Fence, request);
         if (verdict != FenceVerdict.Accepted)
             return step.Send(request.From.Node, Reply(state, request, verdict));
 
-        state = state.Hear(request.From.Node, request.Epoch, now);
+        state = state.ObserveLeader(request.From.Node, request.Epoch, now);
         step = step.With(state);
         var raised = state.Rules.Raise(fencing.Fence, request);
         LeadershipEffect answer = request is WorkerRequest.Command command
@@ -92,13 +92,13 @@ internal static class Fencing
         return raised == fencing.Fence ? step.Then(answer) : step.Write(raised, answer);
     }
 
-    private static FenceVerdict Look(Fence? fence, WorkerRequest request)
+    private static FenceVerdict GetVerdict(Fence? fence, WorkerRequest request)
     {
         if (fence is null)
             return FenceVerdict.Unknown;
         if (request.Epoch < fence.Epoch)
             return FenceVerdict.Stale;
-        return request.Epoch > fence.Epoch || fence.Holder is null || fence.Holder == request.From ? FenceVerdict.Accepted : FenceVerdict.AnotherHolder;
+        return request.Epoch > fence.Epoch || fence.Leader is null || fence.Leader == request.From ? FenceVerdict.Accepted : FenceVerdict.AnotherLeader;
     }
 
     private static WorkerReply Reply(LeadershipState state, WorkerRequest request, FenceVerdict verdict) => new(

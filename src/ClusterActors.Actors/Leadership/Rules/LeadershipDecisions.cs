@@ -26,12 +26,12 @@ internal static class LeadershipDecisions
             GaveUpAt = now,
             Fencing = start.IsWorker ? new FencingState { Fence = start.Fence, NextAskAt = now, AskedSince = 1 } : null,
         };
-        var step = LeadershipStep.Of(state.DrawDelay().See(start.Fence?.Epoch ?? 0));
+        var step = LeadershipStep.Of(state.DrawDelay().ObserveEpoch(start.Fence?.Epoch ?? 0));
         if (ballot is not null || voters.Voters.Contains(start.Self.Node))
             step = VoterRequestHandler.Open(step, ballot, start.FreshIncarnation, now, onDisk: ballot == start.Ballot, start.BallotDamaged);
         if (voters.Id != start.Voters.Id)
-            step = step.Say(new LeadershipNotice.ConfigurationOverruled(start.Voters, voters));
-        return Pass(step, now);
+            step = step.Log(new LeadershipNotice.ConfigurationOverruled(start.Voters, voters));
+        return RunDue(step, now);
     }
 
     /// <summary>
@@ -39,7 +39,7 @@ internal static class LeadershipDecisions
     /// </summary>
     public static LeadershipStep Step(LeadershipState state, LeadershipInput input, TimeSpan now)
     {
-        var step = Commanding.Lapse(LeadershipStep.Of(state), now);
+        var step = Commanding.Expire(LeadershipStep.Of(state), now);
         step = input switch
         {
             Received received => Inbox.HandleMessage(step, received, now),
@@ -47,18 +47,18 @@ internal static class LeadershipDecisions
             BallotFailed failed => VoterRequestHandler.Failed(step, failed, now),
             FenceWritten written => Fencing.Written(step, written, now),
             FenceFailed failed => Fencing.Failed(step, failed, now),
-            WorkerCame came => Commanding.Come(step, came, now),
-            WorkerWent went => Commanding.Go(step, went),
+            WorkerConnected connected => Commanding.AddWorker(step, connected, now),
+            WorkerLeft left => Commanding.RemoveWorker(step, left),
             Order order => Commanding.Send(step, order, now),
             HandOver handOver => Commanding.HandOver(step, handOver, now),
             TakeOver => Election.TakeOver(step, now),
             LeadershipInput.Leave => step.With(step.State with { Leaving = true }),
             Outbid outbid => Commanding.HandleOutbid(step, outbid, now),
-            Heard heard => step.With(step.State.Hear(heard.Holder, heard.Epoch, now, hearsay: true)),
+            LeaderReported reported => step.With(step.State.ObserveLeader(reported.Leader, reported.Epoch, now, secondHand: true)),
             Readmit or Force => VoterRequestHandler.Receive(step, input, now),
             _ => step,
         };
-        return Pass(step, now);
+        return RunDue(step, now);
     }
 
     /// <summary>When the next <see cref="Tick"/> is due. An early or late tick is safe; a late one only adds delay.</summary>
@@ -67,21 +67,21 @@ internal static class LeadershipDecisions
         TimeSpan? due = null;
         if (state.CandidateState is { } candidacy)
             due = candidacy.Deadline;
-        if (state.LeaderState is { } holding)
-            due = Earlier(Earlier(due, holding.NextRenewalAt), holding.LapsesAt(state.Settings));
+        if (state.LeaderState is { } leader)
+            due = Earlier(Earlier(due, leader.NextRenewalAt), leader.ExpiresAt(state.Settings));
         if (state.Release is { } release)
-            due = Earlier(due, release.StandAt);
-        due = Earlier(due, Election.StandsAt(state));
+            due = Earlier(due, release.ElectionAt);
+        due = Earlier(due, Election.StartsAt(state));
         due = Earlier(due, Admission.DueAt(state));
         return Earlier(due, Fencing.DueAt(state));
     }
 
-    private static LeadershipStep Pass(LeadershipStep step, TimeSpan now)
+    private static LeadershipStep RunDue(LeadershipStep step, TimeSpan now)
     {
-        step = Election.Pass(step, now);
+        step = Election.RunDue(step, now);
         step = Commanding.Renew(step, now);
-        step = Admission.Pass(step, now);
-        return Fencing.Pass(step, now);
+        step = Admission.RunDue(step, now);
+        return Fencing.RunDue(step, now);
     }
 
     private static TimeSpan? Earlier(TimeSpan? one, TimeSpan? other) => one is null || other < one ? other ?? one : one;
@@ -120,10 +120,10 @@ internal abstract record LeadershipInput
     public sealed record FenceFailed(long Ticket, Fence? OnDisk) : LeadershipInput;
 
     /// <summary>A worker has connected.</summary>
-    public sealed record WorkerCame(string Node) : LeadershipInput;
+    public sealed record WorkerConnected(string Node) : LeadershipInput;
 
     /// <summary>A worker has left the fleet.</summary>
-    public sealed record WorkerWent(string Node) : LeadershipInput;
+    public sealed record WorkerLeft(string Node) : LeadershipInput;
 
     /// <summary>Sends a command to a worker, but only if this node may command it now.</summary>
     /// <param name="Worker">Null for a CshBBrain server, which does not support epochs and is never claimed.</param>
@@ -146,7 +146,7 @@ internal abstract record LeadershipInput
     }
 
     /// <summary>Another node reported the leader. Used to answer queries and to detect the successor after a handover.</summary>
-    public sealed record Heard(string Holder, long Epoch) : LeadershipInput;
+    public sealed record LeaderReported(string Leader, long Epoch) : LeadershipInput;
 
     /// <summary>
     /// <c>Node</c> has taken part in a higher epoch than this leader's, which is possible after a lost ballot. The leader
@@ -204,7 +204,7 @@ internal abstract record LeadershipEffect
     public sealed record RefuseRequest(LeadershipInput Request, string Reason) : LeadershipEffect;
 
     /// <summary>Reports an event for the log.</summary>
-    public sealed record Say(LeadershipNotice Notice) : LeadershipEffect;
+    public sealed record Log(LeadershipNotice Notice) : LeadershipEffect;
 }
 
 /// <summary>The result of a decision: the next state and the effects to run, in order.</summary>
@@ -240,7 +240,7 @@ internal sealed record LeadershipStep(LeadershipState State, ImmutableArray<Lead
         return step;
     }
 
-    public LeadershipStep Say(LeadershipNotice notice) => Then(new LeadershipEffect.Say(notice));
+    public LeadershipStep Log(LeadershipNotice notice) => Then(new LeadershipEffect.Log(notice));
 
     /// <summary>Writes the ballot, and runs <paramref name="after"/> once it is durable.</summary>
     public LeadershipStep Write(Ballot ballot, params ImmutableArray<LeadershipEffect> after)
@@ -298,8 +298,8 @@ internal sealed record LeadershipStart
 internal enum OrderRefusal
 {
     /// <summary>This node may not act as leader now (<c>not-authority</c>).</summary>
-    NotHolder,
+    NotLeader,
 
     /// <summary>The worker has not acknowledged the leader's claim yet (<c>unreachable</c>).</summary>
-    NotTaken,
+    NotClaimed,
 }

@@ -20,7 +20,7 @@ internal abstract record VoterRequest(ManagerRun From, VoterSetId Set, long Seq,
     public sealed record Renew(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : VoterRequest(From, Set, Seq, Epoch);
 
     /// <summary>Requests the voter's highest promised epoch. Sent by a worker that lost its fence.</summary>
-    public sealed record TellPromised(ManagerRun From, VoterSetId Set, long Seq) : VoterRequest(From, Set, Seq, 0);
+    public sealed record GetPromised(ManagerRun From, VoterSetId Set, long Seq) : VoterRequest(From, Set, Seq, 0);
 }
 
 /// <summary>A voter's reply to a <see cref="VoterRequest"/>.</summary>
@@ -64,7 +64,7 @@ internal abstract record VoterSetMessage(ManagerRun From, VoterSetId Set) : Lead
     public sealed record Ask(ManagerRun From, VoterSetId Set) : VoterSetMessage(From, Set);
 
     /// <summary>Carries the sender's voter set.</summary>
-    public sealed record Told(ManagerRun From, VoterSet Voters) : VoterSetMessage(From, Voters.Id);
+    public sealed record Announcement(ManagerRun From, VoterSet Voters) : VoterSetMessage(From, Voters.Id);
 }
 
 /// <summary>Exchanged between voters so that each knows the incarnations of the others (A6).</summary>
@@ -99,7 +99,7 @@ internal abstract record IncarnationMessage(ManagerRun From, VoterSetId Set) : L
 internal abstract record WorkerRequest(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : LeadershipMessage(From, Set)
 {
     /// <summary>Claims the worker, which then rejects older epochs. Precedes every command of an epoch (A5).</summary>
-    public sealed record Take(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : WorkerRequest(From, Set, Seq, Epoch);
+    public sealed record Claim(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : WorkerRequest(From, Set, Seq, Epoch);
 
     /// <summary>A command, or the notification of a client allocation. <c>Token</c> identifies the work to do.</summary>
     public sealed record Command(ManagerRun From, VoterSetId Set, long Seq, long Epoch, string Token) : WorkerRequest(From, Set, Seq, Epoch);
@@ -123,7 +123,7 @@ internal enum FenceVerdict
     Stale,
 
     /// <summary>The request has the newest epoch, but its sender is not the leader of that epoch.</summary>
-    AnotherHolder,
+    AnotherLeader,
 
     /// <summary>The fence was lost, and too few voters have replied to restore it.</summary>
     Unknown,

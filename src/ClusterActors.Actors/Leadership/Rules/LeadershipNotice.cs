@@ -8,19 +8,19 @@ internal abstract record LeadershipNotice
     }
 
     /// <summary>This node started an election.</summary>
-    public sealed record Stood(long Epoch) : LeadershipNotice;
+    public sealed record ElectionStarted(long Epoch) : LeadershipNotice;
 
     /// <summary>This node was not elected in time.</summary>
-    public sealed record GaveUp(long Epoch) : LeadershipNotice;
+    public sealed record ElectionLost(long Epoch) : LeadershipNotice;
 
     /// <summary>This node was elected but may not act yet.</summary>
     public sealed record Won(long Epoch) : LeadershipNotice;
 
     /// <summary>This node may now act as leader.</summary>
-    public sealed record Holds(long Epoch) : LeadershipNotice;
+    public sealed record BecameLeader(long Epoch) : LeadershipNotice;
 
     /// <summary>No majority acknowledged in time. This node never acts at that epoch again.</summary>
-    public sealed record Lapsed(long Epoch) : LeadershipNotice;
+    public sealed record Expired(long Epoch) : LeadershipNotice;
 
     /// <summary>This node handed leadership over. It never acts at that epoch again.</summary>
     public sealed record Released(long Epoch, string Target) : LeadershipNotice;
@@ -54,7 +54,7 @@ internal abstract record LeadershipNotice
     public sealed record FenceNotWritten(bool Readable) : LeadershipNotice;
 
     /// <summary>This worker's lost fence was restored.</summary>
-    public sealed record FenceFound(long Epoch) : LeadershipNotice;
+    public sealed record FenceRestored(long Epoch) : LeadershipNotice;
 
     /// <summary>A message was dropped because too many were waiting for a slow disk.</summary>
     public sealed record Dropped : LeadershipNotice;

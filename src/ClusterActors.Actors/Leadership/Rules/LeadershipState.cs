@@ -61,7 +61,7 @@ internal sealed record LeadershipState
     public Release? Release { get; init; }
 
     /// <summary>The newest known leader; null before the first.</summary>
-    public KnownLeader? Holder { get; init; }
+    public KnownLeader? Leader { get; init; }
 
     /// <summary>Whether this node is shutting down. It still votes but starts no election.</summary>
     public bool Leaving { get; init; }
@@ -73,54 +73,54 @@ internal sealed record LeadershipState
     public required TimeSpan GaveUpAt { get; init; }
 
     /// <summary>The delay before an election, by rank plus jitter. Drawn again after each lost election.</summary>
-    public TimeSpan StandDelay { get; init; }
+    public TimeSpan ElectionDelay { get; init; }
 
     /// <summary>Whether this node may act as leader. Check it in the same step that sends, immediately before sending.</summary>
     public bool MayAct(TimeSpan now) => LeaderState?.MayAct(now) == true;
 
     /// <summary>Whether this node may act as leader and the worker has acknowledged its claim.</summary>
-    public bool MayCommand(string worker, TimeSpan now) => MayAct(now) && LeaderState!.Taken.Contains(worker);
+    public bool MayCommand(string worker, TimeSpan now) => MayAct(now) && LeaderState!.Claimed.Contains(worker);
 
     /// <summary>
     /// Whether a leader appears to be alive. A leader renews ten times per lease, so one that was silent for a whole lease
     /// may no longer act.
     /// </summary>
-    public bool HearsOfHolder(TimeSpan now) =>
-        Holder is { } holder && (holder.Node == Self.Node ? MayAct(now) : now - holder.HeardAt < Settings.Lease);
+    public bool HasLiveLeader(TimeSpan now) =>
+        Leader is { } leader && (leader.Node == Self.Node ? MayAct(now) : now - leader.LastSeenAt < Settings.Lease);
 
     /// <summary>Whether a queued command may still run, which requires that no newer leader has claimed this worker.</summary>
-    public bool MayRun(ManagerRun from, long epoch) => Fencing?.Fence is { } fence && fence.Epoch == epoch && fence.Holder == from;
+    public bool MayRun(ManagerRun from, long epoch) => Fencing?.Fence is { } fence && fence.Epoch == epoch && fence.Leader == from;
 
     /// <summary>
     /// Records a leader, unless a newer one is known. This is for operators and clients; elections do not use it.
     /// </summary>
-    /// <remarks><paramref name="hearsay"/> marks a second-hand report. Direct knowledge replaces it at any epoch.</remarks>
-    public LeadershipState Hear(string holder, long epoch, TimeSpan now, bool hearsay = false)
+    /// <remarks><paramref name="secondHand"/> marks a second-hand report. Direct knowledge replaces it at any epoch.</remarks>
+    public LeadershipState ObserveLeader(string leader, long epoch, TimeSpan now, bool secondHand = false)
     {
         if (epoch <= 0)
             return this;
-        if (Holder is { } known && (hearsay || !known.IsHearsay) && (epoch < known.Epoch || (epoch == known.Epoch && holder != known.Node)))
+        if (Leader is { } known && (secondHand || !known.IsSecondHand) && (epoch < known.Epoch || (epoch == known.Epoch && leader != known.Node)))
             return this;
-        var heard = Holder?.Epoch == epoch && Holder.Node == holder
-            ? Holder with { HeardAt = now, IsHearsay = hearsay && Holder.IsHearsay }
-            : new KnownLeader(holder, epoch, now, now, hearsay);
-        return this with { Holder = heard, Release = Release is { } release && release.Epoch >= epoch ? release : null };
+        var observed = Leader?.Epoch == epoch && Leader.Node == leader
+            ? Leader with { LastSeenAt = now, IsSecondHand = secondHand && Leader.IsSecondHand }
+            : new KnownLeader(leader, epoch, now, now, secondHand);
+        return this with { Leader = observed, Release = Release is { } release && release.Epoch >= epoch ? release : null };
     }
 
     /// <summary>Increments <see cref="Seq"/>.</summary>
     public LeadershipState NextSeq() => this with { Seq = Seq + 1 };
 
     /// <summary>Raises <see cref="HighestSeen"/> to the epoch.</summary>
-    public LeadershipState See(long epoch) => epoch > HighestSeen ? this with { HighestSeen = epoch } : this;
+    public LeadershipState ObserveEpoch(long epoch) => epoch > HighestSeen ? this with { HighestSeen = epoch } : this;
 
     /// <summary>Draws a new delay for the next election.</summary>
     public LeadershipState DrawDelay()
     {
         // A single voter has no other candidate to wait for.
         if (Voters.Voters.Length == 1)
-            return this with { StandDelay = TimeSpan.Zero };
+            return this with { ElectionDelay = TimeSpan.Zero };
         var delay = Settings.Stagger * (Rank ?? 0) + Settings.Stagger / 2 * Random.Next(out var rest);
-        return this with { StandDelay = delay, Random = rest };
+        return this with { ElectionDelay = delay, Random = rest };
     }
 }
 
@@ -177,7 +177,7 @@ internal sealed record FencingState
     public long AskedSince { get; init; }
 
     /// <summary>The replies, one per voter.</summary>
-    public ImmutableArray<VoterReply> Told { get; init; } = [];
+    public ImmutableArray<VoterReply> Replies { get; init; } = [];
 }
 
 /// <summary>The state of a candidate during an election.</summary>
@@ -219,13 +219,13 @@ internal sealed record LeaderState
     public ImmutableArray<Acknowledgement> Acknowledged { get; init; } = [];
 
     /// <summary>The workers that acknowledged the claim of this epoch.</summary>
-    public ImmutableSortedSet<string> Taken { get; init; } = LeadershipState.NoNames;
+    public ImmutableSortedSet<string> Claimed { get; init; } = LeadershipState.NoNames;
 
     /// <summary>Whether the leader may act. Check it in the same step that sends, immediately before sending.</summary>
     public bool MayAct(TimeSpan now) => now < ValidUntil;
 
     /// <summary>When leadership expires if no further acknowledgement arrives.</summary>
-    public TimeSpan LapsesAt(LeadershipSettings settings) => ValidUntil ?? WonAt + settings.FirstRenewalWithin;
+    public TimeSpan ExpiresAt(LeadershipSettings settings) => ValidUntil ?? WonAt + settings.FirstRenewalWithin;
 }
 
 /// <summary>The newest renewal that a voter acknowledged, identified by the time it was sent.</summary>
@@ -237,24 +237,24 @@ internal readonly record struct Acknowledgement(string Voter, string Incarnation
 internal readonly record struct Renewal(long Seq, TimeSpan SentAt);
 
 /// <summary>
-/// An epoch that this node handed over to <c>Target</c> and never uses again. If no successor is known at <paramref name="StandAt"/>,
+/// An epoch that this node handed over to <c>Target</c> and never uses again. If no successor is known at <paramref name="ElectionAt"/>,
 /// this node starts an election.
 /// </summary>
-internal sealed record Release(long Epoch, string Target, TimeSpan StandAt);
+internal sealed record Release(long Epoch, string Target, TimeSpan ElectionAt);
 
 /// <summary>A known leader, whose lease may have expired since. The epoch shows which of two leaders is newer.</summary>
 /// <param name="Node">The leader's name.</param>
 /// <param name="Epoch">The leader's epoch.</param>
 /// <param name="Since">When it was first seen at that epoch.</param>
-/// <param name="HeardAt">When it was last seen.</param>
-/// <param name="IsHearsay">Known only from other nodes, not from this node's voter, fence or own leadership.</param>
-internal sealed record KnownLeader(string Node, long Epoch, TimeSpan Since, TimeSpan HeardAt, bool IsHearsay = false);
+/// <param name="LastSeenAt">When it was last seen.</param>
+/// <param name="IsSecondHand">Known only from other nodes, not from this node's voter, fence or own leadership.</param>
+internal sealed record KnownLeader(string Node, long Epoch, TimeSpan Since, TimeSpan LastSeenAt, bool IsSecondHand = false);
 
 /// <summary>A file write in flight. The effects in <c>After</c> run when it is durable and are dropped if it fails.</summary>
 internal sealed record PendingWrite(long Ticket, ImmutableArray<LeadershipEffect> After);
 
 /// <summary>The readmission of a voter that lost its ballot.</summary>
 /// <param name="New">The incarnation that the other voters must persist.</param>
-/// <param name="Told">The replies, one per voter.</param>
+/// <param name="Replies">The replies, one per voter.</param>
 /// <param name="AdmittedAt">When the voter will be admitted. Set when enough replies have arrived to be persisted.</param>
-internal sealed record Readmission(Incarnation New, ImmutableArray<IncarnationMessage.Readmitted> Told, TimeSpan? AdmittedAt);
+internal sealed record Readmission(Incarnation New, ImmutableArray<IncarnationMessage.Readmitted> Replies, TimeSpan? AdmittedAt);

@@ -57,7 +57,7 @@ internal static class VoterRules
 
         var until = now + state.Settings.Lease;
         voter = voter with { LeaseUntil = until > voter.LeaseUntil ? until : voter.LeaseUntil, LeaseHolder = renewal.From };
-        state = (state with { Voter = voter }).Hear(renewal.From.Node, renewal.Epoch, now);
+        state = (state with { Voter = voter }).ObserveLeader(renewal.From.Node, renewal.Epoch, now);
         return renewal.Epoch > voter.Ballot.Promised
             ? WriteThenReply(step.With(state), voter with { Ballot = voter.Ballot with { Promised = renewal.Epoch, VotedFor = renewal.From } }, renewal)
             : step.With(state).Send(renewal.From.Node, Reply(state, voter, renewal, VoterRefusal.None));
@@ -106,7 +106,7 @@ internal static class VoterRequestHandler
 
         // A single voter needs no silent period: it can only have voted for an earlier run of itself, which has ended.
         var silence = used.IsOfOneVoter ? TimeSpan.Zero : longest;
-        state = state.See(used.Promised) with
+        state = state.ObserveEpoch(used.Promised) with
         {
             Voter = new VoterState { Ballot = used, LeaseUntil = now, SilentUntil = now + silence, NextAskAt = now },
         };
@@ -128,7 +128,7 @@ internal static class VoterRequestHandler
         if (voter.Pending is null)
             return Handle(step, input, now);
         return voter.Waiting.Count >= LeadershipSettings.MaxWaiting
-            ? step.Say(new LeadershipNotice.Dropped())
+            ? step.Log(new LeadershipNotice.Dropped())
             : step.With(step.State with { Voter = voter with { Waiting = voter.Waiting.Add(input) } });
     }
 
@@ -137,7 +137,7 @@ internal static class VoterRequestHandler
     {
         if (step.State.Voter is not { Pending: { } pending } voter || pending.Ticket != written.Ticket)
             return step;
-        return GoOn(step.With(step.State with { Voter = voter with { Pending = null } }).Then(pending.After), now);
+        return DrainQueue(step.With(step.State with { Voter = voter with { Pending = null } }).Then(pending.After), now);
     }
 
     /// <summary>Handles a failed write. No reply is sent. The voter has promised only what the file now contains.</summary>
@@ -146,11 +146,11 @@ internal static class VoterRequestHandler
         var state = step.State;
         if (state.Voter is not { Pending: { } pending } voter || pending.Ticket != failed.Ticket)
             return step;
-        step = step.Say(new LeadershipNotice.BallotNotWritten(failed.OnDisk is not null));
+        step = step.Log(new LeadershipNotice.BallotNotWritten(failed.OnDisk is not null));
         if (failed.OnDisk is { } ballot)
         {
             step = step.With(state with { Voter = voter with { Ballot = ballot, Pending = null, Readmission = null } });
-            return GoOn(ballot.Voters.Id == state.Voters.Id ? step : ChangeOfVoters.GoBy(step, ballot.Voters), now);
+            return DrainQueue(ballot.Voters.Id == state.Voters.Id ? step : ChangeOfVoters.SwitchTo(step, ballot.Voters), now);
         }
 
         var incarnation = state.Random.NextBits(out var rest).ToString("x16", null);
@@ -159,7 +159,7 @@ internal static class VoterRequestHandler
         return step.With(step.State with { Voter = step.State.Voter! with { Waiting = waiting } });
     }
 
-    private static LeadershipStep GoOn(LeadershipStep step, TimeSpan now)
+    private static LeadershipStep DrainQueue(LeadershipStep step, TimeSpan now)
     {
         while (step.State.Voter is { Pending: null, Waiting: { IsEmpty: false } waiting } voter)
         {
@@ -176,7 +176,7 @@ internal static class VoterRequestHandler
         LeadershipInput.Received { Message: IncarnationMessage.Confirmed confirmed } => Admission.HandleConfirmed(step, confirmed, now),
         LeadershipInput.Received { Message: IncarnationMessage.Readmit readmit } => Readmitting.Answer(step, readmit, now),
         LeadershipInput.Received { Message: IncarnationMessage.Readmitted readmitted } => Readmitting.HandleReadmitted(step, readmitted, now),
-        LeadershipInput.Received { Message: VoterSetMessage.Told told } => ChangeOfVoters.Adopt(step, told.Voters),
+        LeadershipInput.Received { Message: VoterSetMessage.Announcement announcement } => ChangeOfVoters.Adopt(step, announcement.Voters),
         LeadershipInput.Readmit => Readmitting.StartReadmission(step, now),
         LeadershipInput.Force force => ForcedAuthority.HandleForce(step, force, now),
         _ => step,
@@ -189,19 +189,19 @@ internal static class Inbox
     public static LeadershipStep HandleMessage(LeadershipStep step, LeadershipInput.Received received, TimeSpan now)
     {
         var message = received.Message;
-        if (message is VoterSetMessage.Told told)
-            return ChangeOfVoters.IsNews(step.State, told) ? ChangeOfVoters.HandleVoterSet(step, received, told, now) : step;
+        if (message is VoterSetMessage.Announcement announcement)
+            return ChangeOfVoters.ShouldAdopt(step.State, announcement) ? ChangeOfVoters.HandleVoterSet(step, received, announcement, now) : step;
         if (message.Set != step.State.Voters.Id)
-            return TakeFromOtherVoters(step, message, now);
+            return HandleOtherVoterSet(step, message, now);
 
         switch (message)
         {
             case VoterRequest request:
-                return VoterRequestHandler.Receive(step.With(step.State.See(request.Epoch)), received, now);
+                return VoterRequestHandler.Receive(step.With(step.State.ObserveEpoch(request.Epoch)), received, now);
             case IncarnationMessage:
                 return VoterRequestHandler.Receive(step, received, now);
             case VoterReply reply:
-                return TakeReply(step, reply, now);
+                return HandleReply(step, reply, now);
             case Transfer transfer:
                 return Election.HandleTransfer(step, transfer, now);
             case WorkerRequest request:
@@ -213,30 +213,30 @@ internal static class Inbox
         }
     }
 
-    private static LeadershipStep TakeReply(LeadershipStep step, VoterReply reply, TimeSpan now)
+    private static LeadershipStep HandleReply(LeadershipStep step, VoterReply reply, TimeSpan now)
     {
         if (reply.Run != step.State.Self.Run)
             return step;
-        step = VoteCount.Learn(step.With(step.State.See(reply.Promised)), reply.Table, now);
+        step = VoteCount.Learn(step.With(step.State.ObserveEpoch(reply.Promised)), reply.Table, now);
         return reply.Epoch == 0 ? Fencing.HandleVoterReply(step, reply) : Election.HandleVote(Commanding.HandleRenewalReply(step, reply, now), reply, now);
     }
 
     // A worker checks only the epoch. It needs the voters only if its fence is lost.
-    private static LeadershipStep TakeFromOtherVoters(LeadershipStep step, LeadershipMessage message, TimeSpan now)
+    private static LeadershipStep HandleOtherVoterSet(LeadershipStep step, LeadershipMessage message, TimeSpan now)
     {
         var own = step.State.Voters;
         var from = message.From.Node;
         if (message.Set.Version > own.Id.Version || (message.Set.Version == own.Id.Version && step.State.Voter is null && message is not VoterSetMessage))
             step = step.Send(from, new VoterSetMessage.Ask(step.State.Self, own.Id));
         else if (message.Set.Version < own.Id.Version)
-            step = step.Send(from, new VoterSetMessage.Told(step.State.Self, own));
+            step = step.Send(from, new VoterSetMessage.Announcement(step.State.Self, own));
         else
-            step = step.Say(new LeadershipNotice.OtherVoters(from));
+            step = step.Log(new LeadershipNotice.OtherVoters(from));
 
         return message switch
         {
             WorkerRequest request => Fencing.Receive(step, request, now),
-            WorkerReply reply => step.With(step.State.See(reply.Fence)),
+            WorkerReply reply => step.With(step.State.ObserveEpoch(reply.Fence)),
             VoterRequest request when message.Set.Version == own.Id.Version && step.State.Voter is { } voter =>
                 step.Send(from, VoterRules.Reply(step.State, voter, request, VoterRefusal.OtherVoters)),
             _ => step,

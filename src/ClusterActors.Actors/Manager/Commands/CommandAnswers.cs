@@ -12,15 +12,15 @@ namespace ClusterActors.Actors.Manager.Commands;
 internal static class CommandAnswers
 {
     // A message has at most 64 parameters (PROTOCOL.md section 3), and node is added.
-    private const int MostValues = 58;
+    private const int MaxValues = 58;
 
     /// <summary>Handles a reply to the command in flight. Drops late replies to commands that timed out.</summary>
     public static CommandStep HandleAnswer(ManagerState state, CommandAnswered answered, TimeSpan now)
     {
         var (link, reply) = answered;
-        if (!state.Commands.TryGetValue(link, out var queue) || (queue.UnderWay.Request.Seq is { } seq && seq != reply.Seq))
+        if (!state.Commands.TryGetValue(link, out var queue) || (queue.InFlight.Request.Seq is { } seq && seq != reply.Seq))
             return CommandStep.Of(state.Note(new ManagerNotice.ReplyDropped(link, reply.Seq)));
-        var command = queue.UnderWay;
+        var command = queue.InFlight;
         return CommandStep.Of(Adopt(state, link, command, reply, now))
             .End(command, Named(reply, command.Node), now, isOfWorker: true)
             .Next(link, queue.Waiting, now);
@@ -32,8 +32,8 @@ internal static class CommandAnswers
         if (!state.Commands.TryGetValue(closed.Link, out var queue))
             return CommandStep.Of(state);
         var step = CommandStep.Of(state with { Commands = state.Commands.Remove(closed.Link) }).End(
-            queue.UnderWay,
-            Reply.Failed(FailureCode.Unreachable, $"the link of {queue.UnderWay.Node} was lost before it answered ({closed.Reason}); {MayBeDone(queue.UnderWay)}"),
+            queue.InFlight,
+            Reply.Failed(FailureCode.Unreachable, $"the link of {queue.InFlight.Node} was lost before it answered ({closed.Reason}); {MayBeDone(queue.InFlight)}"),
             now);
         foreach (var command in queue.Waiting)
             step = step.End(command, Reply.Failed(FailureCode.Unreachable, $"the link of {command.Node} was lost ({closed.Reason}); the command was not sent"), now);
@@ -76,7 +76,7 @@ internal static class CommandAnswers
 
         if (queue.SentAt + timeout > now)
             return step with { State = step.State with { Commands = step.State.Commands.SetItem(link, queue with { Waiting = waiting }) } };
-        var command = queue.UnderWay;
+        var command = queue.InFlight;
         return step
             .End(command, Reply.Failed(FailureCode.Timeout, $"{command.Node} did not answer within {limit}; {MayBeDone(command)}"), now)
             .Next(link, waiting, now);
@@ -99,7 +99,7 @@ internal static class CommandAnswers
     private static Reply Named(Reply reply, string node) => reply with
     {
         Seq = null,
-        Values = [.. reply.Values.Where(value => value.Name != "node").Take(MostValues), new Parameter("node", node)],
+        Values = [.. reply.Values.Where(value => value.Name != "node").Take(MaxValues), new Parameter("node", node)],
     };
 
     private static string MayBeDone(OrderedCommand command) => command.Request.Seq is { } seq

@@ -44,7 +44,7 @@ internal sealed class CommandRouter(IActorRef authority)
 }
 
 /// <summary>The commands for one link: one in flight, and the rest in arrival order. No queue exists for an idle link.</summary>
-internal sealed record CommandQueue(OrderedCommand UnderWay, TimeSpan SentAt, ImmutableList<OrderedCommand> Waiting)
+internal sealed record CommandQueue(OrderedCommand InFlight, TimeSpan SentAt, ImmutableList<OrderedCommand> Waiting)
 {
     /// <summary>Returns the time of the earliest timeout.</summary>
     public TimeSpan DueAt(TimeSpan timeout) =>

@@ -10,11 +10,11 @@ namespace ClusterActors.Actors.Worker.Chat;
 internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
 {
     /// <summary>A client's room and display name.</summary>
-    private sealed record Seat(string Room, string Name);
+    private sealed record Membership(string Room, string Name);
 
     private const int MaxNameLength = 40;
     private const int MaxTextLength = 2000;
-    private const int MostTold = 50;
+    private const int MaxReplayed = 50;
 
     private IBusinessHost _host = null!;
 
@@ -24,51 +24,51 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
     /// <inheritdoc/>
     public async ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation)
     {
-        var seat = client.State as Seat;
-        var said = new Dictionary<string, string>(StringComparer.Ordinal);
-        var wrong = Read(message.Bytes, said);
-        switch (said.GetValueOrDefault("op"))
+        var membership = client.State as Membership;
+        var fields = new Dictionary<string, string>(StringComparer.Ordinal);
+        var error = Read(message.Bytes, fields);
+        switch (fields.GetValueOrDefault("op"))
         {
-            case var _ when wrong is not null:
+            case var _ when error is not null:
                 break;
-            case "enter" when said.TryGetValue("room", out var room) && said.TryGetValue("name", out var name):
-                Leave(client, seat);
-                client.State = seat = new Seat(room, NameOf(client) ?? name);
-                await _host.Groups.AddAsync(client, room, most: MostTold).ConfigureAwait(false);
+            case "enter" when fields.TryGetValue("room", out var room) && fields.TryGetValue("name", out var name):
+                Leave(client, membership);
+                client.State = membership = new Membership(room, NameOf(client) ?? name);
+                await _host.Groups.AddAsync(client, room, most: MaxReplayed).ConfigureAwait(false);
                 client.Send(Event(("event", "entered"), ("room", room), ("node", _host.Node)));
-                if (said.GetValueOrDefault("again") != "1")
-                    _host.SendToGroup(room, Event(("event", "came"), ("room", room), ("name", seat.Name)));
+                if (fields.GetValueOrDefault("again") != "1")
+                    _host.SendToGroup(room, Event(("event", "came"), ("room", room), ("name", membership.Name)));
                 break;
-            case "say" when said.ContainsKey("text") && seat is null:
-                wrong = "you are in no room: enter one first";
+            case "say" when fields.ContainsKey("text") && membership is null:
+                error = "you are in no room: enter one first";
                 break;
-            case "say" when said.TryGetValue("text", out var text):
-                var (id, line) = Said(seat!.Room, seat.Name, said, text);
-                wrong = _host.SendToGroup(seat.Room, line, keepAs: id) ? null : "too many messages are in flight; try again";
+            case "say" when fields.TryGetValue("text", out var text):
+                var (id, line) = Said(membership!.Room, membership.Name, fields, text);
+                error = _host.SendToGroup(membership.Room, line, keepAs: id) ? null : "too many messages are in flight; try again";
                 break;
             case "leave":
-                Leave(client, seat);
+                Leave(client, membership);
                 break;
             default:
-                wrong = "unknown request; expected op=enter&room=R&name=N, op=say&text=T or op=leave";
+                error = "unknown request; expected op=enter&room=R&name=N, op=say&text=T or op=leave";
                 break;
         }
 
-        if (wrong is not null)
-            client.Send(Event(("event", "refused"), ("id", said.GetValueOrDefault("id")), ("msg", Wording.WithoutControls(wrong))));
+        if (error is not null)
+            client.Send(Event(("event", "refused"), ("id", fields.GetValueOrDefault("id")), ("msg", Wording.WithoutControls(error))));
     }
 
     /// <summary>Delivers a message from an operator or a worker of version 0.5 to the local members.</summary>
     public ExchangeReply OnExchange(string from, ExchangeMessage message)
     {
         ArgumentNullException.ThrowIfNull(message);
-        var said = new Dictionary<string, string>(StringComparer.Ordinal);
-        if (Read(message.Payload.Span, said) is { } wrong)
-            return ExchangeReply.Refuse(wrong);
-        var (what, text) = (said.GetValueOrDefault("event"), said.GetValueOrDefault("text"));
-        if (!said.TryGetValue("room", out var room) || !said.TryGetValue("name", out var name) || !(what is "came" or "left" || (what is "said" && text is not null)))
+        var fields = new Dictionary<string, string>(StringComparer.Ordinal);
+        if (Read(message.Payload.Span, fields) is { } error)
+            return ExchangeReply.Refuse(error);
+        var (what, text) = (fields.GetValueOrDefault("event"), fields.GetValueOrDefault("text"));
+        if (!fields.TryGetValue("room", out var room) || !fields.TryGetValue("name", out var name) || !(what is "came" or "left" || (what is "said" && text is not null)))
             return ExchangeReply.Refuse("the chat handler expects event=said&room=R&name=N&text=T");
-        var (id, line) = what == "said" ? Said(room, name, said, text!, said.GetValueOrDefault("at")) : ("", message.Text);
+        var (id, line) = what == "said" ? Said(room, name, fields, text!, fields.GetValueOrDefault("at")) : ("", message.Text);
         ((ILocalGroups)_host).SendToGroupHere(room, line, id, from);
         return "";
     }
@@ -77,7 +77,7 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
         ? Wording.WithoutControls(user.Length > MaxNameLength ? user[..MaxNameLength] : user)
         : null;
 
-    private static string? Read(ReadOnlySpan<byte> payload, Dictionary<string, string> said)
+    private static string? Read(ReadOnlySpan<byte> payload, Dictionary<string, string> fields)
     {
         var reader = new ParameterReader(payload);
         while (reader.TryRead(out var parameter, out var encoded))
@@ -85,15 +85,15 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
             var name = Encoding.UTF8.GetString(parameter);
             if (!ParameterReader.TryDecode(encoded, out var value))
                 return $"{name} is not UTF-8";
-            said[name] = value;
-            if (WhatIsWrong(name, value) is { } wrong)
-                return wrong;
+            fields[name] = value;
+            if (Validate(name, value) is { } error)
+                return error;
         }
 
         return reader.Error;
     }
 
-    private static string? WhatIsWrong(string name, string value) => name switch
+    private static string? Validate(string name, string value) => name switch
     {
         "room" or "name" when string.IsNullOrWhiteSpace(value) || value.Length > MaxNameLength || value.Any(char.IsControl) =>
             $"{name} {Wording.Quote(value)} must have 1-{MaxNameLength} characters, and no control characters",
@@ -115,19 +115,19 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
         return Encoding.UTF8.GetString(output.WrittenSpan);
     }
 
-    private (string Id, string Line) Said(string room, string name, Dictionary<string, string> said, string text, string? told = null)
+    private (string Id, string Line) Said(string room, string name, Dictionary<string, string> fields, string text, string? sentAt = null)
     {
-        var id = said.GetValueOrDefault("id") ?? Guid.NewGuid().ToString("N");
-        var at = long.TryParse(told, NumberStyles.None, CultureInfo.InvariantCulture, out var then) ? then : time.GetUtcNow().ToUnixTimeMilliseconds();
+        var id = fields.GetValueOrDefault("id") ?? Guid.NewGuid().ToString("N");
+        var at = long.TryParse(sentAt, NumberStyles.None, CultureInfo.InvariantCulture, out var then) ? then : time.GetUtcNow().ToUnixTimeMilliseconds();
         return (id, Event(("event", "said"), ("room", room), ("name", name), ("id", id), ("at", at.ToString(CultureInfo.InvariantCulture)), ("text", text)));
     }
 
-    private void Leave(IClient client, Seat? seat)
+    private void Leave(IClient client, Membership? membership)
     {
         client.State = null;
-        if (seat is null)
+        if (membership is null)
             return;
-        _host.Groups.Remove(client, seat.Room);
-        _host.SendToGroup(seat.Room, Event(("event", "left"), ("room", seat.Room), ("name", seat.Name)));
+        _host.Groups.Remove(client, membership.Room);
+        _host.SendToGroup(membership.Room, Event(("event", "left"), ("room", membership.Room), ("name", membership.Name)));
     }
 }

@@ -15,7 +15,7 @@ namespace ClusterActors.Actors.Worker.Commands;
 /// </summary>
 internal sealed class CommandActor : UntypedActor, IWithTimers
 {
-    private sealed record LimitOver(long Run) : INoSerializationVerificationNeeded;
+    private sealed record ExecutionTimedOut(long Run) : INoSerializationVerificationNeeded;
 
     private const string NoData = "this server has no store; set worker.handler to data or to a handler that uses data";
 
@@ -100,7 +100,7 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
                 if (outcome is CommandOutcome.Done)
                     _subscriber.Tell(WorkerEvents.Changed.Instance);
                 break;
-            case LimitOver over:
+            case ExecutionTimedOut over:
                 Apply(_queue.TimedOut(over.Run, Now));
                 break;
             case WorkerCommands.Subscribe:
@@ -167,7 +167,7 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
         }
 
         executor.Tell(new WorkerCommands.Execute(begin.Run, begin.Request.Command));
-        Timers.StartSingleTimer(begin.Run, new LimitOver(begin.Run), _queue.Settings.Limit);
+        Timers.StartSingleTimer(begin.Run, new ExecutionTimedOut(begin.Run), _queue.Settings.Limit);
     }
 
     /// <summary>Persists a change. If that fails, the change still applies and the reply has <c>kept=0</c>.</summary>

@@ -109,9 +109,9 @@ internal static class WorkerChangesJson
             using var document = JsonDocument.Parse(Encoding.UTF8.GetBytes(EncodedText.Read(json.Span)));
             return Read(document.RootElement, limits, clusterPort);
         }
-        catch (JsonException mistake)
+        catch (JsonException error)
         {
-            return (null, $"it is not valid JSON: line {mistake.LineNumber + 1}, byte {mistake.BytePositionInLine + 1}");
+            return (null, $"it is not valid JSON: line {error.LineNumber + 1}, byte {error.BytePositionInLine + 1}");
         }
     }
 

@@ -10,13 +10,13 @@ namespace ClusterActors.Actors.Worker.Commands;
 /// </summary>
 internal sealed record WorkerCommandQueue(CommandSettings Settings)
 {
-    private const int MostLate = 16;
+    private const int MaxLate = 16;
 
-    private ImmutableList<CommandOrder> Waiting { get; init; } = [];
+    private ImmutableList<QueuedCommand> Waiting { get; init; } = [];
 
-    private CommandOrder? Running { get; init; }
+    private QueuedCommand? Running { get; init; }
 
-    private ImmutableSortedDictionary<long, CommandOrder> Late { get; init; } = ImmutableSortedDictionary<long, CommandOrder>.Empty;
+    private ImmutableSortedDictionary<long, QueuedCommand> Late { get; init; } = ImmutableSortedDictionary<long, QueuedCommand>.Empty;
 
     private CommandMemory Memory { get; init; } = CommandMemory.Empty;
 
@@ -35,12 +35,12 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
         var queue = this with { Memory = Memory.Forget(now - Settings.RememberFor, Settings.MaxRemembered) };
         var key = CommandKey.Of(request);
         if (key is not null && queue.Memory.Find(key) is { } known)
-            return queue.TakeAgain(call, key, known);
+            return queue.TakeDuplicate(call, key, known);
         if (queue.WaitingCalls >= Settings.MaxWaiting)
             return (queue, [TooMany(call)]);
         if (key is not null)
             queue = queue with { Memory = queue.Memory.Add(key, request.Command, now).Forget(now - Settings.RememberFor, Settings.MaxRemembered) };
-        return (queue with { Waiting = queue.Waiting.Add(new CommandOrder([call], now)) }).Next([], now);
+        return (queue with { Waiting = queue.Waiting.Add(new QueuedCommand([call], now)) }).Next([], now);
     }
 
     /// <summary>Handles the end of an execution.</summary>
@@ -63,7 +63,7 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
         if (run != Run || Running is not { } order)
             return (this, []);
         var late = Late.Add(run, order);
-        if (late.Count > MostLate)
+        if (late.Count > MaxLate)
             late = late.Remove(late.Keys.First());
         var reply = Reply.Failed(
             FailureCode.Timeout, $"{order.Command.ToWords()} is not done after {Seconds(Settings.Limit)} s; it continues, and the next report will have its result");
@@ -78,7 +78,7 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
     private CommandEffect.Answer TooMany(CommandCall call) =>
         Refuse(call, FailureCode.NoCapacity, $"{Settings.MaxWaiting} commands are already queued on this server; try again later");
 
-    private (WorkerCommandQueue Desk, ImmutableList<CommandEffect> Effects) TakeAgain(CommandCall call, CommandKey key, CommandMemory.Entry known)
+    private (WorkerCommandQueue Desk, ImmutableList<CommandEffect> Effects) TakeDuplicate(CommandCall call, CommandKey key, CommandMemory.Entry known)
     {
         if (known.Command != call.Request.Command)
         {
@@ -100,13 +100,13 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
     }
 
     private (WorkerCommandQueue Desk, ImmutableList<CommandEffect> Effects) Finish(
-        CommandOrder order, Reply reply, ImmutableList<CommandEffect> effects, TimeSpan now) =>
+        QueuedCommand order, Reply reply, ImmutableList<CommandEffect> effects, TimeSpan now) =>
         Remember(order, reply).Next(
             effects.AddRange(order.Calls.Select((call, index) =>
                 new CommandEffect.Answer(call, reply with { Seq = call.Request.Seq }, Repeated: index > 0))),
             now);
 
-    private WorkerCommandQueue Remember(CommandOrder order, Reply reply) =>
+    private WorkerCommandQueue Remember(QueuedCommand order, Reply reply) =>
         order.Key is { } key ? this with { Memory = Memory.Answered(key, reply) } : this;
 
     private (WorkerCommandQueue Desk, ImmutableList<CommandEffect> Effects) Next(ImmutableList<CommandEffect> effects, TimeSpan now)
@@ -190,7 +190,7 @@ internal sealed record CommandMemory
 /// <summary>A command that waits or is being executed.</summary>
 /// <param name="Calls">The original call and its duplicates.</param>
 /// <param name="Since">The arrival time, or the start time once it runs.</param>
-internal sealed record CommandOrder(ImmutableList<CommandCall> Calls, TimeSpan Since)
+internal sealed record QueuedCommand(ImmutableList<CommandCall> Calls, TimeSpan Since)
 {
     public ServerCommand Command => Calls[0].Request.Command;
 

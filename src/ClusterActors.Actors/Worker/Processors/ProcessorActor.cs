@@ -10,9 +10,9 @@ namespace ClusterActors.Actors.Worker.Processors;
 /// </summary>
 internal sealed class ProcessorActor : UntypedActor, IWithTimers
 {
-    private sealed record Look : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    private sealed record Sample : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        public static Look Instance { get; } = new();
+        public static Sample Instance { get; } = new();
     }
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
@@ -33,16 +33,16 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
     {
         if (!TryDemand())
             return;
-        LetGo();
+        Release();
         _busyness = _busyness.At(_rounds());
-        Timers.StartPeriodicTimer(nameof(Look), Look.Instance, Busyness.LookEvery);
+        Timers.StartPeriodicTimer(nameof(Sample), Sample.Instance, Busyness.SampleInterval);
     }
 
-    protected override void PostStop() => LetGo();
+    protected override void PostStop() => Release();
 
     protected override void OnReceive(object message)
     {
-        if (message is not Look)
+        if (message is not Sample)
         {
             Unhandled(message);
             return;
@@ -50,9 +50,9 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
 
         _busyness = _busyness.At(_rounds());
         if (!_busyness.IsBusy)
-            LetGo();
+            Release();
         else if (_demand is null && !TryDemand())
-            Timers.Cancel(nameof(Look));
+            Timers.Cancel(nameof(Sample));
     }
 
     private bool TryDemand()
@@ -69,7 +69,7 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
         }
     }
 
-    private void LetGo()
+    private void Release()
     {
         _demand?.Dispose();
         _demand = null;
@@ -78,22 +78,22 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
 
 /// <summary>Decides whether messages are frequent enough to keep the CPUs awake.</summary>
 /// <param name="Rounds">Event loop rounds at the last sample. Each round receives or answers at least one message.</param>
-/// <param name="QuietLooks">The number of consecutive samples with few rounds.</param>
+/// <param name="QuietSamples">The number of consecutive samples with few rounds.</param>
 /// <param name="IsBusy">Whether messages are frequent.</param>
-internal readonly record struct Busyness(long Rounds, int QuietLooks, bool IsBusy)
+internal readonly record struct Busyness(long Rounds, int QuietSamples, bool IsBusy)
 {
-    private const int Many = 50;
-    private const int QuietLooksToRest = 10;
+    private const int BusyRounds = 50;
+    private const int QuietSamplesUntilIdle = 10;
 
-    public static TimeSpan LookEvery { get; } = TimeSpan.FromMilliseconds(100);
+    public static TimeSpan SampleInterval { get; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Takes a sample.</summary>
     /// <param name="rounds">The total number of rounds. It decreases when a loop has stopped.</param>
     public Busyness At(long rounds)
     {
-        if (rounds - Rounds >= Many)
+        if (rounds - Rounds >= BusyRounds)
             return new Busyness(rounds, 0, true);
-        return new Busyness(rounds, Math.Min(QuietLooks + 1, QuietLooksToRest), IsBusy && QuietLooks + 1 < QuietLooksToRest);
+        return new Busyness(rounds, Math.Min(QuietSamples + 1, QuietSamplesUntilIdle), IsBusy && QuietSamples + 1 < QuietSamplesUntilIdle);
     }
 }
 

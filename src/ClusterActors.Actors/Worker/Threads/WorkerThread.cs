@@ -16,8 +16,8 @@ namespace ClusterActors.Actors.Worker.Threads;
 /// </summary>
 internal sealed class WorkerThread(int number, string name = "worker-thread")
 {
-    private readonly ConcurrentQueue<BusinessWork> _queue = new();
-    private readonly WakeUpEvent _bell = new();
+    private readonly ConcurrentQueue<ThreadWork> _queue = new();
+    private readonly WakeUpEvent _wakeUp = new();
 
     // A flag above the client count. Both share one word, so that no client can join between the check of the count and
     // the thread's exit.
@@ -42,11 +42,11 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
     private bool IsOver => _abandoned || Volatile.Read(ref _joined) == Retiring;
 
     /// <summary>Queues work. Each client has at most one item in flight, which preserves its message order.</summary>
-    public void Post(BusinessWork work)
+    public void Post(ThreadWork work)
     {
         Interlocked.Add(ref _waiting, work.Pieces);
         _queue.Enqueue(work);
-        _bell.Ring();
+        _wakeUp.Signal();
     }
 
     /// <summary>Records that a work item has completed.</summary>
@@ -70,7 +70,7 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
     public void Leave()
     {
         if (Interlocked.Decrement(ref _joined) == Retiring)
-            _bell.Ring();
+            _wakeUp.Signal();
     }
 
     /// <summary>Starts the thread.</summary>
@@ -82,19 +82,19 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
     public void Retire()
     {
         Interlocked.Or(ref _joined, Retiring);
-        _bell.Ring();
+        _wakeUp.Signal();
     }
 
     /// <summary>Makes the thread exit when its queue is empty, even if clients remain. Does not wait.</summary>
     public void Abandon()
     {
         _abandoned = true;
-        _bell.Ring();
+        _wakeUp.Signal();
     }
 
     private void Run(Action ended)
     {
-        Func<bool> isNothing = () => _queue.IsEmpty && !IsOver;
+        Func<bool> isIdle = () => _queue.IsEmpty && !IsOver;
         while (true)
         {
             while (_queue.TryDequeue(out var work))
@@ -104,7 +104,7 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
             if (IsOver && _queue.IsEmpty)
                 break;
 
-            _bell.Wait(isNothing);
+            _wakeUp.Wait(isIdle);
         }
 
         ended();
@@ -112,7 +112,7 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
 }
 
 /// <summary>Client messages that wait for a worker thread. The work notifies its creator when it is done.</summary>
-internal abstract class BusinessWork : INoSerializationVerificationNeeded, IDeadLetterSuppression
+internal abstract class ThreadWork : INoSerializationVerificationNeeded, IDeadLetterSuppression
 {
     /// <summary>The number of work items, one for each client.</summary>
     public abstract int Pieces { get; }
@@ -128,16 +128,16 @@ internal abstract class BusinessWork : INoSerializationVerificationNeeded, IDead
 internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
 {
     /// <summary>Lets the thread finish its queue within a timeout, then stops.</summary>
-    public sealed record Finish(TimeSpan Patience) : INoSerializationVerificationNeeded;
+    public sealed record Finish(TimeSpan Timeout) : INoSerializationVerificationNeeded;
 
     private sealed record Ended : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static Ended Instance { get; } = new();
     }
 
-    private sealed record PatienceOver : INoSerializationVerificationNeeded
+    private sealed record FinishTimedOut : INoSerializationVerificationNeeded
     {
-        public static PatienceOver Instance { get; } = new();
+        public static FinishTimedOut Instance { get; } = new();
     }
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
@@ -163,12 +163,12 @@ internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
         {
             case Finish finish:
                 _thread.Retire();
-                Timers.StartSingleTimer(nameof(PatienceOver), PatienceOver.Instance, finish.Patience);
+                Timers.StartSingleTimer(nameof(FinishTimedOut), FinishTimedOut.Instance, finish.Timeout);
                 break;
             case Ended:
                 Context.Stop(Self);
                 break;
-            case PatienceOver:
+            case FinishTimedOut:
                 _log.Warning("Worker thread {Thread} is abandoned: its handler does not return", _thread.Number);
                 Context.Stop(Self);
                 break;
@@ -181,10 +181,10 @@ internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
 
 /// <summary>A command that has withdrawn worker threads and waits for them to exit.</summary>
 /// <param name="Run">The execution number.</param>
-/// <param name="Asker">The recipient of the reply.</param>
+/// <param name="ReplyTo">The recipient of the reply.</param>
 /// <param name="Done">The reply.</param>
 /// <param name="Left">The actors of the threads that are still running.</param>
-internal sealed record Removal(long Run, IActorRef Asker, CommandOutcome.Done Done, ImmutableHashSet<IActorRef> Left)
+internal sealed record Removal(long Run, IActorRef ReplyTo, CommandOutcome.Done Done, ImmutableHashSet<IActorRef> Left)
 {
     /// <summary>Sends the reply. Threads that still run are counted in <c>finishing</c>.</summary>
     public void Answer()
@@ -192,6 +192,6 @@ internal sealed record Removal(long Run, IActorRef Asker, CommandOutcome.Done Do
         var done = Left.IsEmpty
             ? Done
             : Done with { Values = [.. Done.Values, new Parameter("finishing", Left.Count.ToString(CultureInfo.InvariantCulture))] };
-        Asker.Tell(new WorkerEvents.Executed(Run, done));
+        ReplyTo.Tell(new WorkerEvents.Executed(Run, done));
     }
 }

@@ -39,11 +39,11 @@ internal sealed class WorkerThreadPool(WorkerThreads published, Action withdrawn
     }
 
     /// <summary>Stops all threads, and gives each the specified time to finish its queue.</summary>
-    public void End(TimeSpan patience)
+    public void End(TimeSpan timeout)
     {
         Withdraw(_serving.Count);
         foreach (var member in _retiring)
-            member.Actor.Tell(new WorkerThreadActor.Finish(patience));
+            member.Actor.Tell(new WorkerThreadActor.Finish(timeout));
     }
 
     /// <summary>Removes a thread whose actor has stopped.</summary>

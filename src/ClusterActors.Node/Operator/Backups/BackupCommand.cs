@@ -161,7 +161,7 @@ internal static class BackupOrderCommands
     {
         console.WriteError(
             $"{target.Node} will serve the store of {target.Origin} with the data that is reachable now. Acknowledged writes that exist only on unreachable disks will be lost permanently.");
-        return TypedWord.AskAsync(console, "yes", "use --yes to accept the loss", cancellation);
+        return Confirmation.AskAsync(console, "yes", "use --yes to accept the loss", cancellation);
     }
 
     private static Option<bool> NoWait() => new("--no-wait") { Description = "Return as soon as the operation has started. Follow it with 'backup status'." };
@@ -176,6 +176,6 @@ internal sealed record BackupTarget(string Node, ServerCommand.Backup Order)
     public string Title => CommandLines.TitleOf(Order);
 
     /// <summary>Creates a scrub of a store, addressed to its primary.</summary>
-    public static BackupTarget Scrub(string origin, string owner) =>
-        new(owner, new ServerCommand.Backup(BackupOrder.Scrub, origin == owner ? null : origin, Force: false));
+    public static BackupTarget Scrub(string origin, string primary) =>
+        new(primary, new ServerCommand.Backup(BackupOrder.Scrub, origin == primary ? null : origin, Force: false));
 }

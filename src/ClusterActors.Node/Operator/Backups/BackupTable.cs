@@ -70,8 +70,8 @@ internal static class BackupNotes
             yield return why;
         if (Progress(origin, unicode) is { } progress)
             yield return progress;
-        if (origin.Repaired is > 0 and var mended)
-            yield return $"the last scrub {Mended(mended)}";
+        if (origin.Repaired is > 0 and var repaired)
+            yield return $"the last scrub {DescribeRepairs(repaired)}";
         if (origin.State is OriginState.Serving or OriginState.Degraded && origin.Owner is { } owner && owner != origin.Origin)
             yield return $"{owner} is its primary now; 'backup restore {origin.Origin}' moves it back";
     }
@@ -88,7 +88,7 @@ internal static class BackupNotes
     public static int Percent(long done, long all) => done >= all ? 100 : (int)(100.0 * done / all);
 
     /// <summary>Formats the repairs of a scrub.</summary>
-    public static string Mended(int copies) =>
+    public static string DescribeRepairs(int copies) =>
         copies == 1 ? "repaired 1 damaged replica" : $"repaired {HumanUnits.Count(copies)} damaged replicas";
 
     private static string? DefaultWhy(OriginView origin) => origin.State switch

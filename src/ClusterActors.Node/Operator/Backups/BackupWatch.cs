@@ -12,14 +12,14 @@ namespace ClusterActors.Node.Operator.Backups;
 /// </summary>
 internal sealed class BackupWatch(ManagerClient client, OperatorConsole console, bool json)
 {
-    /// <summary>Returns the exit code. The times in <paramref name="begun"/> come from <see cref="Now"/>.</summary>
-    public async Task<int> RunAsync(IReadOnlyList<BackupProgress> begun, CancellationToken cancellation)
+    /// <summary>Returns the exit code. The times in <paramref name="started"/> come from <see cref="Now"/>.</summary>
+    public async Task<int> RunAsync(IReadOnlyList<BackupProgress> started, CancellationToken cancellation)
     {
         try
         {
             var ended = !json && console.Out.Profile.Capabilities.Ansi
-                ? await console.Out.Live(Text.Empty).StartAsync(live => LoopAsync(begun, (_, now, notice) => live.UpdateTarget(Frame(now, notice)), cancellation))
-                : await LoopAsync(begun, ShowChanges, cancellation);
+                ? await console.Out.Live(Text.Empty).StartAsync(live => LoopAsync(started, (_, now, notice) => live.UpdateTarget(Frame(now, notice)), cancellation))
+                : await LoopAsync(started, ShowChanges, cancellation);
             foreach (var order in ended.Where(order => !order.IsDone))
                 console.WriteError($"{order.Target.Node}  {order.Target.Title} failed: {order.Failure!.TrimEnd('.')}.");
             return ended.All(order => order.IsDone) ? ExitCodes.Left : ExitCodes.Failed;
@@ -35,17 +35,17 @@ internal sealed class BackupWatch(ManagerClient client, OperatorConsole console,
     public static TimeSpan Now(OperatorConsole console) => console.Time.GetElapsedTime(0);
 
     private async Task<IReadOnlyList<BackupProgress>> LoopAsync(
-        IReadOnlyList<BackupProgress> begun, Action<IReadOnlyList<BackupProgress>?, IReadOnlyList<BackupProgress>, string?> show, CancellationToken cancellation)
+        IReadOnlyList<BackupProgress> started, Action<IReadOnlyList<BackupProgress>?, IReadOnlyList<BackupProgress>, string?> show, CancellationToken cancellation)
     {
         IReadOnlyList<BackupProgress>? before = null;
-        var orders = begun;
+        var orders = started;
         while (true)
         {
             string? notice = null;
             try
             {
                 var view = await client.ViewAsync(cancellation);
-                orders = [.. orders.Select(order => order.See(view, Now(console)))];
+                orders = [.. orders.Select(order => order.Update(view, Now(console)))];
             }
             catch (FleetException failure)
             {
@@ -89,12 +89,12 @@ internal sealed class BackupWatch(ManagerClient client, OperatorConsole console,
 
 /// <summary>The progress of a backup operation, derived from successive views.</summary>
 /// <remarks>
-/// The command was sent at <paramref name="SentAt"/>, and the worker confirmed its start at <paramref name="BegunAt"/>.
+/// The command was sent at <paramref name="SentAt"/>, and the worker confirmed its start at <paramref name="StartedAt"/>.
 /// </remarks>
-internal sealed record BackupProgress(BackupTarget Target, TimeSpan SentAt, TimeSpan BegunAt)
+internal sealed record BackupProgress(BackupTarget Target, TimeSpan SentAt, TimeSpan StartedAt)
 {
     /// <summary>How long a started operation can be missing from the worker's reports before it counts as failed.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The worker's last report on the store, or null.</summary>
     public OriginView? Seen { get; private init; }
@@ -113,7 +113,7 @@ internal sealed record BackupProgress(BackupTarget Target, TimeSpan SentAt, Time
     private TimeSpan? IdleSince { get; init; }
 
     /// <summary>Applies a newer view.</summary>
-    public BackupProgress See(ViewReply view, TimeSpan now)
+    public BackupProgress Update(ViewReply view, TimeSpan now)
     {
         if (HasEnded)
             return this;
@@ -126,10 +126,10 @@ internal sealed record BackupProgress(BackupTarget Target, TimeSpan SentAt, Time
 
         var age = TimeSpan.FromMilliseconds(server.LastReport);
         var seen = server.Report.Origins.FirstOrDefault(origin => origin.Origin == Target.Origin);
-        if (now - age < BegunAt && !IsScrubbed(seen, age, now))
+        if (now - age < StartedAt && !IsScrubbed(seen, age, now))
             return this with { Silence = "" };
         var next = this with { Seen = seen, Silence = "", IsDone = IsEnd(seen, age, now) };
-        return next.IsDone || IsUnderWay(seen) ? next with { IdleSince = null } : next.Idle(now);
+        return next.IsDone || IsInProgress(seen) ? next with { IdleSince = null } : next.Idle(now);
     }
 
     /// <summary>
@@ -149,7 +149,7 @@ internal sealed record BackupProgress(BackupTarget Target, TimeSpan SentAt, Time
 
     private string Result => (Target.Order.What, Seen) switch
     {
-        (BackupOrder.Scrub, { Repaired: > 0 and var copies }) => BackupNotes.Mended(copies),
+        (BackupOrder.Scrub, { Repaired: > 0 and var copies }) => BackupNotes.DescribeRepairs(copies),
         (BackupOrder.Scrub, _) => "all replicas match",
         (_, { State: OriginState.Degraded }) => "the data is served, with fewer replicas than configured",
         _ => "the data is served",
@@ -162,14 +162,14 @@ internal sealed record BackupProgress(BackupTarget Target, TimeSpan SentAt, Time
         ? IsScrubbed(seen, age, now)
         : seen?.State is OriginState.Serving or OriginState.Degraded;
 
-    private bool IsUnderWay(OriginView? seen) => Target.Order.What == BackupOrder.Scrub
+    private bool IsInProgress(OriginView? seen) => Target.Order.What == BackupOrder.Scrub
         ? seen?.ProgressDone is not null
         : seen?.State is OriginState.Restoring or OriginState.Waiting;
 
     private BackupProgress Idle(TimeSpan now)
     {
         var since = IdleSince ?? now;
-        return now - since < Patience
+        return now - since < IdleTimeout
             ? this with { IdleSince = since }
             : this with { Failure = Seen?.Why ?? (Seen is null ? "the worker does not report this store" : $"the operation ended, and the store is {Seen.State.ToWord()}") };
     }
@@ -184,16 +184,16 @@ internal sealed class BackupRun(ManagerClient client, OperatorConsole console, b
     /// <exception cref="FleetException">No manager accepts commands.</exception>
     public async Task<int> RunAsync(IReadOnlyList<BackupTarget> targets, bool wait, CancellationToken cancellation)
     {
-        var begun = new List<BackupProgress>();
+        var started = new List<BackupProgress>();
         foreach (var target in targets)
         {
             var sentAt = BackupWatch.Now(console);
             if (await SendAsync(target, cancellation) == ExitCodes.Left)
-                begun.Add(new BackupProgress(target, sentAt, BackupWatch.Now(console)));
+                started.Add(new BackupProgress(target, sentAt, BackupWatch.Now(console)));
         }
 
-        var code = begun.Count == targets.Count ? ExitCodes.Left : ExitCodes.Failed;
-        return wait && begun.Count > 0 ? Math.Max(code, await new BackupWatch(client, console, json).RunAsync(begun, cancellation)) : code;
+        var code = started.Count == targets.Count ? ExitCodes.Left : ExitCodes.Failed;
+        return wait && started.Count > 0 ? Math.Max(code, await new BackupWatch(client, console, json).RunAsync(started, cancellation)) : code;
     }
 
     private async Task<int> SendAsync(BackupTarget target, CancellationToken cancellation)

@@ -7,7 +7,7 @@ namespace ClusterActors.Transport.Polling.Epoll;
 internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler) : IChannel
 {
     /// <summary>The maximum read-ahead in bytes. Beyond it, the copy costs as much as batching saves.</summary>
-    public const int MostAhead = 8 * 1024;
+    public const int MaxReadAhead = 8 * 1024;
 
     private EpollPoller? _poller;
 
@@ -39,7 +39,7 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
     }
 
     /// <summary>Reads ahead before the handler is called. Call <see cref="EndAhead"/> after the handler.</summary>
-    /// <param name="room">A buffer of the poller, <see cref="MostAhead"/> bytes.</param>
+    /// <param name="room">A buffer of the poller, <see cref="MaxReadAhead"/> bytes.</param>
     /// <returns>The number of bytes used.</returns>
     public int ReceiveAhead(Memory<byte> room)
     {
@@ -61,7 +61,7 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
     public IoResult Receive(Span<byte> buffer)
     {
         var result = _ahead.IsEmpty ? ReceiveNow(buffer) : TakeAhead(buffer);
-        _receivesMuch = result.Count >= MostAhead;
+        _receivesMuch = result.Count >= MaxReadAhead;
         return result;
     }
 

@@ -25,7 +25,7 @@ internal sealed unsafe class EpollPoller : IPoller
     private readonly SafeFileHandle _epoll;
     private readonly SafeFileHandle _wake;
     private readonly Stack<int> _free = new();
-    private readonly byte[] _ahead = GC.AllocateUninitializedArray<byte>(BatchSize * EpollChannel.MostAhead, pinned: true);
+    private readonly byte[] _ahead = GC.AllocateUninitializedArray<byte>(BatchSize * EpollChannel.MaxReadAhead, pinned: true);
     private EpollChannel?[] _channels = new EpollChannel?[64];
     private uint _generation;
     private int _ready;
@@ -182,7 +182,7 @@ internal sealed unsafe class EpollPoller : IPoller
         for (int i = _next, used = 0; i < end; i++)
         {
             if ((FlagsOf(i) & (NativeMethods.In | Ending)) == NativeMethods.In && ChannelOf(i) is { } channel)
-                used += channel.ReceiveAhead(_ahead.AsMemory(used, EpollChannel.MostAhead));
+                used += channel.ReceiveAhead(_ahead.AsMemory(used, EpollChannel.MaxReadAhead));
         }
     }
 

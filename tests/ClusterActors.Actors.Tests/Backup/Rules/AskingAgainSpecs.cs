@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Backup.Rules;
 /// <summary>A worker that wants its data while nobody can say who owns it: a fleet that starts has elected somebody in a moment, one that is broken has not.</summary>
 public class AskingAgainSpecs
 {
-    private static readonly BackupRules Rules = new() { Lease = TimeSpan.FromSeconds(5), Copies = 1, Acks = AckLevel.One, Degrades = true };
+    private static readonly BackupRules Rules = new() { Lease = TimeSpan.FromSeconds(5), Replicas = 1, Acks = AckLevel.One, Degrades = true };
     private static readonly FailoverInput Nobody = new FailoverInput.RegisterAnswered(new RegisterAnswer.Unavailable("no holder is known"));
 
     private static FailoverState Begin() => new() { Rules = Rules, Node = "worker-1", Store = null, IsOrdered = false, IsForced = false };
@@ -29,7 +29,7 @@ public class AskingAgainSpecs
 
         Assert.True(pauses[0] <= TimeSpan.FromMilliseconds(100), $"the first pause was {pauses[0]}");
         Assert.Equal(pauses.Order(), pauses);
-        Assert.Equal([Rules.AskEvery, Rules.AskEvery], pauses[^2..]);
+        Assert.Equal([Rules.RegisterPollInterval, Rules.RegisterPollInterval], pauses[^2..]);
     }
 
     [Fact]

@@ -7,7 +7,7 @@ namespace ClusterActors.Actors.Tests.Backup.Rules;
 /// <summary>A primary that has sent an append and reads no reply for 20 seconds.</summary>
 public class BlockedPrimarySpecs
 {
-    private static readonly BackupRules Rules = new() { Lease = TimeSpan.FromSeconds(5), Copies = 1, Acks = AckLevel.One, Degrades = true };
+    private static readonly BackupRules Rules = new() { Lease = TimeSpan.FromSeconds(5), Replicas = 1, Acks = AckLevel.One, Degrades = true };
     private static readonly ReplicaSet Set = new(1, 1, [new ReplicaId("worker-2", "copy")]);
     private static readonly LogPoint Last = new(new LogTerm(1, 1), 1);
 
@@ -17,10 +17,10 @@ public class BlockedPrimarySpecs
     public BlockedPrimarySpecs()
     {
         var log = new LogIndex { Base = default, Terms = [Last], Last = Last, Durable = 1 };
-        _state = PrimaryRules.Start(Rules, "worker-1", new PrimaryFile("own", Last.Term, 1, Set, null), log, _now).State;
+        _state = PrimaryRules.Start(Rules, "worker-1", new StoreMetadata("own", Last.Term, 1, Set, null), log, _now).State;
         Step(new PrimaryInput.WorkersKnown(["worker-2"], IsSettled: true));
         Step(new PrimaryInput.Linked("worker-2"));
-        Step(new PrimaryInput.Answered("worker-2", new ReplicaAnswer(Last.Term, "copy", _now, ReplicaVerdict.Has, Through: 1)));
+        Step(new PrimaryInput.Answered("worker-2", new ReplicaAnswer(Last.Term, "copy", _now, ReplicaVerdict.Accepted, Through: 1)));
         _state = _state.With(Streaming.Sent(_state.Streams["worker-2"], Last, 0, _now));
     }
 
@@ -46,7 +46,7 @@ public class BlockedPrimarySpecs
 
         ReviewReplicas();
 
-        Assert.Empty(_state.Next!.Copies);
+        Assert.Empty(_state.Next!.Replicas);
     }
 
     private void ReviewReplicas()

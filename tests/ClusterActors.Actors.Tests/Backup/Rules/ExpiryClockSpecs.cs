@@ -28,11 +28,11 @@ public class ExpiryClockSpecs
 
         public void Jump(long by) => Set(Now.Time + by, Now.Steady);
 
-        public (EntryVersion Version, long Expiry) Write(long life) => (new EntryVersion(3, 2, _next++), Clock.EndOf(TimeSpan.FromMilliseconds(life), Now));
+        public (EntryVersion Version, long Expiry) Write(long life) => (new EntryVersion(3, 2, _next++), Clock.ExpiryOf(TimeSpan.FromMilliseconds(life), Now));
 
-        public bool IsOver(EntryVersion version, long expiry) => Clock.IsOver(version, expiry, Now);
+        public bool IsOver(EntryVersion version, long expiry) => Clock.IsExpired(version, expiry, Now);
 
-        public bool IsOverForGood(EntryVersion version, long expiry) => Clock.IsOverForGood(version, expiry, Now);
+        public bool IsOverForGood(EntryVersion version, long expiry) => Clock.IsDeletable(version, expiry, Now);
 
         private void Set(long time, long steady)
         {
@@ -79,7 +79,7 @@ public class ExpiryClockSpecs
             else
                 server.Pass(random.NextInt64(0, 20 * Minute));
             var now = server.Now;
-            var before = shown.FindLastIndex(reading => reading.Steady <= now.Steady - ExpiryClock.Patience);
+            var before = shown.FindLastIndex(reading => reading.Steady <= now.Steady - ExpiryClock.DeletionDelay);
             shown.Add(now);
 
             var expiry = now.Time + random.NextInt64(-120 * Minute, 10 * Minute);
@@ -110,7 +110,7 @@ public class ExpiryClockSpecs
         Assert.Equal((true, false), (server.IsOver(Server.Older, Noon - 1), server.IsOverForGood(Server.Older, Noon - 1)));
         Assert.Equal(Noon, server.Clock.HeldThrough(server.Now));
 
-        server.Pass(ExpiryClock.Patience);
+        server.Pass(ExpiryClock.DeletionDelay);
 
         Assert.True(server.IsOverForGood(Server.Older, Noon - 1));
         Assert.Equal(0, server.Clock.HeldThrough(server.Now));
@@ -134,7 +134,7 @@ public class ExpiryClockSpecs
         var server = new Server();
         server.Pass(Minute);
         server.Jump(Day);
-        server.Pass(ExpiryClock.Patience - 1);
+        server.Pass(ExpiryClock.DeletionDelay - 1);
         Assert.Equal((true, false), (server.IsOver(Server.Older, Noon + Day), server.IsOverForGood(Server.Older, Noon + Day)));
 
         server.Pass(1);
@@ -150,7 +150,7 @@ public class ExpiryClockSpecs
         for (var i = 0; i < 100; i++)
             server.Jump(Second / 20);
 
-        Assert.InRange(server.Clock.EndOf(TimeSpan.Zero, server.Now), server.Now.Time - Second, server.Now.Time + Second);
+        Assert.InRange(server.Clock.ExpiryOf(TimeSpan.Zero, server.Now), server.Now.Time - Second, server.Now.Time + Second);
         Assert.False(server.IsOver(version, expiry));
         server.Pass(Minute);
         Assert.True(server.IsOver(version, expiry));

@@ -30,8 +30,8 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
         }
 
         var (store, state) = Open();
-        var (verdict, heard) = ReplicaRules.Hear(state, append.Term, world.Rules.Lease, Now);
-        if (verdict != ReplicaVerdict.Has)
+        var (verdict, heard) = ReplicaRules.AcceptTerm(state, append.Term, world.Rules.Lease, Now);
+        if (verdict != ReplicaVerdict.Accepted)
         {
             Answer(link, append, verdict, default);
             return;
@@ -54,11 +54,11 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
     {
         var (store, state) = Open();
         if (world.Bend.LetsInAtOnce)
-            state = state with { BoundUntil = Now };
+            state = state with { LeaseUntil = Now };
         var (verdict, next) = ReplicaRules.Fence(state, ownership, Now, by);
         if (verdict == ReplicaVerdict.Waits || !TryPromise(store, next))
             return;
-        answer(verdict == ReplicaVerdict.Has ? store.Log.Index.Last : null, next.Promised.Ownership);
+        answer(verdict == ReplicaVerdict.Accepted ? store.Log.Index.Last : null, next.Promised.Ownership);
     }
 
     /// <summary>The owner does not need the copy any more.</summary>
@@ -111,7 +111,7 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
     private void TakeEntries(Link link, Append append, SimulatedStore store)
     {
         Sync();
-        if (world.Bend.TakesLateEntries || ReplicaRules.Takes(_state!, store.Log.Index, append.Term, append.After))
+        if (world.Bend.TakesLateEntries || ReplicaRules.NeedsSnapshot(_state!, store.Log.Index, append.Term, append.After))
         {
             if (IsSetAside(_state!, append.After.Sequence))
             {
@@ -123,7 +123,7 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
         }
 
         _state = ReplicaRules.Share(_state!, append.Commit, append.After.Sequence);
-        Answer(link, append, ReplicaVerdict.Has, default);
+        Answer(link, append, ReplicaVerdict.Accepted, default);
     }
 
     // Whatever comes until then is synced and answered together.
@@ -150,7 +150,7 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
             store.Log.Flush();
         if (world.Random.Next(50) == 0)
             store.Log.Drop(store.Log.Flushed);
-        Answer(link, append, ReplicaVerdict.Has, default);
+        Answer(link, append, ReplicaVerdict.Accepted, default);
     }
 
     private bool IsSetAside(ReplicaState state, long kept)
@@ -186,7 +186,7 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
     private void Answer(Link link, Append append, ReplicaVerdict verdict, LogPoint last)
     {
         var state = _state!;
-        var answer = new ReplicaAnswer(append.Term, state.Store, append.SentAt, verdict, verdict == ReplicaVerdict.Has ? state.Shared.Sequence : 0, last, state.Promised);
+        var answer = new ReplicaAnswer(append.Term, state.Store, append.SentAt, verdict, verdict == ReplicaVerdict.Accepted ? state.Shared.Sequence : 0, last, state.Promised);
         world.Links.ToOwner(link, () => link.Owner.Owner?.Heard(link, worker.Name, answer));
     }
 }

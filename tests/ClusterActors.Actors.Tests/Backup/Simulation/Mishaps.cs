@@ -46,7 +46,7 @@ internal sealed class Mishaps(Simulation world, Random random)
     {
         string[] stores = [.. new[] { worker.Owned?.Id, worker.Copied?.Id }.OfType<string>()];
         var entries = world.Register.OnTheWay.Append(world.Register.Value).Select(value => value.Active).OfType<Ownership>();
-        if (entries.Any(entry => entry.Set.Copies.Append(entry.Owner).Count(copy => _wiped.Contains(copy.Store) || stores.Contains(copy.Store)) > entry.Set.Needed))
+        if (entries.Any(entry => entry.Set.Replicas.Append(entry.Primary).Count(copy => _wiped.Contains(copy.Store) || stores.Contains(copy.Store)) > entry.Set.Needed))
         {
             if (random.Next(5) > 0)
                 return;

@@ -92,11 +92,11 @@ internal sealed class OwnerRole(Simulation world, SimulatedWorker worker, Simula
         // An owner listens to no link that he has given up. What was said to an earlier start of his may come all the same.
         if (_opened.Contains(link) && _links.GetValueOrDefault(node) != link)
             return;
-        if (answer.Verdict != ReplicaVerdict.Has)
+        if (answer.Verdict != ReplicaVerdict.Accepted)
             world.Story?.Tell(world.Time, worker.Name, $"hears from {node}: {answer.Verdict}, {answer.Store}, last {answer.Last}, promised {answer.Promised}");
         if (world.Bend.CountsOlderTerms)
             answer = answer with { Term = _state.Term };
-        if (world.Bend.IgnoresStores && _state.Set?.Copies.FirstOrDefault(copy => copy.Node == node) is { Store: { } known })
+        if (world.Bend.IgnoresStores && _state.Set?.Replicas.FirstOrDefault(copy => copy.Node == node) is { Store: { } known })
             answer = answer with { Store = known };
         Give(new PrimaryInput.Answered(node, answer));
     }
@@ -175,7 +175,7 @@ internal sealed class OwnerRole(Simulation world, SimulatedWorker worker, Simula
             case PrimaryEffect.Release release:
                 Release(release);
                 break;
-            case PrimaryEffect.OwnAnew:
+            case PrimaryEffect.RenewOwnership:
                 worker.Owner = null;
                 world.At(worker, 1, () => world.Take(worker, true, false));
                 break;
@@ -187,7 +187,7 @@ internal sealed class OwnerRole(Simulation world, SimulatedWorker worker, Simula
 
     private void ReleaseOthers(ReplicaSet next)
     {
-        foreach (var copy in world.Register.Value.Active?.Set.Copies ?? ImmutableArray<ReplicaId>.Empty)
+        foreach (var copy in world.Register.Value.Active?.Set.Replicas ?? ImmutableArray<ReplicaId>.Empty)
         {
             if (!next.Has(copy) && _links.TryGetValue(copy.Node, out var link))
                 world.Links.ToCopy(link, () => link.Copy.Copy?.Release(link, _state.Term, copy.Store));
@@ -199,7 +199,7 @@ internal sealed class OwnerRole(Simulation world, SimulatedWorker worker, Simula
         if (!_links.Remove(release.Node, out var link))
             return;
         var term = _state.Term;
-        if (release.Copy is { } copy)
+        if (release.Replica is { } copy)
             world.Links.Late(link, () => link.Copy.Copy?.Release(link, term, copy.Store));
     }
 

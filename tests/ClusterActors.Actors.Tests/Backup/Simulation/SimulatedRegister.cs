@@ -53,7 +53,7 @@ internal sealed class SimulatedRegister(Simulation world, Bend bend, Random rand
         if (value.Active is { } active && active.Number == Forced && Value.Active?.Number != Forced)
             world.Judge.Force(Forced);
         Value = value;
-        world.Story?.Tell(world.Time, "register", $"by {worker.Name}: issued {value.Issued}, active {value.Active?.Number} {value.Active?.Owner}, {value.Active?.Set}");
+        world.Story?.Tell(world.Time, "register", $"by {worker.Name}: issued {value.Issued}, active {value.Active?.Number} {value.Active?.Primary}, {value.Active?.Set}");
         return new RegisterAnswer.Found(_revision, value);
     }
 }

@@ -11,7 +11,7 @@ internal sealed class SimulatedStore(string id, SimulatedLog log)
     public SimulatedLog Log { get; } = log;
 
     /// <summary>What an owner knows of itself.</summary>
-    public PrimaryFile File { get; set; } = new(id, default, 0, null, null);
+    public StoreMetadata File { get; set; } = new(id, default, 0, null, null);
 
     /// <summary>What a copy has promised.</summary>
     public LogTerm Promised { get; set; }

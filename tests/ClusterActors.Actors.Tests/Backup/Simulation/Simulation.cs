@@ -35,7 +35,7 @@ internal sealed class Simulation
         Links = new Links(this, Random);
         Register = new SimulatedRegister(this, bend, Random);
         _mishaps = new Mishaps(this, Random);
-        Story?.Tell(0, "", $"seed {seed}: {Workers.Length} workers, {Rules.Copies} copies wanted, {Rules.Acks}, {(Rules.Degrades ? "degrades" : "refuses")}; {bend.Name} is bent");
+        Story?.Tell(0, "", $"seed {seed}: {Workers.Length} workers, {Rules.Replicas} copies wanted, {Rules.Acks}, {(Rules.Degrades ? "degrades" : "refuses")}; {bend.Name} is bent");
     }
 
     public Random Random { get; }
@@ -161,13 +161,13 @@ internal sealed class Simulation
     public void Configure()
     {
         Rules = Settings();
-        Story?.Tell(Time, "", $"CONFIGURED: {Rules.Copies} copies wanted, {Rules.Acks}, {(Rules.Degrades ? "degrades" : "refuses")}");
+        Story?.Tell(Time, "", $"CONFIGURED: {Rules.Replicas} copies wanted, {Rules.Acks}, {(Rules.Degrades ? "degrades" : "refuses")}");
     }
 
     private BackupRules Settings() => new()
     {
         Lease = TimeSpan.FromMicroseconds(Lease),
-        Copies = Random.Next(1, Math.Min(3, Workers.Length)),
+        Replicas = Random.Next(1, Math.Min(3, Workers.Length)),
         Acks = (AckLevel)Random.Next(3),
         Degrades = Random.Next(2) == 0,
     };
@@ -241,5 +241,5 @@ internal sealed class Simulation
         worker.Owner is { MayRead: true, State: { Next: null, Set: { } set } state }
         && Judge.Answers > _answersBefore
         && state.Committed == Judge.Told
-        && set.Copies.Length == state.Rules.Copies;
+        && set.Replicas.Length == state.Rules.Replicas;
 }

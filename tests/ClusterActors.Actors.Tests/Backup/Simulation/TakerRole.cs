@@ -23,7 +23,7 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
                 Store = worker.Owned?.Id,
                 IsOrdered = isOrdered,
                 IsForced = isForced,
-                YieldsUntil = !isOrdered && worker.Owned is { } owned && owned.File.Promised > owned.File.Term.Ownership ? Now + world.Rules.TakerWithin : default,
+                YieldsUntil = !isOrdered && worker.Owned is { } owned && owned.File.Promised > owned.File.Term.Ownership ? Now + world.Rules.TakeoverTimeout : default,
             },
             Now));
         Tick();
@@ -67,7 +67,7 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
             case FailoverEffect.Fetch fetch:
                 Fetch(fetch.From);
                 break;
-            case FailoverEffect.Own own:
+            case FailoverEffect.BecomePrimary own:
                 worker.Taker = null;
                 Own(own);
                 break;
@@ -84,7 +84,7 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
             if (world.Bend.WipedOwnerIsNew && worker.Owned is null)
                 answer = found with { Value = found.Value with { Active = null } };
             else if (world.Bend.OneFenceIsEnough && active.Set.Needed > 0)
-                answer = found with { Value = found.Value with { Active = active with { Set = active.Set with { Needed = active.Set.Copies.Length } } } };
+                answer = found with { Value = found.Value with { Active = active with { Set = active.Set with { Needed = active.Set.Replicas.Length } } } };
         }
 
         Give(new FailoverInput.RegisterAnswered(answer));
@@ -95,9 +95,9 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
         if (worker.Taker != this || _state.Phase != FailoverPhase.Fencing || _state.Ownership != fence.Ownership)
             return;
         var others = fence.AndOthers ? world.Workers.Where(other => other.Copied is not null).Select(other => new ReplicaId(other.Name, other.Copied!.Id)) : [];
-        foreach (var copy in fence.Copies.Union(others))
+        foreach (var copy in fence.Stores.Union(others))
         {
-            if (!_state.LetIn.ContainsKey(copy))
+            if (!_state.Accepted.ContainsKey(copy))
                 Fence(copy, fence.Ownership);
         }
 
@@ -110,7 +110,7 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
         void Answer(LogPoint? last, long promised) => world.Links.Post(other, worker, () =>
         {
             if (last is { } point)
-                Give(new FailoverInput.LetIn(copy, world.Bend.ComparesSequencesOnly ? point with { Term = default } : point, ownership));
+                Give(new FailoverInput.Accepted(copy, world.Bend.ComparesSequencesOnly ? point with { Term = default } : point, ownership));
             else
                 Give(new FailoverInput.Outbid(promised));
         });
@@ -177,8 +177,8 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
     private void Fetch(ReplicaId from)
     {
         var (other, ownership) = (world.Find(from.Node), _state.Ownership);
-        if (world.Bend.HalfIsWhole && _state.Register.Active is { } active && active.Owner.Node == worker.Name)
-            worker.Owned = new SimulatedStore(active.Owner.Store, new SimulatedLog()) { File = new PrimaryFile(active.Owner.Store, new LogTerm(active.Number, 9), 0, active.Set, null) };
+        if (world.Bend.HalfIsWhole && _state.Register.Active is { } active && active.Primary.Node == worker.Name)
+            worker.Owned = new SimulatedStore(active.Primary.Store, new SimulatedLog()) { File = new StoreMetadata(active.Primary.Store, new LogTerm(active.Number, 9), 0, active.Set, null) };
         bool IsMeant() => worker.Taker == this && _state.Ownership == ownership && _state.Phase == FailoverPhase.Fetching;
         world.Links.Post(worker, other, () =>
         {
@@ -200,7 +200,7 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
         });
     }
 
-    private void Own(FailoverEffect.Own own)
+    private void Own(FailoverEffect.BecomePrimary own)
     {
         var store = own.Source switch
         {
@@ -210,7 +210,7 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
         };
         if (own.MayLack)
             world.Register.Forced = own.Ownership;
-        store.File = new PrimaryFile(store.Id, new LogTerm(own.Ownership, 0), Math.Max(own.Ownership, store.File.Promised), null, null);
+        store.File = new StoreMetadata(store.Id, new LogTerm(own.Ownership, 0), Math.Max(own.Ownership, store.File.Promised), null, null);
         worker.Owned = store;
         if (!world.Dies(worker))
             new OwnerRole(world, worker, store).Start(own.MayLack);

@@ -7,7 +7,7 @@ namespace ClusterActors.Actors.Tests.Configuration.Hocon;
 public class HoconParserSpecs
 {
     private static HoconSection Parse(string text) => HoconResolver.Resolve(
-        HoconParser.Parse(text, "text", HoconSurroundings.None),
+        HoconParser.Parse(text, "text", HoconContext.None),
         name => name switch { "SET" => "from outside", "EMPTY" => string.Empty, _ => null });
 
     private static string? Value(string text, params string[] path) => Parse(text).Find(path)?.Display;
@@ -117,7 +117,7 @@ public class HoconParserSpecs
         [InlineData("null", "null")]
         public void Take_a_variable_without_what_its_file_put_around_it(string variable, string value)
         {
-            var written = HoconParser.Parse("a = ${X}", "text", HoconSurroundings.None);
+            var written = HoconParser.Parse("a = ${X}", "text", HoconContext.None);
 
             Assert.Equal(new HoconScalar(value, new HoconOrigin("text", 1)), HoconResolver.Resolve(written, _ => variable).Find(["a"]));
         }

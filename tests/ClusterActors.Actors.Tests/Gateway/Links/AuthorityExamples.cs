@@ -28,18 +28,18 @@ internal static class AuthorityExamples
         (new VoterRequest.PreVote(Self, Voters.Id, 5, 9, 0), 60, $"{Head}&n=5&epoch=9&released=0"),
         (new VoterRequest.Vote(Self, Voters.Id, 1L << 53, 9, 8), 61, $"{Head}&n=9007199254740992&epoch=9&released=8"),
         (new VoterRequest.Renew(Self, Voters.Id, 0, 9), 62, $"{Head}&n=0&epoch=9"),
-        (new VoterRequest.TellPromised(Self, Voters.Id, 6), 63, $"{Head}&n=6"),
+        (new VoterRequest.GetPromised(Self, Voters.Id, 6), 63, $"{Head}&n=6"),
         (new VoterReply(Self, Voters.Id, "r2", 5, 9, VoterRefusal.None, 9, "i1", IncarnationTable.Empty), 64, $"{Head}&n=5&to=r2&epoch=9&promised=9&incarnation=i1&table="),
         (new VoterReply(Self, Voters.Id, "r2", 5, 9, VoterRefusal.OtherVoters, 9, "i1", Table), 64, $"{Head}&n=5&to=r2&epoch=9&refused=other-voters&promised=9&incarnation=i1&table=[::1]:3=1:i1,b%2C%3D%25=12:x:y%2C%252C"),
         (new Transfer(Self, Voters.Id, 9), 65, $"{Head}&epoch=9"),
-        (new WorkerRequest.Take(Self, Voters.Id, 5, 9), 66, $"{Head}&n=5&epoch=9"),
-        (new WorkerReply(Self, Voters.Id, "r2", 5, 9, FenceVerdict.AnotherHolder, 10), 67, $"{Head}&n=5&to=r2&epoch=9&verdict=another-holder&fence=10"),
+        (new WorkerRequest.Claim(Self, Voters.Id, 5, 9), 66, $"{Head}&n=5&epoch=9"),
+        (new WorkerReply(Self, Voters.Id, "r2", 5, 9, FenceVerdict.AnotherLeader, 10), 67, $"{Head}&n=5&to=r2&epoch=9&verdict=another-holder&fence=10"),
         (new IncarnationMessage.Confirm(Self, Voters.Id, "i1"), 68, $"{Head}&kind=confirm&id=i1"),
         (new IncarnationMessage.Confirmed(Self, Voters.Id, "i1", new Incarnation(2, "i:2,")), 68, $"{Head}&kind=confirmed&id=i1&known=2:i:2,"),
         (new IncarnationMessage.Readmit(Self, Voters.Id, new Incarnation(3, "i3")), 68, $"{Head}&kind=readmit&new=3:i3"),
         (new IncarnationMessage.Readmitted(Self, Voters.Id, new Incarnation(3, "i3"), new Incarnation(4, "i4"), "i1", 9, Table, TimeSpan.FromSeconds(5)), 68, $"{Head}&kind=readmitted&new=3:i3&known=4:i4&incarnation=i1&promised=9&table=[::1]:3=1:i1,b%2C%3D%25=12:x:y%2C%252C&longest=5000"),
         (new VoterSetMessage.Ask(Self, Voters.Id), 68, $"{Head}&kind=ask"),
-        (new VoterSetMessage.Told(Self, Voters), 68, $"{Head}&kind=told&voters=[::1]:3,a:1,b:2&lease=5000"),
+        (new VoterSetMessage.Announcement(Self, Voters), 68, $"{Head}&kind=told&voters=[::1]:3,a:1,b:2&lease=5000"),
         (new RegisterReplicaRequest.Read(Self, Voters.Id, 5, 9, null), 49, $"{Head}&kind=read&n=5&epoch=9"),
         (new RegisterReplicaRequest.Read(Self, Voters.Id, 5, 9, "a=b"), 49, $"{Head}&kind=read&n=5&epoch=9&after=a=b"),
         (new RegisterReplicaRequest.Write(Self, Voters.Id, 5, 9, "r2", Some), 49, $"{Head}&kind=write&n=5&to=r2&epoch=9&registers={SomeText}"),
@@ -49,11 +49,11 @@ internal static class AuthorityExamples
         (new RegisterReplicaReply.Taken(Self, Voters.Id, "r2", 5, 9, 10), 49, $"{Head}&kind=taken&n=5&to=r2&epoch=9&promised=10"),
     ];
 
-    public static readonly (VoterStanding Standing, string Values)[] Standings =
+    public static readonly (PeerStatus Standing, string Values)[] Standings =
     [
-        (new VoterStanding("a:1", "r1", Voters.Id, "m-1", 1, 0, null), $"{Head}&node=m-1&role=1&workers=0"),
-        (new VoterStanding("a:1", "r1", Voters.Id, "m-1", 3, 2, new VoterReport(9, true, TimeSpan.Zero, TimeSpan.FromMilliseconds(1200), "b:2", 8)), $"{Head}&node=m-1&role=3&workers=2&promised=9&admitted=1&silent=0&lease=1200&holder=b:2&epoch=8"),
-        (new VoterStanding("a:1", "r1", Voters.Id, "m-1", 2, 2, new VoterReport(0, false, TimeSpan.FromMinutes(5), TimeSpan.Zero, null, 0)), $"{Head}&node=m-1&role=2&workers=2&promised=0&admitted=0&silent=300000&lease=0&epoch=0"),
+        (new PeerStatus("a:1", "r1", Voters.Id, "m-1", 1, 0, null), $"{Head}&node=m-1&role=1&workers=0"),
+        (new PeerStatus("a:1", "r1", Voters.Id, "m-1", 3, 2, new VoterReport(9, true, TimeSpan.Zero, TimeSpan.FromMilliseconds(1200), "b:2", 8)), $"{Head}&node=m-1&role=3&workers=2&promised=9&admitted=1&silent=0&lease=1200&holder=b:2&epoch=8"),
+        (new PeerStatus("a:1", "r1", Voters.Id, "m-1", 2, 2, new VoterReport(0, false, TimeSpan.FromMinutes(5), TimeSpan.Zero, null, 0)), $"{Head}&node=m-1&role=2&workers=2&promised=0&admitted=0&silent=300000&lease=0&epoch=0"),
     ];
 
     public static string Show(AuthorityNote note) => string.Join('&', note.Values.Select(value => $"{value.Name}={value.Value}"));
@@ -65,7 +65,7 @@ internal static class AuthorityExamples
         IncarnationMessage.Readmitted readmitted => $"{readmitted with { Table = IncarnationTable.Empty }} {Show(readmitted.Table)}",
         RegisterReplicaRequest.Write write => $"{write with { Registers = [] }} {string.Join(' ', write.Registers)}",
         RegisterReplicaReply.Page page => $"{page with { Registers = [] }} {string.Join(' ', page.Registers)}",
-        VoterSetMessage.Told told => $"{told} {string.Join(' ', told.Voters.Voters)}",
+        VoterSetMessage.Announcement told => $"{told} {string.Join(' ', told.Voters.Voters)}",
         _ => $"{message}",
     };
 
@@ -78,10 +78,10 @@ internal static class AuthorityExamples
             0 => new VoterRequest.PreVote(from, set.Id, Number(random), Number(random), Maybe(random)),
             1 => new VoterRequest.Vote(from, set.Id, Number(random), Number(random), Maybe(random)),
             2 => new VoterRequest.Renew(from, set.Id, Number(random), Number(random)),
-            3 => new VoterRequest.TellPromised(from, set.Id, Number(random)),
+            3 => new VoterRequest.GetPromised(from, set.Id, Number(random)),
             4 or 5 => new VoterReply(from, set.Id, Name(random), Number(random), Number(random), (VoterRefusal)random.Next(6), Number(random), Name(random), AnyTable(random)),
             6 => new Transfer(from, set.Id, Number(random)),
-            7 => new WorkerRequest.Take(from, set.Id, Number(random), Number(random)),
+            7 => new WorkerRequest.Claim(from, set.Id, Number(random), Number(random)),
             8 => new WorkerReply(from, set.Id, Name(random), Number(random), Number(random), (FenceVerdict)random.Next(4), Number(random)),
             9 => new IncarnationMessage.Confirm(from, set.Id, Name(random)),
             10 => new IncarnationMessage.Confirmed(from, set.Id, Name(random), AnyIncarnation(random)),
@@ -94,11 +94,11 @@ internal static class AuthorityExamples
                 : new RegisterReplicaReply.Taken(from, set.Id, Name(random), Number(random), Number(random), Number(random)),
             16 => new RegisterReplicaReply.Page(
                 from, set.Id, Name(random), Number(random), Number(random), Number(random), random.Next(2) == 0, AnyRegisters(random), random.Next(2) == 0),
-            _ => random.Next(3) == 0 ? new VoterSetMessage.Ask(from, set.Id) : new VoterSetMessage.Told(from, set),
+            _ => random.Next(3) == 0 ? new VoterSetMessage.Ask(from, set.Id) : new VoterSetMessage.Announcement(from, set),
         };
     }
 
-    public static VoterStanding AnyStanding(Random random) => new(
+    public static PeerStatus AnyStanding(Random random) => new(
         Name(random),
         Name(random),
         AnySet(random).Id,

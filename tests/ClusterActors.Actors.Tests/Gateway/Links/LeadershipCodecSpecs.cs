@@ -35,8 +35,8 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
     {
         var peer = await FramePeer.OpenAsync(Host.Port, protocol, protocol == "Clusters" ? "192.168.12.112:9292" : "127.0.0.1", receiveBuffer: 8 * 1024);
         await peer.SendTextAsync(Notices.Standing("10.0.0.2:9292", "m-2", role: 2));
-        var (came, link) = await Authority.NextAsync<LeadershipEvents.StandingCame>();
-        Assert.Equal((link, true, "10.0.0.2:9292", "m-2", 2), (came.Link, came.Accepted, came.Standing.Address, came.Standing.Node, came.Standing.Role));
+        var (came, link) = await Authority.NextAsync<LeadershipEvents.StatusReceived>();
+        Assert.Equal((link, true, "10.0.0.2:9292", "m-2", 2), (came.Link, came.Accepted, came.Status.Address, came.Status.Node, came.Status.Role));
         return (peer, link);
     }
 
@@ -48,7 +48,7 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
 
         await peer.SendAsync(Wire.Text($"action=62&{Head("10.0.0.2:9292")}&n=4&epoch=9"), Wire.Text("action=1&node=w&seq=behind"));
 
-        var (came, _) = await Authority.NextAsync<LeadershipEvents.MessageCame>();
+        var (came, _) = await Authority.NextAsync<LeadershipEvents.MessageReceived>();
         Assert.Equal((link, new VoterRequest.Renew(new ManagerRun("10.0.0.2:9292", "r"), Set, 4, 9)), (came.Link, came.Message));
         Assert.Equal("action=1000&seq=behind", await peer.ReadAnyTextAsync());
     }
@@ -88,7 +88,7 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
         using var _ = peer;
 
         link.Tell(new LinkCommands.Notify(new Transfer(Self, Set, 9)));
-        link.Tell(new LinkCommands.Introduce(new VoterStanding(Self.Node, Self.Run, Set, "m-1", 2, 3, null)));
+        link.Tell(new LinkCommands.Introduce(new PeerStatus(Self.Node, Self.Run, Set, "m-1", 2, 3, null)));
         link.Tell(new LinkCommands.Announce("[::1]:9292", 9));
 
         Assert.Equal($"action=65&from=127.0.0.1:9292&run=run-1&set=0:{Set.Hash}&epoch=9", await peer.ReadAnyTextAsync());
@@ -103,7 +103,7 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
         using var _ = peer;
 
         link.Tell(new LinkCommands.Notify(new Transfer(Self, Set, 9)));
-        link.Tell(new LinkCommands.Introduce(new VoterStanding(Self.Node, Self.Run, Set, "m-1", 2, 3, null)));
+        link.Tell(new LinkCommands.Introduce(new PeerStatus(Self.Node, Self.Run, Set, "m-1", 2, 3, null)));
         link.Tell(new LinkCommands.Announce("10.0.0.2:9292", 9));
 
         await peer.SendTextAsync("action=1&seq=next");

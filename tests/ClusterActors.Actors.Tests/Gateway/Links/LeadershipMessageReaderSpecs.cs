@@ -140,7 +140,7 @@ public class LeadershipMessageReaderSpecs
     {
         var note = Change(LeadershipMessageWriter.Write(AuthorityExamples.Standings[1].Standing), name, value);
 
-        Assert.Null(LeadershipMessageReader.ReadStanding(note, out var reason));
+        Assert.Null(LeadershipMessageReader.ReadStatus(note, out var reason));
         Assert.Contains(words, reason, StringComparison.Ordinal);
     }
 
@@ -169,7 +169,7 @@ public class LeadershipMessageReaderSpecs
         var standing = LeadershipMessageWriter.Write(AuthorityExamples.Standings[0].Standing);
 
         Assert.Null(LeadershipMessageReader.Read(standing, out var reason));
-        Assert.Null(LeadershipMessageReader.ReadStanding(standing with { Action = 68 }, out var other));
+        Assert.Null(LeadershipMessageReader.ReadStatus(standing with { Action = 68 }, out var other));
         Assert.Equal(("action 69 is not 49 or 60-68", "action 68 is not 69"), (reason, other));
     }
 
@@ -220,10 +220,10 @@ public class LeadershipMessageReaderSpecs
         if (message is not null)
             Assert.Equal(AuthorityExamples.Show(message), AuthorityExamples.Show(LeadershipMessageReader.Read(LeadershipMessageWriter.Write(message), out _)));
 
-        var standing = LeadershipMessageReader.ReadStanding(note, out reason);
+        var standing = LeadershipMessageReader.ReadStatus(note, out reason);
         Assert.Equal(standing is null, reason is not null);
         if (standing is not null)
-            Assert.Equal(standing, LeadershipMessageReader.ReadStanding(LeadershipMessageWriter.Write(standing), out _));
+            Assert.Equal(standing, LeadershipMessageReader.ReadStatus(LeadershipMessageWriter.Write(standing), out _));
     }
 
     private static Parameter AnyParameter(Random random)

@@ -48,8 +48,8 @@ public class LeadershipMessageWriterSpecs
     {
         var report = new VoterReport(1, true, TimeSpan.FromTicks(1), TimeSpan.FromMilliseconds(-3), null, 0);
 
-        var note = LeadershipMessageWriter.Write(new VoterStanding("a:1", "r", AuthorityExamples.Voters.Id, "n", 2, 0, report));
-        var longest = LeadershipMessageWriter.Write(new VoterStanding("a:1", "r", AuthorityExamples.Voters.Id, "n", 2, 0, report with { Silent = TimeSpan.MaxValue }));
+        var note = LeadershipMessageWriter.Write(new PeerStatus("a:1", "r", AuthorityExamples.Voters.Id, "n", 2, 0, report));
+        var longest = LeadershipMessageWriter.Write(new PeerStatus("a:1", "r", AuthorityExamples.Voters.Id, "n", 2, 0, report with { Silent = TimeSpan.MaxValue }));
 
         Assert.Equal(("1", "0", "300000"), (note.Find("silent"), note.Find("lease"), longest.Find("silent")));
     }
@@ -70,7 +70,7 @@ public class LeadershipMessageWriterSpecs
     {
         var standing = AuthorityExamples.AnyStanding(new Random(seed));
 
-        var read = LeadershipMessageReader.ReadStanding(OverTheWire(LeadershipMessageWriter.Write(standing)), out var reason);
+        var read = LeadershipMessageReader.ReadStatus(OverTheWire(LeadershipMessageWriter.Write(standing)), out var reason);
 
         Assert.Null(reason);
         Assert.Equal(standing, read);

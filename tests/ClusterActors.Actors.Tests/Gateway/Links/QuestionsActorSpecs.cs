@@ -94,13 +94,13 @@ public sealed class QuestionsActorSpecs : IAsyncLifetime
         {
             Ask(questions, Read);
             var (asked, self) = await _dial.NextAsync<LinkEvents.Ask>();
-            asked.Asker.Tell(new LinkEvents.Answered(asked.Request.Seq!, reply));
+            asked.ReplyTo.Tell(new LinkEvents.Answered(asked.Request.Seq!, reply));
             Assert.Equal((reason, questions), (await ReasonAsync(), self));
         }
 
         Ask(questions, new GatewayCommands.AskWorkers(8, "w"));
         var (workers, _) = await _dial.NextAsync<LinkEvents.Ask>();
-        workers.Asker.Tell(new LinkEvents.Answered(workers.Request.Seq!, Reply.Done(new("settled", "1"), new("workers", "a"))));
+        workers.ReplyTo.Tell(new LinkEvents.Answered(workers.Request.Seq!, Reply.Done(new("settled", "1"), new("workers", "a"))));
         Assert.Equal(8, (await _asker.NextAsync<GatewayEvents.WorkersUnavailable>()).Message.Ticket);
     }
 }

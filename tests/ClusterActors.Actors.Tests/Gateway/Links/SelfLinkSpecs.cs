@@ -98,11 +98,11 @@ public sealed class SelfLinkSpecs : IAsyncLifetime
     [Fact]
     public async Task What_is_said_about_authority_comes_back_to_it()
     {
-        var take = new WorkerRequest.Take(new ManagerRun(Name, "r"), new VoterSetId(1, "h"), 1, 7);
+        var take = new WorkerRequest.Claim(new ManagerRun(Name, "r"), new VoterSetId(1, "h"), 1, 7);
         _link.Tell(new LinkCommands.Notify(take));
         _link.Tell(new LinkCommands.Announce("10.0.0.2:9292", 8));
 
-        Assert.Equal(new LeadershipEvents.MessageCame(_link, take), (await Host.Authority.NextAsync<LeadershipEvents.MessageCame>()).Message);
+        Assert.Equal(new LeadershipEvents.MessageReceived(_link, take), (await Host.Authority.NextAsync<LeadershipEvents.MessageReceived>()).Message);
         Assert.Equal(new LeadershipEvents.Moved("10.0.0.2:9292", 8), (await Host.Authority.NextAsync<LeadershipEvents.Moved>()).Message);
     }
 
@@ -170,7 +170,7 @@ public sealed class SelfLinkSpecs : IAsyncLifetime
     private void HoldAuthority()
     {
         var newest = Host.Gate.Newest!;
-        Host.Gate.Publish(newest with { State = newest.State.Hear(Name, Gates.Epoch, TimeSpan.Zero) });
+        Host.Gate.Publish(newest with { State = newest.State.ObserveLeader(Name, Gates.Epoch, TimeSpan.Zero) });
     }
 
     private static ServerReport ReportOf(int clients) => new() { Node = "node-1", ClientCount = clients };

@@ -22,9 +22,9 @@ public class RefusalsSpecs : TestKit
     }
 
     [Fact]
-    public async Task Many_addresses_do_not_fill_the_log() => await Names(Refusals.MostLines, () =>
+    public async Task Many_addresses_do_not_fill_the_log() => await Names(Refusals.MaxLines, () =>
     {
-        for (var i = 0; i < 2 * Refusals.MostLines; i++)
+        for (var i = 0; i < 2 * Refusals.MaxLines; i++)
             Add($"10.0.1.{i}", times: 1);
     });
 

@@ -41,7 +41,7 @@ public class RegisterRulesSpecs
             if (!shelves.TryGetValue(send.Voter, out var shelf))
                 continue;
             var ballot = Ballot.Fresh(send.Voter, "i", Three) with { Promised = Epoch, Admitted = true };
-            (shelves[send.Voter], var reply) = RegisterReplicaRules.Take(shelf, send.Request, new ManagerRun(send.Voter, "r"), ballot);
+            (shelves[send.Voter], var reply) = RegisterReplicaRules.Handle(shelf, send.Request, new ManagerRun(send.Voter, "r"), ballot);
             step = RegisterRules.HandleReply(state, reply!, TimeSpan.Zero);
             state = step.State;
             foreach (var next in step.Effects)
@@ -125,8 +125,8 @@ public class RegisterRulesSpecs
         Assert.True(Assert.Single(answers.OfType<RegisterEffect.Answer>()).Reply.IsDone);
 
         var (unserved, _, _) = Settle(new() { ["a"] = Whole(8) }, reads: ["x", "x", "y"]);
-        Assert.Empty(RegisterRules.Tick(unserved, RegisterLimits.Patience - TimeSpan.FromTicks(1)).Effects.OfType<RegisterEffect.Answer>());
-        var late = RegisterRules.Tick(unserved, RegisterLimits.Patience);
+        Assert.Empty(RegisterRules.Tick(unserved, RegisterLimits.QueueTimeout - TimeSpan.FromTicks(1)).Effects.OfType<RegisterEffect.Answer>());
+        var late = RegisterRules.Tick(unserved, RegisterLimits.QueueTimeout);
         Assert.Equal(["timeout", "timeout", "timeout"], late.Effects.OfType<RegisterEffect.Answer>().Select(answer => answer.Reply.Code));
         Assert.Equal((0, 0), (late.State.Waiting, late.State.Queues.Count));
     }

@@ -158,7 +158,7 @@ internal sealed class RegisterSimulation
         var (shelf, ballot) = (voter.RegisterReplica, voter.Ballot);
         if (_bend == RegisterBend.TakesFromAnyEpoch)
             (shelf, ballot) = (shelf with { Promised = request.Epoch }, ballot with { Promised = request.Epoch });
-        var (next, reply) = RegisterReplicaRules.Take(shelf, request, voter.Self, ballot);
+        var (next, reply) = RegisterReplicaRules.Handle(shelf, request, voter.Self, ballot);
         voter.OnDisk = _bend == RegisterBend.AnswersBeforeWriting ? voter.RegisterReplica : next;
         voter.RegisterReplica = next;
         if (reply is RegisterReplicaReply.Page page && _bend == RegisterBend.EpochsDoNotCount)

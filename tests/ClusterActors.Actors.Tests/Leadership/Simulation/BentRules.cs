@@ -34,7 +34,7 @@ internal static class BentRules
     public sealed class TakeDoesNotRaise : LeadershipRules
     {
         public override Fence Raise(Fence? fence, WorkerRequest request) =>
-            request is WorkerRequest.Take ? fence! : base.Raise(fence, request);
+            request is WorkerRequest.Claim ? fence! : base.Raise(fence, request);
     }
 
     public sealed class HalfReadmissionConfirms : LeadershipRules

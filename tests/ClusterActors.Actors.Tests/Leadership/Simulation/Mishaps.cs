@@ -155,7 +155,7 @@ internal sealed class Mishaps(Simulation simulation, Weather weather, Random ran
         foreach (var node in Nodes)
         {
             if (node.State is { Rank: not null } state)
-                node.State = state with { StandDelay = TimeSpan.Zero };
+                node.State = state with { ElectionDelay = TimeSpan.Zero };
         }
     }
 

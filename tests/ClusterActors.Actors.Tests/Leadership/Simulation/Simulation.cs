@@ -214,7 +214,7 @@ internal sealed class Simulation
         if (!Shape.IsManager(node.Index))
             return;
         for (var worker = Shape.Managers; worker < Nodes.Length; worker++)
-            Give(node, new LeadershipInput.WorkerCame(Nodes[worker].Name));
+            Give(node, new LeadershipInput.WorkerConnected(Nodes[worker].Name));
     }
 
     private void Follow(SimulatedNode node, LeadershipState? before, LeadershipStep step)
@@ -275,7 +275,7 @@ internal sealed class Simulation
             case LeadershipEffect.Send { Message: WorkerRequest.Command command }:
                 Judge.Command(node, command, Time);
                 break;
-            case LeadershipEffect.Say say:
+            case LeadershipEffect.Log say:
                 _ = Noted.Add(say.Notice.GetType());
                 break;
             case LeadershipEffect.Queue queue:

@@ -227,7 +227,7 @@ public class CommandAnswerSpecs
 
             var reply = _manager.TakeAnswer();
             Assert.Equal(("timeout", "the command waited 5 s in the queue for w-1 and was not sent"), (reply.Code, reply.Msg));
-            Assert.Equal("b", Assert.Single(_manager.State.Commands.Values).UnderWay.Request.Seq);
+            Assert.Equal("b", Assert.Single(_manager.State.Commands.Values).InFlight.Request.Seq);
             Assert.Empty(_manager.TakeSent());
         }
 

@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Worker.Threads;
 
 public class WorkerThreadSpecs
 {
-    private sealed class Work(WorkerThread thread, Action run) : BusinessWork
+    private sealed class Work(WorkerThread thread, Action run) : ThreadWork
     {
         public override int Pieces => 1;
 

@@ -45,5 +45,5 @@ internal sealed class AsyncLoopDispatcher(ClientHandle client, IAsyncBusinessHan
     }
 
     /// <inheritdoc/>
-    protected override long TakeStartTime() => Client.Hub.TakeHandlingSince();
+    protected override long TakeStartTime() => Client.LaneClients.TakeHandlingSince();
 }

@@ -143,7 +143,7 @@ internal sealed class ClientBatch(ClientHandle client, ClientDispatcher dispatch
     public void Settle(IBufferWriter<byte> output)
     {
         var scope = HandlerScope.OfThisThread;
-        scope.Enter(client, output, owe: null);
+        scope.Enter(client, output, beginFanOut: null);
         var failure = HandlerCall.Event(_context.Handler, client, scope, static (handler, client) => handler.OnSettled(client));
         Failure ??= failure;
         scope.Leave();

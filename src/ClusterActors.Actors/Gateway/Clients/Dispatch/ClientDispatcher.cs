@@ -127,9 +127,9 @@ internal abstract class ClientDispatcher(ClientHandle client) : IRunnable
             return;
         _scope = null;
         scope.Leave();
-        Context.Metrics.HandlerDuration.End(Client.Hub.HandlingSince);
-        if (Client.Hub.EndHandling() is { } held)
-            Context.Failures.HeldLoop(held);
+        Context.Metrics.HandlerDuration.End(Client.LaneClients.HandlingSince);
+        if (Client.LaneClients.EndHandling() is { } held)
+            Context.Failures.BlockedLoop(held);
         Client.CountSent();
     }
 
@@ -144,14 +144,14 @@ internal abstract class ClientDispatcher(ClientHandle client) : IRunnable
         if (Client.Present is { IsLeaving: false } actor)
             actor.Fail(failure);
         else
-            Context.Failures.GoneClient(failure, Client.Id);
+            Context.Failures.DisconnectedClient(failure, Client.Id);
     }
 
     private HandlerScope EnterLoopScope(IBufferWriter<byte> output)
     {
         _scope = HandlerScope.OfThisThread;
         _scope.Enter(Client, output, BeginFanOut);
-        Client.Hub.BeginHandling(Context.Metrics.HandlerDuration.Begin());
+        Client.LaneClients.BeginHandling(Context.Metrics.HandlerDuration.Begin());
         OnLoopScopeEntered(_scope);
         return _scope;
     }

@@ -36,7 +36,7 @@ internal sealed class HandlerScope
     /// Pauses the client whose call is running, and returns the callback that resumes it once a send to many clients has been
     /// delivered. Null outside a call.
     /// </summary>
-    public Func<Action>? Owe { get; private set; }
+    public Func<Action>? BeginFanOut { get; private set; }
 
     /// <summary>
     /// Whether messages for all clients are collected until the scope ends. An asynchronous call must not do that, because
@@ -48,11 +48,11 @@ internal sealed class HandlerScope
     public PushWriter Pushes { get; } = new();
 
     /// <summary>Begins a run of calls for one client.</summary>
-    public void Enter(ClientHandle? client, IBufferWriter<byte>? replies, Func<Action>? owe, ClientBatch? batch = null)
+    public void Enter(ClientHandle? client, IBufferWriter<byte>? replies, Func<Action>? beginFanOut, ClientBatch? batch = null)
     {
         Client = client;
         Replies = replies;
-        Owe = owe;
+        BeginFanOut = beginFanOut;
         Batch = batch;
         CollectsBroadcasts = client is not null;
         _cleanContext = SavedContext.Capture();
@@ -70,7 +70,7 @@ internal sealed class HandlerScope
         SynchronizationContext.SetSynchronizationContext(_ownSynchronization);
         Client = null;
         Replies = null;
-        Owe = null;
+        BeginFanOut = null;
         Batch = null;
         CollectsBroadcasts = false;
     }
@@ -89,7 +89,7 @@ internal sealed class HandlerScope
         if (Batch is { Replies: { Length: > 0 } buffered } && Replies == buffered)
             Client!.PushReplies(this, buffered);
         if (_toAll.Length > 0)
-            Client!.Context.Order.Broadcast(_toAllTicket, _toAll, Owe?.Invoke());
+            Client!.Context.Order.Broadcast(_toAllTicket, _toAll, BeginFanOut?.Invoke());
     }
 
     // A method of its own keeps the path of every message short enough to be inlined.

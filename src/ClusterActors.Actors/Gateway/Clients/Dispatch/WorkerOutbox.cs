@@ -61,7 +61,7 @@ internal sealed class WorkerOutbox : IRoundEnd
     /// is woken only at the end, or after about the time that a hop costs. If a later call blocks for ever, the loop still finds
     /// the earlier results in its next round.
     /// </summary>
-    private sealed class Parcel(WorkerThread thread, IoLoop loop) : BusinessWork
+    private sealed class Parcel(WorkerThread thread, IoLoop loop) : ThreadWork
     {
         private static readonly long MaxWakeDelay = Stopwatch.Frequency / 10_000;
 

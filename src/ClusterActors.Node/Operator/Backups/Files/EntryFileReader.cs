@@ -12,7 +12,7 @@ namespace ClusterActors.Node.Operator.Backups.Files;
 /// <summary>Reads an export file (<see cref="EntryFileHeader"/>) and verifies every byte.</summary>
 internal sealed class EntryFileReader : IAsyncDisposable
 {
-    private const string Cut = "the file is truncated; export it again";
+    private const string Truncated = "the file is truncated; export it again";
 
     // Diagnoses for the whole file, based on its first bytes.
     private const string CopiedAsText = "the line endings were changed, probably by a transfer in text mode; copy it again as a binary file";
@@ -78,7 +78,7 @@ internal sealed class EntryFileReader : IAsyncDisposable
             if (TakeEntry() is { } entry)
                 return entry;
             if (!await FillAsync(cancellation))
-                throw Wrong(Cut);
+                throw Invalid(Truncated);
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed class EntryFileReader : IAsyncDisposable
     private void ReadHeader()
     {
         var end = Unread[..Math.Min(Unread.Length, EntryFileHeader.MaxBytes)].IndexOf((byte)'\n');
-        Header = EntryFileHeader.Read(Unread[..Math.Max(end, 0)], out var reason) ?? throw Wrong(Unread switch
+        Header = EntryFileHeader.Read(Unread[..Math.Max(end, 0)], out var reason) ?? throw Invalid(Unread switch
         {
             [0x1F, 0x8B, ..] or [(byte)'P', (byte)'K', 3, 4, ..] or [0x28, 0xB5, 0x2F, 0xFD, ..] => Compressed,
             [0xEF, 0xBB, 0xBF, ..] or [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] => SavedAsText,
@@ -113,9 +113,9 @@ internal sealed class EntryFileReader : IAsyncDisposable
         if (status == RecordStatus.NeedMore)
             return null;
         if (status == RecordStatus.Violation)
-            throw Wrong($"corrupt entry: {reason}; copy the file again in binary mode, or export it again");
+            throw Invalid($"corrupt entry: {reason}; copy the file again in binary mode, or export it again");
         if (record.Operation != RecordOperation.Put || !Utf8.IsValid(record.Key))
-            throw Wrong("unexpected record; an export file contains only put records with UTF-8 keys");
+            throw Invalid("unexpected record; an export file contains only put records with UTF-8 keys");
         var entry = new FileEntry(Encoding.UTF8.GetString(record.Key), record.Value.ToArray(), record.Expiry);
         Skip(record.Length);
         Count++;
@@ -132,8 +132,8 @@ internal sealed class EntryFileReader : IAsyncDisposable
 
         if (Unread.SequenceEqual(seal))
             return;
-        throw Wrong(Unread.Length < seal.Length && seal.AsSpan().StartsWith(Unread)
-            ? Cut
+        throw Invalid(Unread.Length < seal.Length && seal.AsSpan().StartsWith(Unread)
+            ? Truncated
             : $"the last line must be '{Encoding.ASCII.GetString(seal).TrimEnd()}' to match the contents; the file was changed, so copy it again in binary mode, or export it again");
     }
 
@@ -153,7 +153,7 @@ internal sealed class EntryFileReader : IAsyncDisposable
         return count > 0;
     }
 
-    private EntryFileException Wrong(string reason) => new(_path, Offset, reason);
+    private EntryFileException Invalid(string reason) => new(_path, Offset, reason);
 }
 
 /// <summary>An export file is invalid at a byte offset. <paramref name="reason"/> has no final period.</summary>

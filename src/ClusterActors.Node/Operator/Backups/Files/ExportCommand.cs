@@ -28,17 +28,17 @@ internal static class ExportCommand
             var (path, name, json) = (parsed.GetRequiredValue(file), parsed.GetValue(origin)!, parsed.GetValue(options.Json));
             EntryFileWriter.CheckFree(path);
             await using var client = options.Client(parsed, console);
-            var (owner, mistake) = OwnerOf(await client.ViewAsync(cancellation), name);
-            if (owner is null)
+            var (primary, error) = PrimaryOf(await client.ViewAsync(cancellation), name);
+            if (primary is null)
             {
-                console.WriteError(mistake!);
+                console.WriteError(error!);
                 return ExitCodes.Failed;
             }
 
-            var address = new ServerAddress(owner.Ip, owner.ClustersPort);
+            var address = new ServerAddress(primary.Ip, primary.ClustersPort);
             await using var reader = await OriginReader.OpenAsync(address, name, console.By, options.Settings(parsed), console.Time, cancellation);
             var done = await TransferProgress.FollowAsync(
-                console, json, $"export of {name}", progress => WriteAsync(reader, path, name, owner.Node, console.Time, progress, cancellation));
+                console, json, $"export of {name}", progress => WriteAsync(reader, path, name, primary.Node, console.Time, progress, cancellation));
             console.WriteLine(json ? JsonLines.Of(done) : CommandLines.Line(done.Node, $"export of {name}: done, {CommandLines.Entries(done.Count)} in {path}", 0));
             return ExitCodes.Left;
         }));
@@ -46,13 +46,13 @@ internal static class ExportCommand
     }
 
     /// <summary>Returns the store's primary if it is reachable, otherwise an error.</summary>
-    private static (ServerView? Owner, string? Mistake) OwnerOf(ViewReply view, string name)
+    private static (ServerView? Owner, string? Mistake) PrimaryOf(ViewReply view, string name)
     {
         if (FleetData.Of(view).FirstOrDefault(data => data.Origin == name) is not { } data)
             return (null, $"Manager {view.Manager} knows of no store named {name}. See 'clusteractors backup status'.");
-        var owner = view.Nodes.FirstOrDefault(server => server.Node == data.Owner);
-        return owner is { ClustersPort: > 0, State: not (ServerState.Unreachable or ServerState.Gone) }
-            ? (owner, null)
+        var primary = view.Nodes.FirstOrDefault(server => server.Node == data.Owner);
+        return primary is { ClustersPort: > 0, State: not (ServerState.Unreachable or ServerState.Gone) }
+            ? (primary, null)
             : (null, $"The data of {name} cannot be read now: {data.Why ?? $"the cluster port of {data.Owner} is not known"}.");
     }
 

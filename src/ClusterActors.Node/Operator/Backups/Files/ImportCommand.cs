@@ -89,10 +89,10 @@ internal static class ImportCommand
 /// <summary>Writes the entries of a file to a store in a pipeline, each with its remaining time to live.</summary>
 internal sealed class EntryImport(DataClient data, bool isMissingOnly, TimeProvider time)
 {
-    private const int MostUnderWay = 500;
-    private const int MostBytesUnderWay = 16 * 1024 * 1024;
+    private const int MaxInFlight = 500;
+    private const int MaxBytesInFlight = 16 * 1024 * 1024;
 
-    private readonly Queue<(Task<bool> Put, int Bytes)> _underWay = new();
+    private readonly Queue<(Task<bool> Put, int Bytes)> _inFlight = new();
     private int _bytes;
 
     /// <summary>Entries written.</summary>
@@ -121,20 +121,20 @@ internal sealed class EntryImport(DataClient data, bool isMissingOnly, TimeProvi
                 continue;
             }
 
-            while (_underWay.Count >= MostUnderWay || _bytes > MostBytesUnderWay)
-                await TakeOneAsync(moved);
-            _underWay.Enqueue((PutAsync(entry, entry.Expiry == 0 ? null : WholeSeconds(left), cancellation), entry.Value.Length));
+            while (_inFlight.Count >= MaxInFlight || _bytes > MaxBytesInFlight)
+                await CompleteOldestAsync(moved);
+            _inFlight.Enqueue((PutAsync(entry, entry.Expiry == 0 ? null : WholeSeconds(left), cancellation), entry.Value.Length));
             _bytes += entry.Value.Length;
         }
 
-        while (_underWay.Count > 0)
-            await TakeOneAsync(moved);
+        while (_inFlight.Count > 0)
+            await CompleteOldestAsync(moved);
         return Done;
     }
 
-    private async Task TakeOneAsync(Action moved)
+    private async Task CompleteOldestAsync(Action moved)
     {
-        var (put, bytes) = _underWay.Dequeue();
+        var (put, bytes) = _inFlight.Dequeue();
         _bytes -= bytes;
         if (await put)
             Put++;

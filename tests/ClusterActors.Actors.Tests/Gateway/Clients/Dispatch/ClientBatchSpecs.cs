@@ -85,7 +85,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         var order = new DeliveryOrder(_loops, hubs);
         handler.Start(new BusinessHost(clients, order));
         var context = new ClientContext(
-            LinkHost.Settings, clients, handler, client => new Dispatcher(client), new WorkerThreads(), hubs, ActorRefs.Nobody, new BusinessFailures(NoLogger.Instance, "test"), 1024, 512, new PortOpening(),
+            LinkHost.Settings, clients, handler, client => new Dispatcher(client), new WorkerThreads(), hubs, ActorRefs.Nobody, new HandlerFailures(NoLogger.Instance, "test"), 1024, 512, new PortOpening(),
             NodeMetrics.Of(_system))
         { Order = order, Work = new HandlerWork(NoLogger.Instance, LogThrottle.Of(_system), NodeMetrics.Of(_system).Meter) };
         var handle = new ClientHandle(_connection!, _actor!.Ref, context);

@@ -3,7 +3,7 @@ using ClusterActors.Actors.Gateway;
 
 namespace ClusterActors.Actors.Tests.Gateway;
 
-public class FarAddressSpecs
+public class PeerAddressSpecs
 {
     [Theory]
     [InlineData("192.168.1.5:9292", "192.168.1.5", "192.168.1.5", 9292)] // the usual case
@@ -29,5 +29,5 @@ public class FarAddressSpecs
     [InlineData("10.0.0.7:+80", "10.0.0.7", "10.0.0.7:+80", 0)]
     [InlineData(":9292", "10.0.0.7", "10.0.0.7", 9292)] // no name at all
     public void The_address_is_the_one_others_can_reach(string host, string remote, string ip, int port) =>
-        Assert.Equal((ip, port), FarAddress.Of(host, IPAddress.Parse(remote)));
+        Assert.Equal((ip, port), PeerAddress.Of(host, IPAddress.Parse(remote)));
 }

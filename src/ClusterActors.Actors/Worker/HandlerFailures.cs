@@ -7,15 +7,15 @@ using ClusterActors.Actors.Data;
 namespace ClusterActors.Actors.Worker;
 
 /// <summary>Logs and counts the exceptions of a handler. Thread-safe.</summary>
-internal sealed class BusinessFailures(ILoggingAdapter log, string handler)
+internal sealed class HandlerFailures(ILoggingAdapter log, string handler)
 {
     // Further exception types are counted together, under OpenTelemetry's name for them.
-    private const int MostTypes = 20;
+    private const int MaxTypes = 20;
     private const string Others = "_OTHER";
 
     private ImmutableDictionary<string, long> _byType = ImmutableDictionary.Create<string, long>(StringComparer.Ordinal);
     private long _count;
-    private int _hasHeldLoop;
+    private int _hasBlockedLoop;
 
     /// <summary>Name of the handler's type.</summary>
     public string Handler => handler;
@@ -32,7 +32,7 @@ internal sealed class BusinessFailures(ILoggingAdapter log, string handler)
         client, remote, handler, CountOne(failure));
 
     /// <summary>Records a failure after the client has disconnected.</summary>
-    public void GoneClient(Exception failure, long client) => log.Error(
+    public void DisconnectedClient(Exception failure, long client) => log.Error(
         failure, "The handler failed after client {Client} disconnected ({Handler}, failure {Count} since the start)",
         client, handler, CountOne(failure));
 
@@ -52,9 +52,9 @@ internal sealed class BusinessFailures(ILoggingAdapter log, string handler)
         from, handler, CountOne(failure));
 
     /// <summary>Warns that the handler has blocked an event loop. Logged only once, because it will recur.</summary>
-    public void HeldLoop(TimeSpan time)
+    public void BlockedLoop(TimeSpan time)
     {
-        if (Interlocked.Exchange(ref _hasHeldLoop, 1) == 0)
+        if (Interlocked.Exchange(ref _hasBlockedLoop, 1) == 0)
             log.Warning(
                 "The handler blocked an event loop and its other clients for {Milliseconds} ms. Await slow operations, or set worker.execution = threads ({Handler}; logged only once)",
                 (long)time.TotalMilliseconds, handler);
@@ -67,7 +67,7 @@ internal sealed class BusinessFailures(ILoggingAdapter log, string handler)
             ref _byType,
             static (types, type) =>
             {
-                var counted = types.Count < MostTypes || types.ContainsKey(type) ? type : Others;
+                var counted = types.Count < MaxTypes || types.ContainsKey(type) ? type : Others;
                 return types.SetItem(counted, types.GetValueOrDefault(counted) + 1);
             },
             type);

@@ -7,14 +7,14 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Worker.Ports;
 
 /// <summary>A worker's client ports in request order, and the rules for opening and closing them.</summary>
-internal sealed record PortBook
+internal sealed record PortTable
 {
     /// <summary>Longest drain of a port in seconds: a day.</summary>
     public const int MaxDrainSeconds = 86_400;
 
     private ImmutableList<BusinessPort> Entries { get; init; } = [];
 
-    public static PortBook Empty { get; } = new();
+    public static PortTable Empty { get; } = new();
 
     /// <summary>Whether there is no port in any stage.</summary>
     public bool IsEmpty => Entries.IsEmpty;
@@ -25,29 +25,29 @@ internal sealed record PortBook
     public ImmutableArray<int> Open => [.. At(PortStage.Open).Select(entry => entry.Number)];
 
     /// <summary>The open ports as requested, with 0 for any free port.</summary>
-    public ImmutableArray<int> Asked => [.. At(PortStage.Open).Select(entry => entry.Asked)];
+    public ImmutableArray<int> Requested => [.. At(PortStage.Open).Select(entry => entry.Requested)];
 
     /// <summary>The open ports as a comma-separated list for replies.</summary>
-    public string Words => string.Join(',', Open);
+    public string Text => string.Join(',', Open);
 
     /// <summary>The acceptor of an open port.</summary>
     public IActorRef? AcceptorOf(int port) => At(PortStage.Open).FirstOrDefault(entry => entry.Number == port)?.Acceptor;
 
     /// <summary>Adds a port that is being opened.</summary>
-    public PortBook Opening(IActorRef acceptor, int port) =>
+    public PortTable Opening(IActorRef acceptor, int port) =>
         this with { Entries = Entries.Add(new BusinessPort(acceptor, port, port, PortStage.Opening)) };
 
-    public PortBook Opened(IActorRef acceptor, int port) => Change(acceptor, entry => entry with { Number = port, Stage = PortStage.Open });
+    public PortTable Opened(IActorRef acceptor, int port) => Change(acceptor, entry => entry with { Number = port, Stage = PortStage.Open });
 
     /// <summary>The zero-based index of a port.</summary>
-    public int PlaceOf(IActorRef acceptor) => Entries.FindIndex(entry => entry.Acceptor.Equals(acceptor));
+    public int IndexOf(IActorRef acceptor) => Entries.FindIndex(entry => entry.Acceptor.Equals(acceptor));
 
-    public PortBook Closing(IActorRef acceptor) => Change(acceptor, entry => entry with { Stage = PortStage.Closing });
+    public PortTable Closing(IActorRef acceptor) => Change(acceptor, entry => entry with { Stage = PortStage.Closing });
 
     /// <summary>Marks a port as closed. Its clients may still be connected.</summary>
-    public PortBook Closed(IActorRef acceptor) => Change(acceptor, entry => entry with { Stage = PortStage.Emptying });
+    public PortTable Closed(IActorRef acceptor) => Change(acceptor, entry => entry with { Stage = PortStage.Emptying });
 
-    public PortBook Without(IActorRef acceptor) => this with { Entries = Entries.RemoveAll(entry => entry.Acceptor.Equals(acceptor)) };
+    public PortTable Without(IActorRef acceptor) => this with { Entries = Entries.RemoveAll(entry => entry.Acceptor.Equals(acceptor)) };
 
     /// <summary>Why a port cannot be opened; <see langword="null"/> when it can be tried.</summary>
     public CommandOutcome.Refused? WhyNotOpen(int port, int? clusterPort, int max)
@@ -74,7 +74,7 @@ internal sealed record PortBook
             return new(FailureCode.OutOfRange, $"a drain of {drainSeconds} s is not possible; use 0 to {MaxDrainSeconds} s");
         var open = Open;
         if (!open.Contains(port))
-            return new(FailureCode.OutOfRange, $"port {port} is not an open client port of this server; {(open.IsEmpty ? "none is open" : $"open: {Words}")}");
+            return new(FailureCode.OutOfRange, $"port {port} is not an open client port of this server; {(open.IsEmpty ? "none is open" : $"open: {Text}")}");
         return open.Length > 1 || serverDrains
             ? null
             : new(FailureCode.OutOfRange, $"port {port} is the last client port; drain the server (action 10), then it can be closed");
@@ -91,16 +91,16 @@ internal sealed record PortBook
 
     private IEnumerable<BusinessPort> At(PortStage stage) => Entries.Where(entry => entry.Stage == stage);
 
-    private PortBook Change(IActorRef acceptor, Func<BusinessPort, BusinessPort> change) =>
+    private PortTable Change(IActorRef acceptor, Func<BusinessPort, BusinessPort> change) =>
         this with { Entries = [.. Entries.Select(entry => entry.Acceptor.Equals(acceptor) ? change(entry) : entry)] };
 }
 
 /// <summary>A client port of a worker.</summary>
 /// <param name="Acceptor">The actor that owns its accept loop.</param>
-/// <param name="Asked">The port that was asked for, 0 for any.</param>
+/// <param name="Requested">The port that was asked for, 0 for any.</param>
 /// <param name="Number">The port; until it is open the one that was asked for.</param>
 /// <param name="Stage">Its lifecycle stage.</param>
-internal sealed record BusinessPort(IActorRef Acceptor, int Asked, int Number, PortStage Stage);
+internal sealed record BusinessPort(IActorRef Acceptor, int Requested, int Number, PortStage Stage);
 
 /// <summary>The lifecycle of a client port.</summary>
 internal enum PortStage

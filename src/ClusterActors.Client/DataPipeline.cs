@@ -11,16 +11,16 @@ namespace ClusterActors.Client;
 /// Pipelines requests to the <c>data</c> handler on one connection. Replies arrive in request order, mixed with pushes
 /// (PROTOCOL.md section 8).
 /// </summary>
-internal sealed class DataTalk : IAsyncDisposable
+internal sealed class DataPipeline : IAsyncDisposable
 {
     /// <summary>The maximum number of requests in flight. Further requests wait.</summary>
-    private const int MostOutstanding = 1000;
+    private const int MaxOutstanding = 1000;
 
-    private sealed record Asked(string Seq, TaskCompletionSource<DataReply> Reply);
+    private sealed record PendingRequest(string Seq, TaskCompletionSource<DataReply> Reply);
 
     private readonly WorkerConnection _connection;
-    private readonly ConcurrentQueue<Asked> _outstanding = new();
-    private readonly SemaphoreSlim _room = new(MostOutstanding);
+    private readonly ConcurrentQueue<PendingRequest> _outstanding = new();
+    private readonly SemaphoreSlim _slots = new(MaxOutstanding);
     private readonly SemaphoreSlim _sending = new(1);
     private readonly CancellationTokenSource _end = new();
     private readonly Channel<DataPush> _pushes;
@@ -28,10 +28,10 @@ internal sealed class DataTalk : IAsyncDisposable
     private volatile ConnectionLostException? _lost;
     private long _lastSeq;
 
-    public DataTalk(WorkerConnection connection, int mostPushes)
+    public DataPipeline(WorkerConnection connection, int maxPushes)
     {
         _connection = connection;
-        _pushes = Channel.CreateBounded<DataPush>(mostPushes);
+        _pushes = Channel.CreateBounded<DataPush>(maxPushes);
         _receiving = ReceiveAsync();
     }
 
@@ -44,19 +44,19 @@ internal sealed class DataTalk : IAsyncDisposable
     /// <exception cref="ConnectionLostException">The connection has ended: the request may have been executed.</exception>
     public async Task<DataReply> AskAsync(Action<IBufferWriter<byte>, string> write, CancellationToken cancellation)
     {
-        await _room.WaitAsync(cancellation);
-        Asked asked;
+        await _slots.WaitAsync(cancellation);
+        PendingRequest pending;
         try
         {
-            asked = await SendAsync(write, cancellation);
+            pending = await SendAsync(write, cancellation);
         }
         catch
         {
-            _room.Release();
+            _slots.Release();
             throw;
         }
 
-        return await asked.Reply.Task.WaitAsync(cancellation);
+        return await pending.Reply.Task.WaitAsync(cancellation);
     }
 
     /// <summary>Closes the connection and fails the requests in flight.</summary>
@@ -67,7 +67,7 @@ internal sealed class DataTalk : IAsyncDisposable
         await _receiving;
     }
 
-    private async Task<Asked> SendAsync(Action<IBufferWriter<byte>, string> write, CancellationToken cancellation)
+    private async Task<PendingRequest> SendAsync(Action<IBufferWriter<byte>, string> write, CancellationToken cancellation)
     {
         await _sending.WaitAsync(cancellation);
         try
@@ -75,8 +75,8 @@ internal sealed class DataTalk : IAsyncDisposable
             var seq = (++_lastSeq).ToString(CultureInfo.InvariantCulture);
             var payload = new ArrayBufferWriter<byte>();
             write(payload, seq);
-            var asked = new Asked(seq, new TaskCompletionSource<DataReply>(TaskCreationOptions.RunContinuationsAsynchronously));
-            _outstanding.Enqueue(asked);
+            var pending = new PendingRequest(seq, new TaskCompletionSource<DataReply>(TaskCreationOptions.RunContinuationsAsynchronously));
+            _outstanding.Enqueue(pending);
 
             // Check after enqueuing. Lose sets the field first and then empties the queue.
             if (_lost is { } lost)
@@ -84,7 +84,7 @@ internal sealed class DataTalk : IAsyncDisposable
 
             // Not cancelable, because a partial request would corrupt the connection.
             await _connection.SendAsync(payload.WrittenMemory, CancellationToken.None);
-            return asked;
+            return pending;
         }
         finally
         {
@@ -97,7 +97,7 @@ internal sealed class DataTalk : IAsyncDisposable
         try
         {
             while (true)
-                Take(await _connection.ReceiveAsync(_end.Token));
+                Dispatch(await _connection.ReceiveAsync(_end.Token));
         }
         catch (ConnectionLostException failure)
         {
@@ -111,7 +111,7 @@ internal sealed class DataTalk : IAsyncDisposable
         await _connection.DisposeAsync();
     }
 
-    private void Take(WorkerMessage message)
+    private void Dispatch(WorkerMessage message)
     {
         if (!DataReplyReader.TryRead(!message.IsText, message.Payload.Span, out var reply, out var push, out var reason))
             throw Broken($"sent an invalid message: {reason}");
@@ -123,11 +123,11 @@ internal sealed class DataTalk : IAsyncDisposable
         }
 
         // Dequeue only after the check, so that Lose still fails this request.
-        if (!_outstanding.TryPeek(out var asked) || reply!.Seq != asked.Seq)
+        if (!_outstanding.TryPeek(out var pending) || reply!.Seq != pending.Seq)
             throw Broken($"sent a reply with seq {Wording.Quote(reply!.Seq ?? "")}, which is out of order");
         _ = _outstanding.TryDequeue(out _);
-        _room.Release();
-        asked.Reply.TrySetResult(reply);
+        _slots.Release();
+        pending.Reply.TrySetResult(reply);
     }
 
     private ConnectionLostException Broken(string reason) => new(_connection.Allocation.Worker, reason);
@@ -136,10 +136,10 @@ internal sealed class DataTalk : IAsyncDisposable
     {
         _lost = failure;
         _pushes.Writer.TryComplete(failure);
-        while (_outstanding.TryDequeue(out var asked))
+        while (_outstanding.TryDequeue(out var pending))
         {
-            _room.Release();
-            asked.Reply.TrySetException(failure);
+            _slots.Release();
+            pending.Reply.TrySetException(failure);
         }
     }
 }

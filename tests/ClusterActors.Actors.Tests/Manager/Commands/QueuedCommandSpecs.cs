@@ -6,7 +6,7 @@ using static ClusterActors.Actors.Tests.Manager.ManagerDriver;
 
 namespace ClusterActors.Actors.Tests.Manager.Commands;
 
-public class CommandOrderSpecs
+public class QueuedCommandSpecs
 {
     private static readonly ServerCommand AddTwo = new ServerCommand.AddThreads(2);
 

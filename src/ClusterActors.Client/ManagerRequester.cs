@@ -9,38 +9,38 @@ namespace ClusterActors.Client;
 /// Sends a request to each manager in turn until one replies, and keeps that connection. While there is no leader, it repeats
 /// the round until the request's leader timeout expires.
 /// </summary>
-internal sealed class ManagerTalk(IReadOnlyList<ServerAddress> managers, ClientSettings settings, TimeProvider time)
+internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, ClientSettings settings, TimeProvider time)
 {
     private readonly LinkDialer _dialer = new(settings, settings.MaxReplyBytes, time, settings.Key);
-    private (ServerAddress Manager, ManagerLink Link)? _kept;
+    private (ServerAddress Manager, ManagerLink Link)? _current;
 
     /// <summary>Sends a request. <paramref name="read"/> converts the reply, or throws if it is a refusal.</summary>
-    public async Task<T> AskAsync<T>(Question question, Func<ManagerAnswer, T> read, CancellationToken cancellation)
+    public async Task<T> AskAsync<T>(ManagerCall call, Func<ManagerReply, T> read, CancellationToken cancellation)
     {
         // The open connection may lead to another manager than the first.
-        if (question.StaysWithFirst)
+        if (call.StaysWithFirst)
             await CloseAsync();
         var (start, sent) = (time.GetTimestamp(), false);
-        await using var dials = new ManagerDials(_dialer, settings.HandshakeTimeout, question.Timeout, time, cancellation);
+        await using var dials = new ManagerDials(_dialer, settings.HandshakeTimeout, call.Timeout, time, cancellation);
         for (var round = 0; ; round++)
         {
-            var search = Begin(question, _kept?.Manager);
+            var search = Begin(call, _current?.Manager);
             while (search.Next is not null)
             {
-                var (wasKept, limit) = (_kept is not null, question.Timeout);
-                if (!wasKept)
+                var (isReused, limit) = (_current is not null, call.Timeout);
+                if (!isReused)
                 {
-                    (search, var dialed) = await dials.ConnectAsync(search, search.MayFindHolder && time.GetElapsedTime(start) < question.Patience);
+                    (search, var dialed) = await dials.ConnectAsync(search, search.MayFindLeader && time.GetElapsedTime(start) < call.LeaderTimeout);
                     if (dialed is null)
                         continue;
-                    _kept = (dialed.Manager, new ManagerLink(dialed.Manager, dialed.Connection!));
+                    _current = (dialed.Manager, new ManagerLink(dialed.Manager, dialed.Connection!));
                     limit -= dialed.Took;
                 }
 
                 try
                 {
-                    var answer = await AskKeptAsync(question, limit, cancellation);
-                    if (question.StaysWithFirst || !ManagerSearch.IsForHolder(answer.Reply))
+                    var answer = await AskCurrentAsync(call, limit, cancellation);
+                    if (call.StaysWithFirst || !ManagerSearch.NeedsLeader(answer.Reply))
                         return read(answer);
                     search = search.Redirected(answer);
                     await CloseAsync();
@@ -48,11 +48,11 @@ internal sealed class ManagerTalk(IReadOnlyList<ServerAddress> managers, ClientS
                 catch (LinkException failure)
                 {
                     // A reused connection may have died long ago, which implies nothing about the manager now.
-                    var again = question.IsRepeatable && !sent;
+                    var again = call.IsRepeatable && !sent;
                     sent = true;
                     Forget();
-                    if (wasKept)
-                        search = Begin(question, kept: null);
+                    if (isReused)
+                        search = Begin(call, kept: null);
                     else if (!again)
                         search = search.Failed(failure.Message);
                 }
@@ -64,43 +64,43 @@ internal sealed class ManagerTalk(IReadOnlyList<ServerAddress> managers, ClientS
                 }
             }
 
-            var left = question.Patience - time.GetElapsedTime(start);
-            if (!search.MayFindHolder || left <= TimeSpan.Zero)
-                throw sent && question.Uncertain is { } uncertain ? uncertain(search.Outcome()) : search.Outcome();
-            var pause = HolderPause.Of(round, Random.Shared.NextDouble());
+            var left = call.LeaderTimeout - time.GetElapsedTime(start);
+            if (!search.MayFindLeader || left <= TimeSpan.Zero)
+                throw sent && call.Uncertain is { } uncertain ? uncertain(search.Outcome()) : search.Outcome();
+            var pause = LeaderBackoff.Of(round, Random.Shared.NextDouble());
             await Task.Delay(pause < left ? pause : left, time, cancellation);
         }
     }
 
     public async ValueTask CloseAsync()
     {
-        var kept = _kept;
-        _kept = null;
+        var kept = _current;
+        _current = null;
         if (kept is { } link)
             await link.Link.CloseAsync();
     }
 
-    private ManagerSearch Begin(Question question, ServerAddress? kept) =>
-        ManagerSearch.Start(question.StaysWithFirst ? [managers[0]] : managers, settings.MaxRedirects, kept);
+    private ManagerSearch Begin(ManagerCall call, ServerAddress? kept) =>
+        ManagerSearch.Start(call.StaysWithFirst ? [managers[0]] : managers, settings.MaxRedirects, kept);
 
-    private async Task<ManagerAnswer> AskKeptAsync(Question question, TimeSpan left, CancellationToken cancellation)
+    private async Task<ManagerReply> AskCurrentAsync(ManagerCall call, TimeSpan left, CancellationToken cancellation)
     {
         using var limit = new CancellationTokenSource(left > TimeSpan.Zero ? left : TimeSpan.Zero, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellation);
         try
         {
-            return await _kept!.Value.Link.AskAsync(question.Request, either.Token);
+            return await _current!.Value.Link.AskAsync(call.Request, either.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new LinkException(FormattableString.Invariant($"is connected but did not answer within {question.Timeout.TotalSeconds:0.##} s"));
+            throw new LinkException(FormattableString.Invariant($"is connected but did not answer within {call.Timeout.TotalSeconds:0.##} s"));
         }
     }
 
     private void Forget()
     {
-        _kept?.Link.Abort();
-        _kept = null;
+        _current?.Link.Abort();
+        _current = null;
     }
 }
 
@@ -111,10 +111,10 @@ internal sealed class ManagerLink(ServerAddress manager, FramedConnection connec
 
     /// <summary>Sends a request and waits for the reply.</summary>
     /// <exception cref="LinkException">The connection ended, or the peer sent an invalid message.</exception>
-    public async Task<ManagerAnswer> AskAsync(Message request, CancellationToken cancellation)
+    public async Task<ManagerReply> AskAsync(Message request, CancellationToken cancellation)
     {
         if (connection.IsCshBBrain && request is not AllocateRequest { Origin: null })
-            return new ManagerAnswer(manager, Unanswerable(), IsCshBBrain: true);
+            return new ManagerReply(manager, Unsupported(), IsCshBBrain: true);
 
         // A CshBBrain server supports neither seq nor our parameters, and decodes escapes before it splits (section 5).
         var seq = connection.IsCshBBrain ? null : request.Seq ?? (++_lastSeq).ToString(CultureInfo.InvariantCulture);
@@ -125,13 +125,13 @@ internal sealed class ManagerLink(ServerAddress manager, FramedConnection connec
             if (!received.IsText)
                 throw new LinkException("sent a binary message instead of a reply");
             if (ReadCshBBrain(received.Payload.Span) is { } translated)
-                return new ManagerAnswer(manager, translated, IsCshBBrain: true);
+                return new ManagerReply(manager, translated, IsCshBBrain: true);
             if (!MessageReader.TryRead(received.Payload.Span, out var message, out var refusal))
                 await RefuseAsync(refusal, cancellation);
             else if (message is not Reply reply)
                 await RefuseAsync(Reply.Failed(FailureCode.UnknownAction, "a client does not accept requests") with { Seq = message!.Seq }, cancellation);
             else if (reply.Seq == seq || reply.Seq is null)
-                return new ManagerAnswer(manager, reply, connection.IsCshBBrain);
+                return new ManagerReply(manager, reply, connection.IsCshBBrain);
         }
     }
 
@@ -141,7 +141,7 @@ internal sealed class ManagerLink(ServerAddress manager, FramedConnection connec
     /// <summary>Drops the connection immediately.</summary>
     public void Abort() => connection.Abort();
 
-    private static Reply Unanswerable() => Reply.Failed(
+    private static Reply Unsupported() => Reply.Failed(
         FailureCode.UnknownAction,
         "it is a CshBBrain (Java) server, which supports allocation (action 0) but not views (action 9), allocation by store, or commands. Use a ClusterActors manager");
 

@@ -11,15 +11,15 @@ namespace ClusterActors.Web.Http;
 /// <summary>
 /// The HTTP server of a node. It is separate from <see cref="HttpPort"/>, so that ASP.NET Core loads only on first use.
 /// </summary>
-internal static class NodePage
+internal static class NodeWebServer
 {
     private const string EvictedLine = "Closed an old HTTP connection from {Remote} to admit a new one: {Limit} connections are open";
 
-    public static async Task RunAsync(RunningNode node, ClaimedListener listener, PortTls? tls, HistoryKeeper history, ILoggingAdapter log, CancellationToken stop)
+    public static async Task RunAsync(RunningNode node, ClaimedListener listener, PortTls? tls, HistoryRecorder history, ILoggingAdapter log, CancellationToken stop)
     {
         var settings = node.Settings;
         await using var managers = ManagerPool.Of(node);
-        var plan = new WebPlan
+        var options = new WebOptions
         {
             Access = AccessRules.Of(settings.Security, settings.Http is { IsOnLoopback: true, PublicNames.IsEmpty: true }),
             Names = HostNames.Of(settings),
@@ -33,6 +33,6 @@ internal static class NodePage
             Evicted = address => LogThrottle.Of(node.System).Log(
                 log, LogLevel.WarningLevel, EvictedLine, EvictedLine, address ?? IPAddress.None, WebServer.MaxConnections),
         };
-        await WebServer.RunAsync(plan, listener, tls, new WarningLoggerProvider((failure, text) => log.Warning(failure, "{Message}", text)), stop).ConfigureAwait(false);
+        await WebServer.RunAsync(options, listener, tls, new WarningLoggerProvider((failure, text) => log.Warning(failure, "{Message}", text)), stop).ConfigureAwait(false);
     }
 }

@@ -12,24 +12,24 @@ namespace ClusterActors.Actors.Groups;
 /// The handler's access to the <see cref="GroupsActor"/>. Limits the memory of messages in flight. Thread-safe.
 /// </summary>
 /// <param name="groups">The actor.</param>
-/// <param name="places">Counts memberships.</param>
-/// <param name="plan">The actor's options.</param>
+/// <param name="limit">Counts memberships.</param>
+/// <param name="settings">The actor's options.</param>
 /// <param name="order">Keeps direct sends in order with group messages.</param>
-internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, GroupsPlan plan, DeliveryOrder order) : IGroups
+internal sealed class GroupService(IActorRef groups, MembershipLimit limit, GroupsSettings settings, DeliveryOrder order) : IGroups
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Limits the messages that are in flight.</summary>
-    public SendBudget Budget => plan.Budget;
+    public SendBudget Budget => settings.Budget;
 
     public bool Add(IClient client, string group)
     {
         var (name, handle) = (GroupName.OfGroup(group), OwnClient(client));
         if (handle.IsGone)
             return false;
-        places.Take(handle, name);
+        limit.Take(handle, name);
         handle.NoteGroup(name);
-        groups.Tell(new GroupCommands.Add(name, handle, places), ActorRefs.NoSender);
+        groups.Tell(new GroupCommands.Add(name, handle, limit), ActorRefs.NoSender);
         return true;
     }
 
@@ -39,26 +39,26 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, Groups
         var (name, handle) = (GroupName.OfGroup(group), OwnClient(client));
         if (handle.IsGone)
             return Task.FromResult(false);
-        places.Take(handle, name);
+        limit.Take(handle, name);
         var answer = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         handle.NoteGroup(name);
-        groups.Tell(new GroupCommands.Join(name, handle, places, after, most, answer.SetResult), ActorRefs.NoSender);
+        groups.Tell(new GroupCommands.Join(name, handle, limit, after, most, answer.SetResult), ActorRefs.NoSender);
         return answer.Task;
     }
 
     public void Remove(IClient client, string group)
     {
         var (name, handle) = (GroupName.OfGroup(group), OwnClient(client));
-        places.Free(handle, name);
+        limit.Free(handle, name);
         groups.Tell(new GroupCommands.Remove(name, handle), ActorRefs.NoSender);
     }
 
     public Task<GroupMembers> WhoIsInAsync(string group, TimeSpan? timeout = null)
     {
-        var patience = timeout ?? Patience;
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(patience, TimeSpan.Zero, nameof(timeout));
+        var effectiveTimeout = timeout ?? DefaultTimeout;
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(effectiveTimeout, TimeSpan.Zero, nameof(timeout));
         var answer = new TaskCompletionSource<GroupMembers>(TaskCreationOptions.RunContinuationsAsynchronously);
-        groups.Tell(new GroupCommands.Count(GroupName.OfGroup(group), patience, answer.SetResult), ActorRefs.NoSender);
+        groups.Tell(new GroupCommands.Count(GroupName.OfGroup(group), effectiveTimeout, answer.SetResult), ActorRefs.NoSender);
         return answer.Task;
     }
 
@@ -71,7 +71,7 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, Groups
     {
         if (client.Admission.User is not { } user || !GroupName.IsUser(user))
             return Task.CompletedTask;
-        var published = plan.IsAlone || Budget.Closed.IsCompleted ? null : new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var published = settings.IsAlone || Budget.Closed.IsCompleted ? null : new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var name = GroupName.OfUser(user);
         client.NoteGroup(name);
         groups.Tell(new GroupCommands.Add(name, client, null, published is null ? null : published.SetResult), ActorRefs.NoSender);
@@ -99,14 +99,14 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, Groups
     /// <returns>False if the message was refused.</returns>
     public bool Send(string name, MessageKind kind, ReadOnlySpan<byte> payload, string? keepAs, Func<Action>? owe)
     {
-        if (payload.Length > plan.MostBytes)
-            throw new ArgumentException($"The message has {payload.Length} bytes; the limit for a group or a user is {plan.MostBytes} (connection.maxMessageBytes less the header).", nameof(payload));
+        if (payload.Length > settings.MaxBytes)
+            throw new ArgumentException($"The message has {payload.Length} bytes; the limit for a group or a user is {settings.MaxBytes} (connection.maxMessageBytes less the header).", nameof(payload));
         if (keepAs is not null && !CommandRequest.IsName(keepAs))
             throw new ArgumentException($"The id {Wording.Quote(keepAs)} must have 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters.", nameof(keepAs));
         var weight = SendBudget.WeightOf(payload.Length);
         if (!Budget.TryTake(weight))
         {
-            plan.Counters.Add(DeliveryCount.Refused);
+            settings.Counters.Add(DeliveryCount.Refused);
             return false;
         }
 
@@ -132,7 +132,7 @@ internal sealed class GroupDoor(IActorRef groups, MembershipLimit places, Groups
 
     private Task<Task> AskBothAsync(Func<Action, object> command)
     {
-        return Task.WhenAny(Task.WhenAll(Ask(groups), Ask(plan.Exchange)), Budget.Closed);
+        return Task.WhenAny(Task.WhenAll(Ask(groups), Ask(settings.Exchange)), Budget.Closed);
 
         Task Ask(IActorRef actor)
         {

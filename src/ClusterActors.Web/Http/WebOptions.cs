@@ -6,7 +6,7 @@ using ClusterActors.Web.Api;
 namespace ClusterActors.Web.Http;
 
 /// <summary>The options of the HTTP server, in a node or in a standalone dashboard.</summary>
-internal sealed record WebPlan
+internal sealed record WebOptions
 {
     public required AccessRules Access { get; init; }
 
@@ -17,7 +17,7 @@ internal sealed record WebPlan
 
     public required ManagerPool Managers { get; init; }
 
-    public required HistoryKeeper History { get; init; }
+    public required HistoryRecorder History { get; init; }
 
     public required WebIdentity Identity { get; init; }
 

@@ -5,9 +5,9 @@ using Microsoft.AspNetCore.Routing;
 namespace ClusterActors.Web.Api;
 
 /// <summary>Stores and serves the last hour of the fleet. Thread-safe.</summary>
-internal sealed class HistoryKeeper(TimeProvider time)
+internal sealed class HistoryRecorder(TimeProvider time)
 {
-    private readonly TaskCompletionSource _wanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile FleetHistory _history = FleetHistory.Empty;
 
     /// <summary>Adds a sample if one is due. Of two concurrent samples, only one is stored.</summary>
@@ -21,22 +21,22 @@ internal sealed class HistoryKeeper(TimeProvider time)
     /// <summary>After the first request for the history, polls the managers whenever no local manager supplies samples.</summary>
     public async Task RunAsync(ManagerPool managers, CancellationToken stop)
     {
-        await _wanted.Task.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _requested.Task.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (!stop.IsCancellationRequested)
         {
             if (_history.IsDue(time.GetUtcNow()))
-                await LookAsync(managers, stop).ConfigureAwait(false);
+                await PollAsync(managers, stop).ConfigureAwait(false);
             await Task.Delay(FleetHistory.Step, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapQuery("/api/v1/history", new("getHistory", "Returns the load of the last hour."), _ =>
     {
-        _wanted.TrySetResult();
+        _requested.TrySetResult();
         return Task.FromResult<HistoryJson?>(_history.ToJson());
     });
 
-    private async Task LookAsync(ManagerPool managers, CancellationToken stop)
+    private async Task PollAsync(ManagerPool managers, CancellationToken stop)
     {
         try
         {

@@ -6,12 +6,12 @@ using ClusterActors.Actors.Tests.Harness;
 
 namespace ClusterActors.Actors.Tests.Manager;
 
-public class LivingWorkersSpecs
+public class LiveWorkersSpecs
 {
     private readonly ManagerDriver _manager = new();
     private readonly LeadershipGate _gate = Gates.Open();
 
-    private ManagerQueries.Workers List(string origin = "x") => LivingWorkers.Of(_manager.State, new ManagerQueries.ListWorkers(origin), _manager.Now, _gate);
+    private ManagerQueries.Workers List(string origin = "x") => LiveWorkers.Of(_manager.State, new ManagerQueries.ListWorkers(origin), _manager.Now, _gate);
 
     private string[] Nodes(string origin = "x") => [.. List(origin).Living.Select(worker => worker.Key)];
 
@@ -40,7 +40,7 @@ public class LivingWorkersSpecs
         _manager.Report(2, ManagerDriver.AWorker("w-2"));
         _manager.Report(3, ManagerDriver.AWorker("m-1") with { Role = 3 }); // the holder itself
         var newest = _gate.Newest!;
-        var standing = new VoterStanding("ops-2:9292", "r", newest.State.Voters.Id, "w-2", 1, 0, null);
+        var standing = new PeerStatus("ops-2:9292", "r", newest.State.Voters.Id, "w-2", 1, 0, null);
         _gate.Publish(newest with { Servers = newest.Servers.Add(standing.Address, new KnownServer(standing, TimeSpan.Zero, true)) });
 
         Assert.Equal(
@@ -55,7 +55,7 @@ public class LivingWorkersSpecs
         var newest = _gate.Newest!;
         foreach (var address in new[] { "10.0.0.0:9292", "10.0.0.1:9292", "10.0.0.2:9292" })
         {
-            var standing = new VoterStanding(address, "r", newest.State.Voters.Id, "w-1", 1, 0, null);
+            var standing = new PeerStatus(address, "r", newest.State.Voters.Id, "w-1", 1, 0, null);
             newest = newest with { Servers = newest.Servers.Add(address, new KnownServer(standing, TimeSpan.Zero, true)) };
         }
 
@@ -72,7 +72,7 @@ public class LivingWorkersSpecs
 
         var (one, other) = (Nodes("one"), Nodes("other"));
 
-        Assert.Equal((LivingWorkers.Most, LivingWorkers.Most), (one.Length, other.Length));
+        Assert.Equal((LiveWorkers.MaxWorkers, LiveWorkers.MaxWorkers), (one.Length, other.Length));
         Assert.Equal(one, Nodes("one"));
         Assert.NotEqual(one.ToImmutableSortedSet(), other.ToImmutableSortedSet());
     }

@@ -4,7 +4,7 @@ using static ClusterActors.Actors.Tests.Manager.ManagerDriver;
 namespace ClusterActors.Actors.Tests.Manager;
 
 /// <summary>Clients that want the data which began at <c>w-1</c>.</summary>
-public class DataOwnersSpecs
+public class StorePrimariesSpecs
 {
     private readonly ManagerDriver _manager = new();
 

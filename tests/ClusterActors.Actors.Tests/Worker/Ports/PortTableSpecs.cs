@@ -4,7 +4,7 @@ using ClusterActors.Actors.Worker.Ports;
 
 namespace ClusterActors.Actors.Tests.Worker.Ports;
 
-public sealed class PortBookSpecs : IAsyncLifetime
+public sealed class PortTableSpecs : IAsyncLifetime
 {
     private readonly ActorSystem _system = ActorSystem.Create("ports", "akka { loglevel = OFF, stdout-loglevel = OFF }");
 
@@ -14,9 +14,9 @@ public sealed class PortBookSpecs : IAsyncLifetime
 
     private IActorRef Acceptor() => _system.ActorOf(Props.Empty);
 
-    private PortBook Open(params int[] ports)
+    private PortTable Open(params int[] ports)
     {
-        var book = PortBook.Empty;
+        var book = PortTable.Empty;
         foreach (var port in ports)
         {
             var acceptor = Acceptor();
@@ -32,12 +32,12 @@ public sealed class PortBookSpecs : IAsyncLifetime
     public void The_ports_are_listed_in_the_order_they_were_asked_for()
     {
         var (first, second) = (Acceptor(), Acceptor());
-        var book = PortBook.Empty.Opening(first, 0).Opening(second, 7001).Opened(second, 7001).Opened(first, 40001);
+        var book = PortTable.Empty.Opening(first, 0).Opening(second, 7001).Opened(second, 7001).Opened(first, 40001);
 
         Assert.Equal<IEnumerable<int>>([40001, 7001], book.Open);
-        Assert.Equal<IEnumerable<int>>([0, 7001], book.Asked);
-        Assert.Equal("40001,7001", book.Words);
-        Assert.Equal((0, 1), (book.PlaceOf(first), book.PlaceOf(second)));
+        Assert.Equal<IEnumerable<int>>([0, 7001], book.Requested);
+        Assert.Equal("40001,7001", book.Text);
+        Assert.Equal((0, 1), (book.IndexOf(first), book.IndexOf(second)));
         Assert.Equal(first, book.AcceptorOf(40001));
     }
 
@@ -71,7 +71,7 @@ public sealed class PortBookSpecs : IAsyncLifetime
     public void A_port_may_be_opened_again_once_it_is_closed_although_its_clients_are_still_leaving()
     {
         var acceptor = Acceptor();
-        var opening = PortBook.Empty.Opening(acceptor, 7001);
+        var opening = PortTable.Empty.Opening(acceptor, 7001);
         var closing = opening.Opened(acceptor, 7001).Closing(acceptor);
 
         Assert.Equal("port-in-use: port 7001 of this server is being opened already", Why(opening.WhyNotOpen(7001, null, 9)));
@@ -93,6 +93,6 @@ public sealed class PortBookSpecs : IAsyncLifetime
             "out-of-range: port 7001 is the last client port; drain the server (action 10), then it can be closed",
             Why(Open(7001).WhyNotClose(7001, null, false)));
         Assert.Null(Open(7001).WhyNotClose(7001, 0, true));
-        Assert.Equal("out-of-range: port 7001 is not an open client port of this server; none is open", Why(PortBook.Empty.WhyNotClose(7001, null, true)));
+        Assert.Equal("out-of-range: port 7001 is not an open client port of this server; none is open", Why(PortTable.Empty.WhyNotClose(7001, null, true)));
     }
 }

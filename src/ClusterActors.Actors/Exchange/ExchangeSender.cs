@@ -8,7 +8,7 @@ namespace ClusterActors.Actors.Exchange;
 /// <param name="exchange">The actor.</param>
 /// <param name="budget">The limit.</param>
 /// <param name="counters">Counts refused sends.</param>
-internal sealed class ExchangeDoor(IActorRef exchange, SendBudget budget, DeliveryCounters counters)
+internal sealed class ExchangeSender(IActorRef exchange, SendBudget budget, DeliveryCounters counters)
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 

@@ -10,11 +10,11 @@ namespace ClusterActors.Actors.Backup;
 /// The open store of a primary or a replica: the log, which is the source of truth, and the entries built from its committed
 /// records. Only reads of the entries are thread-safe. Every method blocks on the disk.
 /// </summary>
-internal sealed class PrimaryDisk : IDisposable
+internal sealed class StoreDisk : IDisposable
 {
     private const int ApplyBytes = 4 * 1024 * 1024;
     private const int PieceBytes = 128 * 1024;
-    private const int MostUnappliedBytes = 4 * PieceBytes;
+    private const int MaxUnappliedBytes = 4 * PieceBytes;
 
     private readonly DurableFile _file;
     private readonly SpaceReclaimer _reclaimer;
@@ -24,19 +24,19 @@ internal sealed class PrimaryDisk : IDisposable
     private bool _isFlushing;
     private long _unapplied;
 
-    private PrimaryDisk(DiskPlan plan, PrimaryFile file, OriginLog log, EntryStore entries, bool isTorn = false)
+    private StoreDisk(StoreDiskOptions options, StoreMetadata file, OriginLog log, EntryStore entries, bool isTorn = false)
     {
         IsTorn = isTorn;
-        Plan = plan;
-        _file = StoreFile.In(plan.Directory);
+        Options = options;
+        _file = StoreFile.In(options.Directory);
         File = file;
         Log = log;
         Entries = entries;
         Applier = new EntryApplier(entries);
-        _reclaimer = new SpaceReclaimer(entries, plan.Directory);
+        _reclaimer = new SpaceReclaimer(entries, options.Directory);
     }
 
-    public DiskPlan Plan { get; }
+    public StoreDiskOptions Options { get; }
 
     /// <summary>
     /// Whether a torn tail was truncated at opening. Normally it was never acknowledged. If the disk corrupted the last
@@ -45,7 +45,7 @@ internal sealed class PrimaryDisk : IDisposable
     public bool IsTorn { get; }
 
     /// <summary>The store's metadata.</summary>
-    public PrimaryFile File { get; private set; }
+    public StoreMetadata File { get; private set; }
 
     public OriginLog Log { get; }
 
@@ -60,19 +60,19 @@ internal sealed class PrimaryDisk : IDisposable
     /// <exception cref="StoreBrokenException">The store is damaged. The message gives the location and remedy.</exception>
     /// <exception cref="IOException">A disk operation failed.</exception>
     /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
-    public static PrimaryDisk? Open(DiskPlan plan, ILoggingAdapter log)
+    public static StoreDisk? Open(StoreDiskOptions options, ILoggingAdapter log)
     {
-        DirectoryMove.Discard(plan.Directory);
-        if (!EntryStore.Exists(plan.Directory))
+        DirectoryMove.Discard(options.Directory);
+        if (!EntryStore.Exists(options.Directory))
             return null;
-        var file = Load(plan.Directory);
-        var entries = OpenEntries(plan);
+        var file = Load(options.Directory);
+        var entries = OpenEntries(options);
         OriginLog? records = null;
         try
         {
-            (records, var isTorn) = OpenLog(plan, entries.Applied, log);
-            CheckTogether(records.Index, entries.Applied);
-            return new PrimaryDisk(plan, file, records, entries, isTorn);
+            (records, var isTorn) = OpenLog(options, entries.Applied, log);
+            CheckConsistent(records.Index, entries.Applied);
+            return new StoreDisk(options, file, records, entries, isTorn);
         }
         catch
         {
@@ -85,16 +85,16 @@ internal sealed class PrimaryDisk : IDisposable
     /// <summary>Creates an empty store atomically, so that a store with missing parts never passes for a new one.</summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
     /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
-    public static PrimaryDisk Create(DiskPlan plan, PrimaryFile file)
+    public static StoreDisk Create(StoreDiskOptions options, StoreMetadata file)
     {
-        using var incoming = new IncomingStore(plan);
+        using var incoming = new IncomingStore(options);
         incoming.EndEntries(LogPoint.Beginning);
         return incoming.Complete(file);
     }
 
     /// <summary>Opens a store that was just completed.</summary>
-    internal static PrimaryDisk Reopen(DiskPlan plan, PrimaryFile file) =>
-        new(plan, file, ((LogOpening.Opened)OriginLog.Open(DiskPlan.LogIn(plan.Directory), plan.Log, 0)).Log, OpenEntries(plan));
+    internal static StoreDisk Reopen(StoreDiskOptions options, StoreMetadata file) =>
+        new(options, file, ((LogOpening.Opened)OriginLog.Open(StoreDiskOptions.LogIn(options.Directory), options.Log, 0)).Log, OpenEntries(options));
 
     /// <summary>
     /// Creates another store, with its own id, that holds the applied entries and an empty log after them. On the same file
@@ -103,15 +103,15 @@ internal sealed class PrimaryDisk : IDisposable
     /// <param name="target">Where the new store is created.</param>
     /// <exception cref="IOException">The disk failed.</exception>
     /// <exception cref="UnauthorizedAccessException">The directory is not writable.</exception>
-    public void Seed(DiskPlan target)
+    public void Seed(StoreDiskOptions target)
     {
         DirectoryMove.Discard(target.Directory);
         if (EntryStore.Exists(target.Directory))
             return;
         Applier.Wait();
         var unfinished = DirectoryMove.UnfinishedOf(target.Directory);
-        OriginLog.Create(DiskPlan.LogIn(unfinished), target.Log, Entries.Applied).Dispose();
-        Entries.Checkpoint(DiskPlan.EntriesIn(unfinished));
+        OriginLog.Create(StoreDiskOptions.LogIn(unfinished), target.Log, Entries.Applied).Dispose();
+        Entries.Checkpoint(StoreDiskOptions.EntriesIn(unfinished));
         StoreFile.Save(StoreFile.In(unfinished), StoreFile.New());
         DirectoryMove.Finish(target.Directory);
     }
@@ -119,7 +119,7 @@ internal sealed class PrimaryDisk : IDisposable
     /// <summary>Replaces the metadata durably.</summary>
     /// <exception cref="IOException">The write failed.</exception>
     /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
-    public void Save(PrimaryFile file)
+    public void Save(StoreMetadata file)
     {
         StoreFile.Save(_file, file);
         File = file;
@@ -132,8 +132,8 @@ internal sealed class PrimaryDisk : IDisposable
     {
         if (Entries.Applied.Sequence < committed)
             Applier.Wait();
-        while (Entries.Applied.Sequence < committed && Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes) is { } group)
-            Entries.Apply(group.Through(committed));
+        while (Entries.Applied.Sequence < committed && Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes) is { } batch)
+            Entries.Apply(batch.Through(committed));
     }
 
     /// <summary>
@@ -146,12 +146,12 @@ internal sealed class PrimaryDisk : IDisposable
     public void KeepUpWith(long committed, long written)
     {
         _unapplied += written;
-        if (_unapplied >= MostUnappliedBytes)
+        if (_unapplied >= MaxUnappliedBytes)
             ApplyThrough(committed);
         else if (_unapplied < PieceBytes || Applier.IsBusy)
             return;
-        else if (Entries.Applied.Sequence < committed && Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes) is { } group)
-            Applier.Begin([group.Through(committed)]);
+        else if (Entries.Applied.Sequence < committed && Log.ReadFrom(Entries.Applied.Sequence + 1, ApplyBytes) is { } batch)
+            Applier.Begin([batch.Through(committed)]);
         _unapplied = 0;
     }
 
@@ -175,7 +175,7 @@ internal sealed class PrimaryDisk : IDisposable
             _segments -= before - Log.SegmentCount;
         }
 
-        _isFlushing = Log.SegmentCount > Math.Max(_segments, 1) && free >= Plan.MemoryBytes / 2;
+        _isFlushing = Log.SegmentCount > Math.Max(_segments, 1) && free >= Options.MemoryBytes / 2;
         if (!_isFlushing)
             return;
         _segments = Log.SegmentCount;
@@ -190,7 +190,7 @@ internal sealed class PrimaryDisk : IDisposable
     public void ReclaimSpace(Func<string, long> freeBytes, long reserveBytes, ILoggingAdapter log)
     {
         Applier.Wait();
-        _reclaimer.Start(freeBytes, SpaceReclaimer.MinFreeBytes(reserveBytes, Plan), log);
+        _reclaimer.Start(freeBytes, SpaceReclaimer.MinFreeBytes(reserveBytes, Options), log);
     }
 
     /// <summary>
@@ -203,14 +203,14 @@ internal sealed class PrimaryDisk : IDisposable
         var (applied, last) = (Entries.Applied.Sequence, Log.Index.Last);
         if (last.Sequence > applied)
         {
-            var aside = Log.CutAfter(applied, $"{Plan.Directory}~{last.Term}.unacknowledged");
+            var aside = Log.CutAfter(applied, $"{Options.Directory}~{last.Term}.unacknowledged");
             log.Warning(
                 "Deleting the data of {Origin} on this server. Its last records, {First} to {Last}, may include unacknowledged writes and are saved in {File}",
                 origin, applied + 1, last.Sequence, aside);
         }
 
         Dispose();
-        DirectoryMove.Remove(Plan.Directory);
+        DirectoryMove.Remove(Options.Directory);
     }
 
     /// <inheritdoc/>
@@ -222,14 +222,14 @@ internal sealed class PrimaryDisk : IDisposable
         Log.Dispose();
     }
 
-    private static PrimaryFile Load(string directory)
+    private static StoreMetadata Load(string directory)
     {
         var file = StoreFile.In(directory);
         return StoreFile.Load(file) switch
         {
-            Stored<PrimaryFile>.Found found => found.Value,
-            Stored<PrimaryFile>.Damaged { Newer: { } newer } => throw newer,
-            Stored<PrimaryFile>.Damaged damaged => throw new StoreBrokenException(
+            Stored<StoreMetadata>.Found found => found.Value,
+            Stored<StoreMetadata>.Damaged { Newer: { } newer } => throw newer,
+            Stored<StoreMetadata>.Damaged damaged => throw new StoreBrokenException(
                 $"{file.FilePath} cannot be used: {damaged.Reason}. It records the store's term, so the store cannot be opened safely without it"),
             _ => throw new StoreBrokenException(
                 $"{file.FilePath} is missing, but the directory contains data. Restore the file, or move {directory} away to start with an empty store"),
@@ -237,12 +237,12 @@ internal sealed class PrimaryDisk : IDisposable
     }
 
     /// <summary>Missing entries are rebuilt from the log, if it still has all records.</summary>
-    private static EntryStore OpenEntries(DiskPlan plan)
+    private static EntryStore OpenEntries(StoreDiskOptions options)
     {
-        var directory = DiskPlan.EntriesIn(plan.Directory);
+        var directory = StoreDiskOptions.EntriesIn(options.Directory);
         try
         {
-            return EntryStore.Exists(directory) ? EntryStore.Open(directory, plan.Entries) : EntryStore.Create(directory, plan.Entries);
+            return EntryStore.Exists(directory) ? EntryStore.Open(directory, options.Entries) : EntryStore.Create(directory, options.Entries);
         }
         catch (EntriesDamagedException damage)
         {
@@ -250,10 +250,10 @@ internal sealed class PrimaryDisk : IDisposable
         }
     }
 
-    private static (OriginLog Log, bool IsTorn) OpenLog(DiskPlan plan, LogPoint applied, ILoggingAdapter log)
+    private static (OriginLog Log, bool IsTorn) OpenLog(StoreDiskOptions options, LogPoint applied, ILoggingAdapter log)
     {
-        var directory = DiskPlan.LogIn(plan.Directory);
-        switch (OriginLog.Open(directory, plan.Log, applied.Sequence))
+        var directory = StoreDiskOptions.LogIn(options.Directory);
+        switch (OriginLog.Open(directory, options.Log, applied.Sequence))
         {
             case LogOpening.Opened opened:
                 if (opened.Cut is { } cut)
@@ -263,11 +263,11 @@ internal sealed class PrimaryDisk : IDisposable
                 throw new StoreBrokenException($"{damaged.Damage}. Acknowledged writes may be missing from there on, so the store is not served");
             default:
                 throw new StoreBrokenException(
-                    $"the store's log is missing from {directory}. Restore it, or move {plan.Directory} away to start with an empty store");
+                    $"the store's log is missing from {directory}. Restore it, or move {options.Directory} away to start with an empty store");
         }
     }
 
-    private static void CheckTogether(LogIndex log, LogPoint applied)
+    private static void CheckConsistent(LogIndex log, LogPoint applied)
     {
         if (applied.Sequence < log.Base.Sequence)
         {

@@ -8,7 +8,7 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Tests.Backup;
 
 /// <summary>What happens between the moment at which a group is written and the one at which it is committed.</summary>
-public class GroupsUnderWaySpecs
+public class InFlightBatchesSpecs
 {
     /// <summary>Whoever is told notes it, in the one list in which everything is noted.</summary>
     private sealed class Noting(string name, List<string> told) : IDataWaiter, IDataListener
@@ -25,15 +25,15 @@ public class GroupsUnderWaySpecs
     private static readonly ExpiryMoment Now = new(ExpiryClock.Begin(Term, default), default);
 
     private readonly List<string> _told = [];
-    private readonly GroupsUnderWay _underWay;
-    private readonly GroupCommit _group;
+    private readonly InFlightBatches _underWay;
+    private readonly BatchBuilder _group;
     private long _next = 1;
 
-    public GroupsUnderWaySpecs()
+    public InFlightBatchesSpecs()
     {
         IDataListener[] listeners = [new Noting("watcher", _told)];
-        _underWay = new GroupsUnderWay((_, records) => _told.Add($"readable {records.First.Sequence}-{records.Last.Sequence}"), () => listeners);
-        _group = new GroupCommit(_underWay, () => new WriteGroup(Term, _next), _ => null);
+        _underWay = new InFlightBatches((_, records) => _told.Add($"readable {records.First.Sequence}-{records.Last.Sequence}"), () => listeners);
+        _group = new BatchBuilder(_underWay, () => new WriteBatch(Term, _next), _ => null);
     }
 
     private void Write(string name, DataWriteKind kind, EntryCondition condition = default, string key = "k") => _group.Submit(
@@ -44,7 +44,7 @@ public class GroupsUnderWaySpecs
     /// <summary>What was gathered is written to the log.</summary>
     private void WriteGroup()
     {
-        var group = _group.TakeGroup()!;
+        var group = _group.TakeBatch()!;
         var records = group.Finish();
         _next = records.Last.Sequence + 1;
         _underWay.Add(group, records, default);
@@ -135,7 +135,7 @@ public class GroupsUnderWaySpecs
         Put("first");
         WriteGroup();
         Put("refused", EntryCondition.Of(Version(1)));
-        _group.TakeGroup()!.GiveUp(DataRefusal.Unavailable("full"));
+        _group.TakeBatch()!.GiveUp(DataRefusal.Unavailable("full"));
         Assert.Equal(["refused: unavailable  Local"], TakeTold());
 
         Put("again", EntryCondition.Of(Version(1)));

@@ -11,7 +11,7 @@ namespace ClusterActors.Web.Http;
 /// <param name="settings">Limits and credentials.</param>
 /// <param name="by">The user who started it.</param>
 /// <param name="time">The clock.</param>
-internal sealed class LonePage(IReadOnlyList<ServerAddress> managers, ClientSettings settings, string by, TimeProvider time)
+internal sealed class StandaloneDashboard(IReadOnlyList<ServerAddress> managers, ClientSettings settings, string by, TimeProvider time)
 {
     /// <summary>
     /// Serves on loopback until canceled, on a free port if <paramref name="port"/> is in use. Passes the URL to
@@ -23,14 +23,14 @@ internal sealed class LonePage(IReadOnlyList<ServerAddress> managers, ClientSett
         var key = settings.Key;
         var ticket = key is null ? null : TicketEndpoint.New();
         await using var pool = new ManagerPool(managers, settings, time);
-        var plan = new WebPlan
+        var plan = new WebOptions
         {
             Access = RulesOf(key),
             Names = new HostNames([]),
             Managers = pool,
-            History = new HistoryKeeper(time),
+            History = new HistoryRecorder(time),
             Identity = new WebIdentity(by, 0),
-            Ticket = ticket is null ? null : new TicketEndpoint(ticket, new WebUser(key!.Scope, by, HasProven: true)),
+            Ticket = ticket is null ? null : new TicketEndpoint(ticket, new WebUser(key!.Scope, by, IsAuthenticated: true)),
             Time = time,
             Refused = (what, address) => warn($"Refused {what} from {address}."),
             Evicted = address => warn($"Closed an old connection from {address}: {WebServer.MaxConnections} connections are open."),

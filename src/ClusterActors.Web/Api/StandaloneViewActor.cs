@@ -8,24 +8,24 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Web.Api;
 
 /// <summary>Builds the fleet view of a standalone server (<c>clustersSwitch</c> 0), which has no manager.</summary>
-internal sealed class LoneServerActor : UntypedActor
+internal sealed class StandaloneViewActor : UntypedActor
 {
-    private sealed record Look(TaskCompletionSource<ViewReply> Answer) : INoSerializationVerificationNeeded;
+    private sealed record GetView(TaskCompletionSource<ViewReply> Answer) : INoSerializationVerificationNeeded;
 
     private readonly NodeSettings _settings;
     private readonly IMachineSampler _sampler;
     private readonly List<TaskCompletionSource<ViewReply>> _waiting = [];
     private GatewayCommands.Status _links = new(0, 0, 0);
 
-    public LoneServerActor(NodeSettings settings, IMachineSampler sampler) => (_settings, _sampler) = (settings, sampler);
+    public StandaloneViewActor(NodeSettings settings, IMachineSampler sampler) => (_settings, _sampler) = (settings, sampler);
 
-    public static Props Props(NodeSettings settings, IMachineSampler sampler) => Akka.Actor.Props.Create(() => new LoneServerActor(settings, sampler));
+    public static Props Props(NodeSettings settings, IMachineSampler sampler) => Akka.Actor.Props.Create(() => new StandaloneViewActor(settings, sampler));
 
     /// <summary>Requests a view from an actor of this type.</summary>
     public static Task<ViewReply> ViewAsync(IActorRef server, CancellationToken cancellation)
     {
         var answer = new TaskCompletionSource<ViewReply>(TaskCreationOptions.RunContinuationsAsynchronously);
-        server.Tell(new Look(answer), ActorRefs.NoSender);
+        server.Tell(new GetView(answer), ActorRefs.NoSender);
         return answer.Task.WaitAsync(cancellation);
     }
 
@@ -33,8 +33,8 @@ internal sealed class LoneServerActor : UntypedActor
     {
         switch (message)
         {
-            case Look look:
-                _waiting.Add(look.Answer);
+            case GetView request:
+                _waiting.Add(request.Answer);
                 Context.ActorSelection("/user/gateway").Tell(GatewayCommands.Describe.Instance);
                 break;
             case GatewayCommands.Status links:

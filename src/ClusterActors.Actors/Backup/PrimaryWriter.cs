@@ -8,50 +8,50 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// The write path of a primary. The writes of one event loop round, or of a few (<see cref="GroupCommitPace"/>), form a
+/// The write path of a primary. The writes of one event loop round, or of a few (<see cref="BatchPacing"/>), form a
 /// batch. The batch is appended to the log, sent to the replicas and synced. Once committed, it becomes readable and its
 /// waiters are notified. Used by one actor, whose thread it blocks on the disk.
 /// </summary>
-internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, PrimaryReplicas copies, ILoggingAdapter log)
+internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, PrimaryReplicas replicas, ILoggingAdapter log)
 {
     // A batch is held in memory and written with one call.
-    private const int MostGroupBytes = 4 * 1024 * 1024;
-    private const int MostExpired = 1000;
+    private const int MaxBatchBytes = 4 * 1024 * 1024;
+    private const int MaxExpiredPerScan = 1000;
 
     /// <summary>The refusal for writes whose outcome is unknown.</summary>
     public static readonly DataRefusal Unknown = DataRefusal.Timeout(
         "the outcome of the write is unknown; read the key when the store is available again");
 
-    private readonly GroupsUnderWay _underWay = new(origin.Entries.Commit, () => plan.Store.Listeners);
-    private GroupCommit? _next;
-    private GroupCommitPace _pace;
+    private readonly InFlightBatches _inFlight = new(origin.Entries.Commit, () => options.Store.Listeners);
+    private BatchBuilder? _next;
+    private BatchPacing _pace;
     private bool _isHeld;
     private bool _hasWaited;
     private bool _isUnsynced;
 
     // Cursors of the expiry scan. The second scans future times, where entries remain after the clock was set back.
-    private EntryName? _looked;
-    private EntryName? _lookedAhead;
+    private EntryName? _expiryCursor;
+    private EntryName? _futureExpiryCursor;
 
     // Exceeds the reserve after a new log segment did not fit, until one does.
-    private long _neededBytes = plan.ReserveBytes;
+    private long _neededBytes = options.ReserveBytes;
     private string? _full;
     private long _freeBytes;
 
     /// <summary>Why puts are rejected; null while they are accepted.</summary>
-    public string? Refusal => _full ?? Short;
+    public string? Refusal => _full ?? QuorumRefusal;
 
     /// <summary>Whether the disk is too full for puts. Removals may still use the reserve.</summary>
     public bool IsFull => _full is not null;
 
     /// <summary>Why writes are rejected although the disk has space; null otherwise.</summary>
-    public string? Short { get; set; }
+    public string? QuorumRefusal { get; set; }
 
-    private string? RemovalRefusal => WhyNoSpaceForRemovals(needsFile: false) ?? Short;
+    private string? RemovalRefusal => WhyNoSpaceForRemovals(needsFile: false) ?? QuorumRefusal;
 
-    private GroupCommit Next => _next ??= new GroupCommit(_underWay, origin.NextGroup, key => origin.Find(key.Span));
+    private BatchBuilder Next => _next ??= new BatchBuilder(_inFlight, origin.NextBatch, key => origin.Find(key.Span));
 
-    private TimeSpan LeaseNow => plan.Clock.GetElapsedTime(0);
+    private TimeSpan LeaseNow => options.Clock.GetElapsedTime(0);
 
     /// <summary>Writes all queued writes, or holds them until the previous batch is committed.</summary>
     /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
@@ -59,7 +59,7 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
     public void TakeWrites()
     {
         Settle();
-        _isHeld = _underWay.Count > 0 && _pace.OneByOne;
+        _isHeld = _inFlight.Count > 0 && _pace.OneByOne;
         if (!_isHeld && !WaitsForMore())
             TakeAll();
     }
@@ -82,15 +82,15 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
 
     /// <summary>Completes the writes that are now committed.</summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
-    public void Follow()
+    public void CompleteCommitted()
     {
-        var committed = copies.State.Committed;
-        if (!_underWay.HasCommitted(committed))
+        var committed = replicas.State.Committed;
+        if (!_inFlight.HasCommitted(committed))
             return;
-        _pace = _pace.Committed(_underWay.WaitingThrough(committed), plan.Store.Waiting, LeaseNow - _underWay.Since, LeaseNow);
-        _underWay.CommitThrough(committed, copies.State.Level);
-        origin.Entries.ApplyMany();
-        if (_isHeld && _underWay.Count == 0)
+        _pace = _pace.Committed(_inFlight.WaitingThrough(committed), options.Store.Waiting, LeaseNow - _inFlight.Since, LeaseNow);
+        _inFlight.CommitThrough(committed, replicas.State.Level);
+        origin.Entries.ApplyIfDue();
+        if (_isHeld && _inFlight.Count == 0)
             TakeWrites();
     }
 
@@ -104,51 +104,51 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
         if (RemovalRefusal is not null)
             return;
         var now = origin.Observe(Next.Count);
-        _looked = Expire(_looked ?? From(now.Clock.HeldThrough(now.Now)), now.Now.Time, now);
+        _expiryCursor = Expire(_expiryCursor ?? From(now.Clock.HeldThrough(now.Now)), now.Now.Time, now);
         if (now.Clock.Latest(now.Now) is var latest && latest > now.Now.Time)
-            _lookedAhead = Expire(_lookedAhead ?? From(now.Now.Time), latest, now);
-        WriteGroup();
+            _futureExpiryCursor = Expire(_futureExpiryCursor ?? From(now.Now.Time), latest, now);
+        WriteNextBatch();
 
         static EntryName From(long time) => new(default, default, time);
     }
 
     /// <summary>Completes all waiters with a refusal. Their writes stay in flight and may still be committed.</summary>
-    public void Answer(DataRefusal refusal) => _underWay.Answer(refusal);
+    public void RefuseWaiters(DataRefusal refusal) => _inFlight.RefuseWaiters(refusal);
 
     /// <summary>Stops writing.</summary>
     /// <param name="refusal">The outcome for writes that are not in the log yet.</param>
     public void End(DataRefusal refusal)
     {
         // Nothing else would complete the writes that are held for the previous batch.
-        plan.Store.RefuseWrites(refusal);
-        _next?.TakeGroup()?.GiveUp(refusal);
-        _underWay.GiveUp(Unknown);
+        options.Store.RefuseWrites(refusal);
+        _next?.TakeBatch()?.GiveUp(refusal);
+        _inFlight.GiveUp(Unknown);
     }
 
     /// <summary>
     /// Checks the free space. The log is preallocated but the entries are not, and a failed flush breaks the store.
     /// </summary>
     /// <returns>Whether the disk became full or has space again.</returns>
-    public bool LookForSpace()
+    public bool CheckSpace()
     {
-        var free = _freeBytes = plan.FreeBytes(plan.Disk.Directory);
-        var key = _neededBytes == plan.ReserveBytes ? "store.reserve" : "store.segmentSize";
+        var free = _freeBytes = options.FreeBytes(options.Disk.Directory);
+        var key = _neededBytes == options.ReserveBytes ? "store.reserve" : "store.segmentSize";
         var refusal = free < _neededBytes ? $"the disk of this server is full: {free} bytes are free and {_neededBytes} are needed ({key})" : null;
         if ((refusal is null) == (_full is null))
             return false;
         if (refusal is not null)
-            log.Error("The disk of {Directory} is full: {Free} bytes are free and {Needed} are needed ({Key}); only removals are accepted until there is space", plan.Disk.Directory, free, _neededBytes, key);
+            log.Error("The disk of {Directory} is full: {Free} bytes are free and {Needed} are needed ({Key}); only removals are accepted until there is space", options.Disk.Directory, free, _neededBytes, key);
         else
-            log.Info("The disk of {Directory} has space again: {Free} bytes are free; writes are accepted", plan.Disk.Directory, free);
+            log.Info("The disk of {Directory} has space again: {Free} bytes are free; writes are accepted", options.Disk.Directory, free);
         if (refusal is null)
-            _neededBytes = plan.ReserveBytes;
+            _neededBytes = options.ReserveBytes;
         _full = refusal;
         return true;
     }
 
     private string? WhyNoSpaceForRemovals(bool needsFile)
     {
-        var needed = SpaceReclaimer.MinFreeBytes(plan.ReserveBytes, plan.Disk) + (needsFile ? plan.Disk.SegmentBytes : 0);
+        var needed = SpaceReclaimer.MinFreeBytes(options.ReserveBytes, options.Disk) + (needsFile ? options.Disk.SegmentBytes : 0);
         return IsFull && _freeBytes < needed
             ? $"the disk of this server is full: {_freeBytes} bytes are free and even a removal needs {needed}; free other space on the disk"
             : null;
@@ -156,67 +156,67 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
 
     private bool WaitsForMore()
     {
-        if (plan.Loop is { } loop && _pace.PatienceAt(plan.Store.Waiting, LeaseNow) is var patience && patience > TimeSpan.Zero && loop.CallAfterNextRound(plan.Store.Call, patience))
+        if (options.Loop is { } loop && _pace.DelayAt(options.Store.Waiting, LeaseNow) is var delay && delay > TimeSpan.Zero && loop.CallAfterNextRound(options.Store.WakePrimary, delay))
             return _hasWaited = true;
         if (_hasWaited)
-            _pace = _pace.Waited(plan.Store.Waiting);
+            _pace = _pace.Waited(options.Store.Waiting);
         return _hasWaited = false;
     }
 
     private void TakeAll()
     {
         _isHeld = false;
-        plan.Store.Answer();
+        options.Store.ResetWakeUp();
         var now = origin.Observe(Next.Count);
-        while (plan.Store.TryTake(out var write))
+        while (options.Store.TryTake(out var write))
         {
-            if ((write.Asked.Kind == DataWriteKind.Remove ? RemovalRefusal : Refusal) is { } reason)
+            if ((write.Request.Kind == DataWriteKind.Remove ? RemovalRefusal : Refusal) is { } reason)
                 write.Waiter.Told(DataOutcome.Refused(DataRefusal.Unavailable(reason)));
             else
                 Append(write, now);
-            if (Next.Length >= MostGroupBytes)
-                WriteGroup();
+            if (Next.Length >= MaxBatchBytes)
+                WriteNextBatch();
         }
 
-        WriteGroup();
+        WriteNextBatch();
     }
 
     /// <summary>Scans the next entries that expire by the given wall-clock time.</summary>
     /// <returns>The cursor to continue from; <see langword="null"/> after the last entry.</returns>
     private EntryName? Expire(EntryName after, long until, in ExpiryMoment now)
     {
-        var names = origin.Disk.Entries.Expired(until, MostExpired, after);
+        var names = origin.Disk.Entries.Expired(until, MaxExpiredPerScan, after);
         foreach (var name in names)
         {
             var version = name.Version.ToPeer();
-            if (now.Clock.IsOverForGood(version, name.Expiry, now.Now))
+            if (now.Clock.IsDeletable(version, name.Expiry, now.Now))
                 Next.Expire(name.Key, version);
         }
 
-        return names.Count < MostExpired ? null : names[^1];
+        return names.Count < MaxExpiredPerScan ? null : names[^1];
     }
 
-    private bool TryWrite(WriteGroup group)
+    private bool TryWrite(WriteBatch batch)
     {
         try
         {
-            var records = group.Finish();
+            var records = batch.Finish();
             origin.Write(records);
-            _underWay.Add(group, records, LeaseNow);
-            copies.Wrote(records);
+            _inFlight.Add(batch, records, LeaseNow);
+            replicas.Wrote(records);
             return true;
         }
         catch (LogNoRoomException failure)
         {
-            _neededBytes = Math.Max(plan.ReserveBytes, plan.Disk.SegmentBytes);
-            LookForSpace();
-            log.Error("Cannot create a log file on the disk of {Directory}: {Reason}", plan.Disk.Directory, failure.Message);
-            group.GiveUp(DataRefusal.Unavailable(_full ?? $"cannot create a log file on the disk of this server, try again: {failure.Message}"));
+            _neededBytes = Math.Max(options.ReserveBytes, options.Disk.SegmentBytes);
+            CheckSpace();
+            log.Error("Cannot create a log file on the disk of {Directory}: {Reason}", options.Disk.Directory, failure.Message);
+            batch.GiveUp(DataRefusal.Unavailable(_full ?? $"cannot create a log file on the disk of this server, try again: {failure.Message}"));
             return false;
         }
         catch
         {
-            group.GiveUp(Unknown);
+            batch.GiveUp(Unknown);
             throw;
         }
     }
@@ -225,7 +225,7 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
     {
         try
         {
-            Next.Submit(write.Asked, write.Waiter, now);
+            Next.Submit(write.Request, write.Waiter, now);
         }
         catch (EntriesDamagedException damage)
         {
@@ -234,27 +234,27 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
         }
     }
 
-    private void WriteGroup()
+    private void WriteNextBatch()
     {
-        if (Next.TakeGroup() is not { } group)
+        if (Next.TakeBatch() is not { } batch)
             return;
 
         // New segments can use up the disk faster than the periodic check notices.
-        var needsFile = origin.NeedsFile(group.Length);
+        var needsFile = origin.NeedsFile(batch.Length);
         if (needsFile)
-            LookForSpace();
-        if (IsFull && (group.Changes.Any(change => change.Kind == DataChangeKind.Put) ? _full : WhyNoSpaceForRemovals(needsFile)) is { } full)
+            CheckSpace();
+        if (IsFull && (batch.Changes.Any(change => change.Kind == DataChangeKind.Put) ? _full : WhyNoSpaceForRemovals(needsFile)) is { } full)
         {
-            group.GiveUp(DataRefusal.Unavailable(full));
+            batch.GiveUp(DataRefusal.Unavailable(full));
             return;
         }
 
-        if (!TryWrite(group))
+        if (!TryWrite(batch))
             return;
 
         // Send to the replicas first, so that all disks write concurrently.
         _isUnsynced = true;
-        if (!copies.HasLinks || plan.Loop?.CallAfterSending(plan.Store.Call) != true)
+        if (!replicas.HasLinks || options.Loop?.CallAfterSending(options.Store.WakePrimary) != true)
             Sync();
     }
 
@@ -265,14 +265,14 @@ internal sealed class PrimaryWriting(PrimaryPlan plan, OpenOrigin origin, Primar
         origin.Sync();
         var duration = LeaseNow - begun;
         _pace = _pace.Synced(duration);
-        plan.Synced(duration);
-        copies.Synced();
-        Follow();
+        options.Synced(duration);
+        replicas.Synced();
+        CompleteCommitted();
     }
 }
 
 /// <summary>A queued write and the waiter that receives its outcome.</summary>
-internal readonly record struct PrimaryWrite(DataWrite Asked, IDataWaiter Waiter)
+internal readonly record struct PrimaryWrite(DataWrite Request, IDataWaiter Waiter)
 {
     /// <summary>A write that changes nothing and completes after all earlier writes.</summary>
     public static DataWrite Barrier { get; } = new(DataWriteKind.Remove, default, default, default, null);
@@ -280,8 +280,8 @@ internal readonly record struct PrimaryWrite(DataWrite Asked, IDataWaiter Waiter
 
 /// <summary>Whether a write may proceed.</summary>
 /// <param name="Outcome">Why it is not performed; null if it is.</param>
-/// <param name="RestsOn">Sequence of the uncommitted write that the outcome depends on; 0 if there is none.</param>
-internal readonly record struct WriteVerdict(DataOutcome? Outcome, long RestsOn)
+/// <param name="DependsOn">Sequence of the uncommitted write that the outcome depends on; 0 if there is none.</param>
+internal readonly record struct WriteVerdict(DataOutcome? Outcome, long DependsOn)
 {
     public static WriteVerdict Do => default;
 }
@@ -290,18 +290,18 @@ internal readonly record struct WriteVerdict(DataOutcome? Outcome, long RestsOn)
 /// Collects writes into the next batch. Conditions are evaluated after all earlier writes, including uncommitted ones. An
 /// outcome that depends on an uncommitted write is reported once that write is committed. Not thread-safe.
 /// </summary>
-/// <param name="underWay">Batches that are written but not committed.</param>
+/// <param name="inFlight">Batches that are written but not committed.</param>
 /// <param name="begin">Creates a batch.</param>
 /// <param name="committed">Looks up a committed entry.</param>
-internal sealed class GroupCommit(GroupsUnderWay underWay, Func<WriteGroup> begin, Func<ReadOnlyMemory<byte>, PresentEntry?> committed)
+internal sealed class BatchBuilder(InFlightBatches inFlight, Func<WriteBatch> begin, Func<ReadOnlyMemory<byte>, PresentEntry?> committed)
 {
-    private WriteGroup? _group;
+    private WriteBatch? _batch;
 
     /// <summary>Writes in the batch.</summary>
-    public int Count => _group?.Changes.Count ?? 0;
+    public int Count => _batch?.Changes.Count ?? 0;
 
     /// <summary>Bytes in the batch.</summary>
-    public int Length => _group?.Length ?? 0;
+    public int Length => _batch?.Length ?? 0;
 
     /// <summary>
     /// Adds a write to the batch if its condition holds. A failure that depends only on committed entries is reported
@@ -309,41 +309,41 @@ internal sealed class GroupCommit(GroupsUnderWay underWay, Func<WriteGroup> begi
     /// </summary>
     public void Submit(DataWrite write, IDataWaiter waiter, in ExpiryMoment now)
     {
-        var verdict = Judge(write, now);
+        var verdict = Evaluate(write, now);
         if (verdict.Outcome is not { } outcome)
             Add(write, waiter, now);
-        else if (verdict.RestsOn == 0)
+        else if (verdict.DependsOn == 0)
             waiter.Told(outcome);
-        else if (_group is { } group && group.First <= verdict.RestsOn)
-            group.Wait(waiter, outcome);
+        else if (_batch is { } batch && batch.First <= verdict.DependsOn)
+            batch.Wait(waiter, outcome);
         else
-            underWay.Wait(verdict.RestsOn, waiter, outcome);
+            inFlight.Wait(verdict.DependsOn, waiter, outcome);
     }
 
     /// <summary>Removes an expired entry, unless its version has changed since the scan.</summary>
     public void Expire(ReadOnlyMemory<byte> key, EntryVersion version)
     {
         if (Find(key).Entry?.Version == version)
-            Group().Remove(key, DataChangeKind.Expire);
+            CurrentBatch().Remove(key, DataChangeKind.Expire);
     }
 
     /// <summary>Returns the batch, if there is one. The next write starts a new batch.</summary>
-    public WriteGroup? TakeGroup()
+    public WriteBatch? TakeBatch()
     {
-        var group = _group;
-        _group = null;
-        return group;
+        var batch = _batch;
+        _batch = null;
+        return batch;
     }
 
     /// <summary>Evaluates the condition of a write.</summary>
-    internal WriteVerdict Judge(DataWrite write, in ExpiryMoment now)
+    internal WriteVerdict Evaluate(DataWrite write, in ExpiryMoment now)
     {
         if (ReferenceEquals(write, PrimaryWrite.Barrier))
-            return new WriteVerdict(DataOutcome.NotFound, _group is not null || underWay.Count > 0 ? long.MaxValue : 0);
+            return new WriteVerdict(DataOutcome.NotFound, _batch is not null || inFlight.Count > 0 ? long.MaxValue : 0);
         if (write.Kind == DataWriteKind.Put && write.Condition.IsAny)
             return WriteVerdict.Do;
         var (sequence, entry) = Find(write.Key);
-        var present = entry is { } there && !now.IsOver(there.Version, there.Expiry) ? there.Version : (EntryVersion?)null;
+        var present = entry is { } there && !now.IsExpired(there.Version, there.Expiry) ? there.Version : (EntryVersion?)null;
         if (write.Kind == DataWriteKind.Remove && present is null && write.Condition.IsAny)
             return new WriteVerdict(DataOutcome.NotFound, sequence);
         return write.Condition.Holds(present) ? WriteVerdict.Do : new WriteVerdict(DataOutcome.Conflict(present), sequence);
@@ -351,13 +351,13 @@ internal sealed class GroupCommit(GroupsUnderWay underWay, Func<WriteGroup> begi
 
     private void Add(DataWrite write, IDataWaiter waiter, in ExpiryMoment now)
     {
-        var group = Group();
-        var version = write.Kind == DataWriteKind.Put ? group.Put(write, now.EndOf(write.Lifetime)) : group.Remove(write.Key, DataChangeKind.Remove);
-        group.Wait(waiter, DataOutcome.Written(version, AckLevel.Local));
+        var batch = CurrentBatch();
+        var version = write.Kind == DataWriteKind.Put ? batch.Put(write, now.ExpiryOf(write.Lifetime)) : batch.Remove(write.Key, DataChangeKind.Remove);
+        batch.Wait(waiter, DataOutcome.Written(version, AckLevel.Local));
     }
 
-    private WriteGroup Group() => _group ??= begin();
+    private WriteBatch CurrentBatch() => _batch ??= begin();
 
     private UncommittedEntry Find(ReadOnlyMemory<byte> key) =>
-        _group?.Find(key) ?? underWay.Find(key) ?? new UncommittedEntry(0, committed(key));
+        _batch?.Find(key) ?? inFlight.Find(key) ?? new UncommittedEntry(0, committed(key));
 }

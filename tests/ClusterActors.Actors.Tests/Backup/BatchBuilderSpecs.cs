@@ -8,18 +8,18 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Actors.Tests.Backup;
 
 /// <summary>Which writes are done, and what those that are not rest on.</summary>
-public class GroupCommitSpecs
+public class BatchBuilderSpecs
 {
     private const long Time = 1_000_000;
 
     private static readonly ExpiryMoment Now = new(ExpiryClock.Begin(new LogTerm(0, 1), new ClockReading(Time, 0)), new ClockReading(Time, 0));
 
     private readonly Dictionary<string, PresentEntry> _committed = [];
-    private readonly GroupCommit _next;
+    private readonly BatchBuilder _next;
 
-    public GroupCommitSpecs() => _next = new GroupCommit(
-        new GroupsUnderWay((_, _) => { }, () => []),
-        () => new WriteGroup(new LogTerm(0, 1), 8),
+    public BatchBuilderSpecs() => _next = new BatchBuilder(
+        new InFlightBatches((_, _) => { }, () => []),
+        () => new WriteBatch(new LogTerm(0, 1), 8),
         key => _committed.TryGetValue(Encoding.UTF8.GetString(key.Span), out var entry) ? entry : null);
 
     private sealed class Nobody : IDataWaiter
@@ -42,10 +42,10 @@ public class GroupCommitSpecs
     /// <summary>A write that is not committed.</summary>
     private void Pend(DataWrite write) => _next.Submit(write, new Nobody(), Now);
 
-    public class ABarrier : GroupCommitSpecs
+    public class ABarrier : BatchBuilderSpecs
     {
         [Fact]
-        public void Completes_immediately_when_no_write_is_pending() => Assert.Equal(0, _next.Judge(PrimaryWrite.Barrier, Now).RestsOn);
+        public void Completes_immediately_when_no_write_is_pending() => Assert.Equal(0, _next.Evaluate(PrimaryWrite.Barrier, Now).DependsOn);
 
         [Fact]
         public void Waits_with_the_pending_writes_and_adds_none()
@@ -54,59 +54,59 @@ public class GroupCommitSpecs
 
             Pend(PrimaryWrite.Barrier);
 
-            var group = _next.TakeGroup()!;
+            var group = _next.TakeBatch()!;
             Assert.Equal((1, 2), (group.Changes.Count, group.Waiting));
         }
     }
 
-    public class WithoutAnEntry : GroupCommitSpecs
+    public class WithoutAnEntry : BatchBuilderSpecs
     {
         [Fact]
-        public void A_put_is_done() => Assert.Equal(WriteVerdict.Do, _next.Judge(Put(EntryCondition.Any), Now));
+        public void A_put_is_done() => Assert.Equal(WriteVerdict.Do, _next.Evaluate(Put(EntryCondition.Any), Now));
 
         [Fact]
-        public void A_put_that_wants_none_is_done() => Assert.Equal(WriteVerdict.Do, _next.Judge(Put(EntryCondition.Absent), Now));
+        public void A_put_that_wants_none_is_done() => Assert.Equal(WriteVerdict.Do, _next.Evaluate(Put(EntryCondition.Absent), Now));
 
         [Fact]
         public void A_put_over_a_version_conflicts_with_nothing() => Assert.Equal(
-            new WriteVerdict(DataOutcome.Conflict(null), 0), _next.Judge(Put(EntryCondition.Of(Version(1))), Now));
+            new WriteVerdict(DataOutcome.Conflict(null), 0), _next.Evaluate(Put(EntryCondition.Of(Version(1))), Now));
 
         [Fact]
-        public void There_is_nothing_to_remove() => Assert.Equal(new WriteVerdict(DataOutcome.NotFound, 0), _next.Judge(Remove(), Now));
+        public void There_is_nothing_to_remove() => Assert.Equal(new WriteVerdict(DataOutcome.NotFound, 0), _next.Evaluate(Remove(), Now));
 
         [Fact]
         public void To_remove_a_version_is_a_conflict() => Assert.Equal(
-            new WriteVerdict(DataOutcome.Conflict(null), 0), _next.Judge(Remove(EntryCondition.Of(Version(1))), Now));
+            new WriteVerdict(DataOutcome.Conflict(null), 0), _next.Evaluate(Remove(EntryCondition.Of(Version(1))), Now));
     }
 
-    public class OverACommittedEntry : GroupCommitSpecs
+    public class OverACommittedEntry : BatchBuilderSpecs
     {
         public OverACommittedEntry() => Commit(7);
 
         [Fact]
         public void A_put_that_wants_none_is_told_what_is_there() => Assert.Equal(
-            new WriteVerdict(DataOutcome.Conflict(Version(7)), 0), _next.Judge(Put(EntryCondition.Absent), Now));
+            new WriteVerdict(DataOutcome.Conflict(Version(7)), 0), _next.Evaluate(Put(EntryCondition.Absent), Now));
 
         [Fact]
-        public void A_put_over_its_version_is_done() => Assert.Equal(WriteVerdict.Do, _next.Judge(Put(EntryCondition.Of(Version(7))), Now));
+        public void A_put_over_its_version_is_done() => Assert.Equal(WriteVerdict.Do, _next.Evaluate(Put(EntryCondition.Of(Version(7))), Now));
 
         [Fact]
         public void A_put_over_another_version_is_told_its_own() => Assert.Equal(
-            new WriteVerdict(DataOutcome.Conflict(Version(7)), 0), _next.Judge(Put(EntryCondition.Of(Version(6))), Now));
+            new WriteVerdict(DataOutcome.Conflict(Version(7)), 0), _next.Evaluate(Put(EntryCondition.Of(Version(6))), Now));
 
         [Fact]
-        public void It_can_be_removed() => Assert.Equal(WriteVerdict.Do, _next.Judge(Remove(), Now));
+        public void It_can_be_removed() => Assert.Equal(WriteVerdict.Do, _next.Evaluate(Remove(), Now));
     }
 
-    public class WhenItsTimeIsOver : GroupCommitSpecs
+    public class WhenItsTimeIsOver : BatchBuilderSpecs
     {
         [Fact]
         public void It_is_as_if_it_were_not_there()
         {
             Commit(7, expiry: Time);
 
-            Assert.Equal(WriteVerdict.Do, _next.Judge(Put(EntryCondition.Absent), Now));
-            Assert.Equal(new WriteVerdict(DataOutcome.NotFound, 0), _next.Judge(Remove(), Now));
+            Assert.Equal(WriteVerdict.Do, _next.Evaluate(Put(EntryCondition.Absent), Now));
+            Assert.Equal(new WriteVerdict(DataOutcome.NotFound, 0), _next.Evaluate(Remove(), Now));
         }
 
         [Fact]
@@ -114,7 +114,7 @@ public class GroupCommitSpecs
         {
             Commit(7, expiry: Time + 1);
 
-            Assert.Equal(new WriteVerdict(DataOutcome.Conflict(Version(7)), 0), _next.Judge(Put(EntryCondition.Absent), Now));
+            Assert.Equal(new WriteVerdict(DataOutcome.Conflict(Version(7)), 0), _next.Evaluate(Put(EntryCondition.Absent), Now));
         }
 
         [Fact]
@@ -122,16 +122,16 @@ public class GroupCommitSpecs
         {
             Commit(7, expiry: Time);
             _next.Expire(Key("k"), Version(6));
-            Assert.Null(_next.TakeGroup());
+            Assert.Null(_next.TakeBatch());
 
             _next.Expire(Key("k"), Version(7));
             _next.Expire(Key("k"), Version(7));
 
-            Assert.Equal(1, _next.TakeGroup()!.Finish().Count);
+            Assert.Equal(1, _next.TakeBatch()!.Finish().Count);
         }
     }
 
-    public class BehindAWriteThatIsNotCommitted : GroupCommitSpecs
+    public class BehindAWriteThatIsNotCommitted : BatchBuilderSpecs
     {
         [Fact]
         public void A_condition_is_judged_by_it_and_its_failure_rests_on_it()
@@ -139,8 +139,8 @@ public class GroupCommitSpecs
             Commit(7);
             Pend(Put(EntryCondition.Any));
 
-            Assert.Equal(WriteVerdict.Do, _next.Judge(Put(EntryCondition.Of(Version(8))), Now));
-            Assert.Equal(new WriteVerdict(DataOutcome.Conflict(Version(8)), 8), _next.Judge(Put(EntryCondition.Of(Version(7))), Now));
+            Assert.Equal(WriteVerdict.Do, _next.Evaluate(Put(EntryCondition.Of(Version(8))), Now));
+            Assert.Equal(new WriteVerdict(DataOutcome.Conflict(Version(8)), 8), _next.Evaluate(Put(EntryCondition.Of(Version(7))), Now));
         }
 
         [Fact]
@@ -149,8 +149,8 @@ public class GroupCommitSpecs
             Commit(7);
             Pend(Remove());
 
-            Assert.Equal(WriteVerdict.Do, _next.Judge(Put(EntryCondition.Absent), Now));
-            Assert.Equal(new WriteVerdict(DataOutcome.NotFound, 8), _next.Judge(Remove(), Now));
+            Assert.Equal(WriteVerdict.Do, _next.Evaluate(Put(EntryCondition.Absent), Now));
+            Assert.Equal(new WriteVerdict(DataOutcome.NotFound, 8), _next.Evaluate(Remove(), Now));
         }
     }
 }

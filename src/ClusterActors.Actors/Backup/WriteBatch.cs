@@ -9,10 +9,10 @@ namespace ClusterActors.Actors.Backup;
 /// <param name="first">Sequence of the first write.</param>
 /// <param name="expected">The expected number of writes.</param>
 /// <param name="expectedBytes">The expected size of their records.</param>
-internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int expectedBytes = 0)
+internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int expectedBytes = 0)
 {
     private readonly GroupWriter _records = new(term, first, expectedBytes);
-    private readonly List<GroupChange> _changes = new(expected);
+    private readonly List<BatchChange> _changes = new(expected);
     private readonly List<(IDataWaiter Waiter, DataOutcome Outcome)> _waiting = new(expected);
 
     // Index of the newest change per key, over the first _indexed changes. Built lazily, because most writes have no condition.
@@ -26,7 +26,7 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
     public long First => first;
 
     /// <summary>The changes, in order.</summary>
-    public IReadOnlyList<GroupChange> Changes => _changes;
+    public IReadOnlyList<BatchChange> Changes => _changes;
 
     /// <summary>The number of waiters.</summary>
     public int Waiting => _waiting.Count;
@@ -35,7 +35,7 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
     public EntryVersion Put(DataWrite write, long expiry)
     {
         var version = _records.Put(write.Key.Span, write.Value.Span, expiry).ToPeer();
-        _changes.Add(new GroupChange(DataChangeKind.Put, write.Key, write.Value, version, expiry));
+        _changes.Add(new BatchChange(DataChangeKind.Put, write.Key, write.Value, version, expiry));
         return version;
     }
 
@@ -43,7 +43,7 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
     public EntryVersion Remove(ReadOnlyMemory<byte> key, DataChangeKind kind)
     {
         var version = _records.Remove(key.Span).ToPeer();
-        _changes.Add(new GroupChange(kind, key, default, version, 0));
+        _changes.Add(new BatchChange(kind, key, default, version, 0));
         return version;
     }
 
@@ -67,7 +67,7 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
     public RecordGroup Finish() => _records.Finish();
 
     /// <summary>Notifies the waiters of the commit and the durability that it reached.</summary>
-    public void Tell(AckLevel acks)
+    public void NotifyWaiters(AckLevel acks)
     {
         var context = SavedContext.Capture();
         foreach (var (waiter, outcome) in _waiting)
@@ -78,7 +78,7 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
     }
 
     /// <summary>Notifies listeners of the changes. Call it once the batch is readable.</summary>
-    public void TellChanges(IEnumerable<IDataListener> listeners)
+    public void NotifyListeners(IEnumerable<IDataListener> listeners)
     {
         var context = SavedContext.Capture();
         foreach (var listener in listeners)
@@ -109,15 +109,15 @@ internal sealed class WriteGroup(LogTerm term, long first, int expected = 0, int
 /// <param name="AnsweredAt">When the last writes completed, on the lease clock.</param>
 /// <param name="SyncTime">Moving average of the sync duration.</param>
 /// <param name="CommitTime">Moving average of the time from append to commit.</param>
-/// <param name="Hurried">How many of the next batches do not wait.</param>
-internal readonly record struct GroupCommitPace(int Expected, TimeSpan AnsweredAt, TimeSpan SyncTime, TimeSpan CommitTime, int Hurried)
+/// <param name="BatchesWithoutDelay">How many of the next batches do not wait.</param>
+internal readonly record struct BatchPacing(int Expected, TimeSpan AnsweredAt, TimeSpan SyncTime, TimeSpan CommitTime, int BatchesWithoutDelay)
 {
     private const int SyncsToWait = 2;
     private const int SyncsToBeNear = 4;
-    private const int HurriedAfterVain = 16;
+    private const int BatchesAfterFutileWait = 16;
     private const int Weight = 8;
 
-    private static readonly TimeSpan MostPatience = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(10);
 
     // The cost of a write without the disk. Waiting pays only if a sync takes longer than all the writes that would wait.
     private static readonly TimeSpan TimeOfWrite = TimeSpan.FromMicroseconds(10);
@@ -128,36 +128,36 @@ internal readonly record struct GroupCommitPace(int Expected, TimeSpan AnsweredA
     /// </summary>
     public bool OneByOne => CommitTime < SyncTime * SyncsToBeNear;
 
-    private TimeSpan Patience => SyncTime * SyncsToWait is var syncs && syncs < MostPatience ? syncs : MostPatience;
+    private TimeSpan Delay => SyncTime * SyncsToWait is var syncs && syncs < MaxDelay ? syncs : MaxDelay;
 
     /// <summary>
     /// Returns how long a batch of <paramref name="waiting"/> writes waits for more; zero or less for no wait. It waits
     /// until two syncs (at most 10 ms) after the last replies, or an eighth of that if only a few writes are missing.
     /// </summary>
-    public TimeSpan PatienceAt(int waiting, TimeSpan now)
+    public TimeSpan DelayAt(int waiting, TimeSpan now)
     {
-        if (waiting == 0 || waiting >= Expected || Hurried > 0 || SyncTime < TimeOfWrite * waiting)
+        if (waiting == 0 || waiting >= Expected || BatchesWithoutDelay > 0 || SyncTime < TimeOfWrite * waiting)
             return default;
-        return AnsweredAt + (IsMost(waiting) ? Patience / Weight : Patience) - now;
+        return AnsweredAt + (HasMostWrites(waiting) ? Delay / Weight : Delay) - now;
     }
 
     /// <summary>Records how many writes were queued at the end of a wait.</summary>
-    public GroupCommitPace Waited(int waiting) => IsMost(waiting) ? this : this with { Hurried = HurriedAfterVain + 1 };
+    public BatchPacing Waited(int waiting) => HasMostWrites(waiting) ? this : this with { BatchesWithoutDelay = BatchesAfterFutileWait + 1 };
 
     /// <summary>Records the duration of a sync.</summary>
-    public GroupCommitPace Synced(TimeSpan took) => this with { SyncTime = Average(SyncTime, took), Hurried = Math.Max(0, Hurried - 1) };
+    public BatchPacing Synced(TimeSpan took) => this with { SyncTime = Average(SyncTime, took), BatchesWithoutDelay = Math.Max(0, BatchesWithoutDelay - 1) };
 
     /// <summary>Records a commit, before its replies are sent.</summary>
     /// <param name="count">The number of committed writes.</param>
     /// <param name="waiting">The number of queued writes.</param>
     /// <param name="took">The time from append to commit.</param>
     /// <param name="now">The lease clock.</param>
-    public GroupCommitPace Committed(int count, int waiting, TimeSpan took, TimeSpan now) =>
+    public BatchPacing Committed(int count, int waiting, TimeSpan took, TimeSpan now) =>
         this with { Expected = count + waiting, AnsweredAt = now, CommitTime = Average(CommitTime, took) };
 
     private static TimeSpan Average(TimeSpan before, TimeSpan newest) => before == default ? newest : before + ((newest - before) / Weight);
 
-    private bool IsMost(int waiting) => waiting >= Expected - (Expected / Weight);
+    private bool HasMostWrites(int waiting) => waiting >= Expected - (Expected / Weight);
 }
 
 /// <summary>
@@ -166,30 +166,30 @@ internal readonly record struct GroupCommitPace(int Expected, TimeSpan AnsweredA
 /// </summary>
 /// <param name="commit">Makes a committed batch readable.</param>
 /// <param name="listeners">Returns the change listeners.</param>
-internal sealed class GroupsUnderWay(Action<WriteGroup, RecordGroup> commit, Func<IEnumerable<IDataListener>> listeners)
+internal sealed class InFlightBatches(Action<WriteBatch, RecordGroup> commit, Func<IEnumerable<IDataListener>> listeners)
 {
-    private readonly List<(WriteGroup Writes, RecordGroup Records, TimeSpan WrittenAt)> _groups = [];
+    private readonly List<(WriteBatch Writes, RecordGroup Records, TimeSpan WrittenAt)> _batches = [];
 
-    public int Count => _groups.Count;
+    public int Count => _batches.Count;
 
     /// <summary>When the oldest batch was written. There must be one.</summary>
-    public TimeSpan Since => _groups[0].WrittenAt;
+    public TimeSpan Since => _batches[0].WrittenAt;
 
     /// <summary>Whether a commit through a sequence covers a whole batch.</summary>
-    public bool HasCommitted(long sequence) => _groups.Count > 0 && _groups[0].Records.Last.Sequence <= sequence;
+    public bool HasCommitted(long sequence) => _batches.Count > 0 && _batches[0].Records.Last.Sequence <= sequence;
 
     /// <summary>Returns how many waiters a commit through a sequence completes.</summary>
-    public int WaitingThrough(long sequence) => _groups.Where(group => group.Records.Last.Sequence <= sequence).Sum(group => group.Writes.Waiting);
+    public int WaitingThrough(long sequence) => _batches.Where(batch => batch.Records.Last.Sequence <= sequence).Sum(batch => batch.Writes.Waiting);
 
     /// <summary>Adds the batch that was just appended to the log.</summary>
-    public void Add(WriteGroup writes, RecordGroup records, TimeSpan now) => _groups.Add((writes, records, now));
+    public void Add(WriteBatch writes, RecordGroup records, TimeSpan now) => _batches.Add((writes, records, now));
 
     /// <summary>Returns the result of the last in-flight write to a key, or <see langword="null"/>.</summary>
     public UncommittedEntry? Find(ReadOnlyMemory<byte> key)
     {
-        for (var i = _groups.Count - 1; i >= 0; i--)
+        for (var i = _batches.Count - 1; i >= 0; i--)
         {
-            if (_groups[i].Writes.Find(key) is { } found)
+            if (_batches[i].Writes.Find(key) is { } found)
                 return found;
         }
 
@@ -198,7 +198,7 @@ internal sealed class GroupsUnderWay(Action<WriteGroup, RecordGroup> commit, Fun
 
     /// <summary>Adds a waiter that receives an outcome once the in-flight write with this sequence is committed.</summary>
     public void Wait(long sequence, IDataWaiter waiter, DataOutcome outcome) =>
-        _groups.FindLast(group => group.Writes.First <= sequence).Writes.Wait(waiter, outcome);
+        _batches.FindLast(batch => batch.Writes.First <= sequence).Writes.Wait(waiter, outcome);
 
     /// <summary>
     /// Makes the batches through a sequence readable, then notifies their waiters, then the listeners. A partly committed
@@ -206,29 +206,29 @@ internal sealed class GroupsUnderWay(Action<WriteGroup, RecordGroup> commit, Fun
     /// </summary>
     public void CommitThrough(long sequence, AckLevel acks)
     {
-        var committed = _groups.FindAll(group => group.Records.Last.Sequence <= sequence);
-        _groups.RemoveRange(0, committed.Count);
+        var committed = _batches.FindAll(batch => batch.Records.Last.Sequence <= sequence);
+        _batches.RemoveRange(0, committed.Count);
         foreach (var (writes, records, _) in committed)
             commit(writes, records);
         foreach (var (writes, _, _) in committed)
-            writes.Tell(acks);
+            writes.NotifyWaiters(acks);
         foreach (var (writes, _, _) in committed)
-            writes.TellChanges(listeners());
+            writes.NotifyListeners(listeners());
     }
 
     /// <summary>Completes all current waiters with a refusal. The batches stay in flight.</summary>
-    public void Answer(DataRefusal refusal)
+    public void RefuseWaiters(DataRefusal refusal)
     {
-        foreach (var (writes, _, _) in _groups)
+        foreach (var (writes, _, _) in _batches)
             writes.GiveUp(refusal);
     }
 
     /// <summary>Completes all waiters with a refusal and drops the batches, whose outcome stays unknown.</summary>
     public void GiveUp(DataRefusal refusal)
     {
-        foreach (var (writes, _, _) in _groups)
+        foreach (var (writes, _, _) in _batches)
             writes.GiveUp(refusal);
-        _groups.Clear();
+        _batches.Clear();
     }
 }
 
@@ -238,11 +238,11 @@ internal sealed class GroupsUnderWay(Action<WriteGroup, RecordGroup> commit, Fun
 /// <param name="Value">The new value; empty when the entry is removed.</param>
 /// <param name="Version">The version of the write.</param>
 /// <param name="Expiry">Expiry time in Unix milliseconds; 0 for none.</param>
-internal readonly record struct GroupChange(DataChangeKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, EntryVersion Version, long Expiry)
+internal readonly record struct BatchChange(DataChangeKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, EntryVersion Version, long Expiry)
 {
     /// <summary>The resulting entry; <see langword="null"/> for a removal.</summary>
     public DataEntry? Entry => Kind == DataChangeKind.Put ? new DataEntry(Value, Version) { ExpiresAt = Expiry } : null;
 
     /// <summary>Whether the result is an entry that has not expired.</summary>
-    public bool LivesAt(in ExpiryMoment now) => Kind == DataChangeKind.Put && !now.IsOver(Version, Expiry);
+    public bool IsLiveAt(in ExpiryMoment now) => Kind == DataChangeKind.Put && !now.IsExpired(Version, Expiry);
 }

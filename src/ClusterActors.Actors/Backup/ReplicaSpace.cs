@@ -8,9 +8,9 @@ namespace ClusterActors.Actors.Backup;
 /// primary's disk is full too. After the first rejected put its log has a gap, and it rejects everything until there is space.
 /// Used by one actor.
 /// </summary>
-/// <param name="plan">The replica.</param>
+/// <param name="options">The replica.</param>
 /// <param name="log">Receives changes.</param>
-internal sealed class ReplicaRoom(ReplicaPlan plan, ILoggingAdapter log)
+internal sealed class ReplicaSpace(ReplicaOptions options, ILoggingAdapter log)
 {
     private string? _full;
 
@@ -21,18 +21,18 @@ internal sealed class ReplicaRoom(ReplicaPlan plan, ILoggingAdapter log)
     public bool IsFull => _full is not null;
 
     /// <summary>Measures the free space.</summary>
-    public void Look()
+    public void Measure()
     {
-        var free = plan.FreeBytes(plan.Disk.Directory);
-        _full = free < plan.ReserveBytes ? $"the disk of this server is full: {free} bytes are free and {plan.ReserveBytes} are needed (store.reserve)" : null;
-        if (free < SpaceReclaimer.MinFreeBytes(plan.ReserveBytes, plan.Disk))
+        var free = options.FreeBytes(options.Disk.Directory);
+        _full = free < options.ReserveBytes ? $"the disk of this server is full: {free} bytes are free and {options.ReserveBytes} are needed (store.reserve)" : null;
+        if (free < SpaceReclaimer.MinFreeBytes(options.ReserveBytes, options.Disk))
         {
             Refuse(_full!);
         }
         else if (!IsFull && Refusal is not null)
         {
             Refusal = null;
-            log.Info("The replica of {Origin} accepts writes again: the disk has space", plan.Origin);
+            log.Info("The replica of {Origin} accepts writes again: the disk has space", options.Origin);
         }
     }
 
@@ -46,11 +46,11 @@ internal sealed class ReplicaRoom(ReplicaPlan plan, ILoggingAdapter log)
         }
     }
 
-    /// <summary>Rejects everything until <see cref="Look"/> finds space.</summary>
+    /// <summary>Rejects everything until <see cref="Measure"/> finds space.</summary>
     public void Refuse(string reason)
     {
         if (Refusal is null)
-            log.Error("The replica of {Origin} rejects writes until its disk has space: {Reason}", plan.Origin, reason);
+            log.Error("The replica of {Origin} rejects writes until its disk has space: {Reason}", options.Origin, reason);
         Refusal = reason;
     }
 }

@@ -5,7 +5,7 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Tests.Exchange;
 
-public class EntryAdoptionSpecs
+public class EntryPageImporterSpecs
 {
     private static readonly PageEntry[] Entries = [new("a"u8.ToArray(), "1"u8.ToArray(), 0), new("b"u8.ToArray(), new byte[] { 0xff }, 60)];
 
@@ -13,7 +13,7 @@ public class EntryAdoptionSpecs
     public void A_page_is_written_and_answered_with_what_is_there_then_however_often_it_comes()
     {
         var store = new MemoryStore();
-        var adoption = new EntryAdoption(store);
+        var adoption = new EntryPageImporter(store);
 
         for (var i = 0; i < 2; i++)
             Assert.Equal($"2 {EntryPage.Checksum(Entries)}", adoption.Adopt(EntryPage.Write(Entries)).Text);
@@ -25,7 +25,7 @@ public class EntryAdoptionSpecs
     [Fact]
     public void What_the_store_refuses_and_what_is_no_page_are_refused()
     {
-        var adoption = new EntryAdoption(new MemoryStore { WriteRefusal = DataRefusal.Unavailable("the disk is full") });
+        var adoption = new EntryPageImporter(new MemoryStore { WriteRefusal = DataRefusal.Unavailable("the disk is full") });
 
         Assert.Equal(("refused", "the entries were not written, unavailable: the disk is full"), Failure(EntryPage.Write(Entries)));
         Assert.Equal(("bad-request", "the page of entries is malformed: 3 bytes are left at byte 0, too few for an entry"), Failure(new byte[3]));
