@@ -10,6 +10,7 @@ namespace ClusterActors.Actors.Backup;
 /// Ages in the table do not advance. Publish an origin at least once per report, and before replying to a command about it,
 /// so that no later report shows the earlier state.
 /// </remarks>
+[EditorBrowsable(Never)]
 public sealed class OriginStatusTable
 {
     private sealed record Row(OriginView View, long PublishCount);

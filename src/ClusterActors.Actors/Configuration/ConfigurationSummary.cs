@@ -5,6 +5,7 @@ using ClusterActors.Protocol.Access;
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>Describes a configuration for <c>check-config</c> and the startup log.</summary>
+[EditorBrowsable(Never)]
 public static class ConfigurationSummary
 {
     private const int MaxUnused = 10;
@@ -219,4 +220,5 @@ public static class ConfigurationSummary
 /// <param name="Value">The value in effect, as written.</param>
 /// <param name="Default">The default, as written in reference.hocon.</param>
 /// <param name="Source">Where the value was written.</param>
+[EditorBrowsable(Never)]
 public sealed record ChangedSetting(string Key, string Value, string Default, string Source);

@@ -1,6 +1,7 @@
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>Section <c>connection</c>: the limits of each connection, on client ports and on the cluster port.</summary>
+[EditorBrowsable(Never)]
 public sealed record ConnectionSettings
 {
     private const int KiB = 1024;
@@ -135,6 +136,7 @@ public sealed record ConnectionSettings
 }
 
 /// <summary>The I/O engine: <c>connection.engine</c>.</summary>
+[EditorBrowsable(Never)]
 public enum ConnectionEngine
 {
     /// <summary>The fastest engine on this platform.</summary>
@@ -148,6 +150,7 @@ public enum ConnectionEngine
 }
 
 /// <summary>Section <c>links</c>: connections between servers, on the cluster port.</summary>
+[EditorBrowsable(Never)]
 public sealed record LinkSettings
 {
     /// <summary>The delay before the first reconnect, 10 ms - 1 h. It doubles with each attempt. Key <c>redialMin</c>.</summary>

@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>The host and port of a server.</summary>
+[EditorBrowsable(Never)]
 public readonly partial record struct HostAndPort
 {
     /// <summary>Creates an address.</summary>

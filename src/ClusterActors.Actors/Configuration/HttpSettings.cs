@@ -5,6 +5,7 @@ using System.Text;
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>Section <c>http</c>: the port for the dashboard, the HTTP API and monitoring.</summary>
+[EditorBrowsable(Never)]
 public sealed record HttpSettings
 {
     /// <summary>Whether the port is opened. Key <c>enabled</c>, on or off.</summary>

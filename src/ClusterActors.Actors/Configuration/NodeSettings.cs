@@ -170,6 +170,7 @@ public sealed record NodeSettings
 
 /// <summary>A node's role in the fleet. The numbers are the values of <c>clustersRole</c>.</summary>
 [Flags]
+[EditorBrowsable(Never)]
 public enum NodeRole
 {
     /// <summary>No role. It cannot be configured.</summary>
@@ -186,6 +187,7 @@ public enum NodeRole
 }
 
 /// <summary>Section <c>allocation</c>: how a manager assigns clients to workers (PROTOCOL.md section 4, action 0).</summary>
+[EditorBrowsable(Never)]
 public sealed record AllocationSettings
 {
     /// <summary>How long a connection slot stays reserved for a client, 1 s - 10 min. Key <c>leaseTime</c>.</summary>
@@ -198,6 +200,7 @@ public sealed record AllocationSettings
 }
 
 /// <summary>Section <c>authority</c>: leader election.</summary>
+[EditorBrowsable(Never)]
 public sealed record AuthorityLeaseSettings
 {
     /// <summary>
@@ -212,6 +215,7 @@ public sealed record AuthorityLeaseSettings
 }
 
 /// <summary>Section <c>backup</c>: how workers replicate each other's data.</summary>
+[EditorBrowsable(Never)]
 public sealed record BackupSettings
 {
     private const int MaxReplicas = 7;
@@ -252,6 +256,7 @@ public sealed record BackupSettings
 }
 
 /// <summary>The addresses that the client ports listen on. Key <c>bind</c>.</summary>
+[EditorBrowsable(Never)]
 public enum BindScope
 {
     /// <summary>Loopback if the advertised address is a loopback address; otherwise all addresses.</summary>
@@ -267,6 +272,7 @@ public enum BindScope
 }
 
 /// <summary>Section <c>compat</c>: compatibility with CshBBrain servers and their clients (PROTOCOL.md section 5).</summary>
+[EditorBrowsable(Never)]
 public sealed record CompatSettings
 {
     /// <summary>The format of an allocation reply. Key <c>allocationReply</c>.</summary>
@@ -295,6 +301,7 @@ public sealed record CompatSettings
 }
 
 /// <summary>Section <c>log</c>: how a node writes its log.</summary>
+[EditorBrowsable(Never)]
 public sealed record LogSettings
 {
     /// <summary>Whether each line is a JSON object, for programs that collect logs. Key <c>format</c>, text or json.</summary>
@@ -307,6 +314,7 @@ public sealed record LogSettings
 }
 
 /// <summary>Section <c>manager</c>: a manager's registry of nodes.</summary>
+[EditorBrowsable(Never)]
 public sealed record ManagerSettings
 {
     /// <summary>How long a node may be unreachable before it is marked as gone, 1 s - 1 d. Key <c>forgetAfter</c>.</summary>
@@ -331,6 +339,7 @@ public sealed record ManagerSettings
 }
 
 /// <summary>Section <c>report</c>: a worker's reports to its managers (PROTOCOL.md section 4, action 1).</summary>
+[EditorBrowsable(Never)]
 public sealed record ReportSettings
 {
     /// <summary>Time between two reports to every manager, 100 ms - 1 h. Key <c>interval</c>.</summary>
@@ -343,6 +352,7 @@ public sealed record ReportSettings
 }
 
 /// <summary>Section <c>store</c>: a worker's local store.</summary>
+[EditorBrowsable(Never)]
 public sealed record StoreSettings
 {
     private const int MinSegment = 1 << 20;

@@ -6,6 +6,7 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>Section <c>security</c>: who may connect to this node, and how they authenticate (PROTOCOL.md section 6).</summary>
+[EditorBrowsable(Never)]
 public sealed record SecuritySettings
 {
     /// <summary>The secret that all nodes share; <see langword="null"/> disables authentication. Key <c>secretFile</c>.</summary>

@@ -4,6 +4,7 @@ using ClusterActors.Actors.Gateway.Certificates;
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>Section <c>tls</c>: TLS on the client ports.</summary>
+[EditorBrowsable(Never)]
 public sealed record TlsSettings
 {
     /// <summary>
@@ -33,6 +34,7 @@ public sealed record TlsSettings
 }
 
 /// <summary>The certificate of a port and its policy for client certificates.</summary>
+[EditorBrowsable(Never)]
 public sealed record PortTlsSettings
 {
     private const string PathOrNone = "the path of a file, or empty";
@@ -127,6 +129,7 @@ public sealed record PortTlsSettings
 }
 
 /// <summary>The policy for client certificates: <c>tls.clientCertificates</c>.</summary>
+[EditorBrowsable(Never)]
 public enum ClientCertificateDemand
 {
     /// <summary>No certificate is requested.</summary>

@@ -5,6 +5,7 @@ using ClusterActors.Actors.Gateway.Tokens;
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>Section <c>tokens</c>: how clients authenticate with JSON Web Tokens (RFC 7519).</summary>
+[EditorBrowsable(Never)]
 public sealed record TokenSettings
 {
     private const string KeysKey = "keys";

@@ -1,6 +1,7 @@
 namespace ClusterActors.Actors.Configuration;
 
 /// <summary>Section <c>worker</c>: how clients are served.</summary>
+[EditorBrowsable(Never)]
 public sealed record WorkerSettings
 {
     private static readonly string[] BuiltInHandlers = ["data", "chat", "echo", "broadcast"];
@@ -102,6 +103,7 @@ public sealed record WorkerSettings
 }
 
 /// <summary>Section <c>worker.limits</c>: connection and rate limits for clients. 0 means no limit.</summary>
+[EditorBrowsable(Never)]
 public sealed record ClientLimitSettings
 {
     private const string BytesPerSecondKey = "bytesPerSecond";
@@ -152,6 +154,7 @@ public sealed record ClientLimitSettings
 }
 
 /// <summary>Section <c>worker.groups</c>: limits for the groups that a handler adds clients to.</summary>
+[EditorBrowsable(Never)]
 public sealed record GroupSettings
 {
     /// <summary>The maximum number of groups per client, 1-100,000. Key <c>perClient</c>.</summary>
@@ -188,6 +191,7 @@ public sealed record GroupSettings
 }
 
 /// <summary>Where the handler runs: <c>worker.execution</c>.</summary>
+[EditorBrowsable(Never)]
 public enum HandlerExecution
 {
     /// <summary>

@@ -152,10 +152,12 @@ public sealed class DataUnavailableException(DataRefusal refusal) : Exception($"
 /// <param name="Value">The value, up to 1 MiB; empty for a remove.</param>
 /// <param name="Condition">The condition that the current entry must meet.</param>
 /// <param name="Lifetime">Time to live from when the store sequences the write, 1 s to 10 years; null for no expiry.</param>
+[EditorBrowsable(Never)]
 public sealed record DataWrite(
     DataWriteKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, EntryCondition Condition, TimeSpan? Lifetime);
 
 /// <summary>What a write does.</summary>
+[EditorBrowsable(Never)]
 public enum DataWriteKind
 {
     /// <summary>Creates or replaces the entry.</summary>

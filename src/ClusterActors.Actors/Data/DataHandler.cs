@@ -9,6 +9,7 @@ namespace ClusterActors.Actors.Data;
 /// </summary>
 /// <remarks>Writes are submitted from the event loop, one batch per round. Reads may block and run on worker threads.</remarks>
 /// <param name="origins">The stores to serve.</param>
+[EditorBrowsable(Never)]
 public sealed class DataHandler(IDataOrigins origins) : IBusinessHandler
 {
     private readonly ServedData _data = new(origins);

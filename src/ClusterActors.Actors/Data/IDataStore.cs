@@ -63,6 +63,7 @@ public interface IDataOrigins
 }
 
 /// <summary>Receives the outcome of a write.</summary>
+[EditorBrowsable(Never)]
 public interface IDataWaiter
 {
     /// <summary>

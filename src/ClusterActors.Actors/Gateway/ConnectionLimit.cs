@@ -5,6 +5,7 @@ using ClusterActors.Transport.Loops;
 namespace ClusterActors.Actors.Gateway;
 
 /// <summary>Limits concurrent connections, such as a worker's clients or a cluster port's links. Thread-safe.</summary>
+[EditorBrowsable(Never)]
 public sealed class ConnectionLimit(int limit)
 {
     private int _taken;

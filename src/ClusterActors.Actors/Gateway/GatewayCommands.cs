@@ -10,6 +10,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Gateway;
 
 /// <summary>Commands for the gateway.</summary>
+[EditorBrowsable(Never)]
 public static class GatewayCommands
 {
     /// <summary>Sends a report to every linked manager.</summary>
@@ -76,6 +77,7 @@ public static class GatewayCommands
 }
 
 /// <summary>Events that the gateway sends to other actors.</summary>
+[EditorBrowsable(Never)]
 public static class GatewayEvents
 {
     /// <summary>Marks an event of the gateway.</summary>
@@ -139,6 +141,7 @@ public static class GatewayEvents
 }
 
 /// <summary>Commands for a link to a server.</summary>
+[EditorBrowsable(Never)]
 public static class LinkCommands
 {
     /// <summary>
@@ -199,9 +202,11 @@ internal static class LinkEvents
 /// <summary>A live worker, as the leader knows it.</summary>
 /// <param name="Node">Its node id.</param>
 /// <param name="Address">Its advertised cluster address, <c>host:port</c>.</param>
+[EditorBrowsable(Never)]
 public sealed record LivingWorker(string Node, string Address);
 
 /// <summary>The result of a <see cref="RegisterQuery"/>.</summary>
+[EditorBrowsable(Never)]
 public abstract record RegisterOutcome
 {
     private RegisterOutcome()
@@ -229,6 +234,7 @@ public abstract record RegisterOutcome
 /// <summary>An operation on a register, a small named value that the voters store (PROTOCOL.md section 4.8).</summary>
 /// <param name="Ticket">Returned with the reply, so that the caller can recognize a late one.</param>
 /// <param name="Name">The register's name: 1-128 bytes without control characters.</param>
+[EditorBrowsable(Never)]
 public abstract record RegisterQuery(long Ticket, string Name)
 {
     /// <summary>Reads a register.</summary>

@@ -15,6 +15,7 @@ using ClusterActors.Transport.Tls;
 namespace ClusterActors.Actors.Gateway;
 
 /// <summary>Settings of the gateway and its connections. The defaults are in <c>reference.hocon</c>.</summary>
+[EditorBrowsable(Never)]
 public sealed record GatewaySettings
 {
     /// <summary>Node id of this server.</summary>

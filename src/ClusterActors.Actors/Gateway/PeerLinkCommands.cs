@@ -10,6 +10,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Gateway;
 
 /// <summary>Commands for the gateway and its replication links (PROTOCOL.md section 4.10).</summary>
+[EditorBrowsable(Never)]
 public static class PeerLinkCommands
 {
     /// <summary>
@@ -56,6 +57,7 @@ public static class PeerLinkCommands
 /// Events of replication links (PROTOCOL.md section 4.10). The actor that owns a link receives <see cref="Opened"/>,
 /// then <see cref="Came"/> for each message in order, then <see cref="Ended"/> once.
 /// </summary>
+[EditorBrowsable(Never)]
 public static class PeerLinkEvents
 {
     /// <summary>All known managers are CshBBrain (Java) servers, so there will be no leader to confirm the primary.</summary>
@@ -164,6 +166,7 @@ internal static class ExchangeLinkEvents
 /// never reuses an id within a process.
 /// </summary>
 /// <param name="Value">A number that grows with each link.</param>
+[EditorBrowsable(Never)]
 public readonly record struct LinkId(long Value)
 {
     /// <summary>Returns the number as it appears in the log.</summary>
@@ -171,6 +174,7 @@ public readonly record struct LinkId(long Value)
 }
 
 /// <summary>The kind of peer on a link, from the protocol name in its handshake (PROTOCOL.md sections 1 and 5).</summary>
+[EditorBrowsable(Never)]
 public enum PeerKind
 {
     /// <summary>A peer that follows PROTOCOL.md throughout.</summary>

@@ -7,6 +7,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Gateway;
 
 /// <summary>Events that the actor of a listening port sends to its parent.</summary>
+[EditorBrowsable(Never)]
 public static class PortEvents
 {
     /// <summary>The port is open.</summary>
@@ -24,6 +25,7 @@ public static class PortEvents
 }
 
 /// <summary>Commands for the actor of a listening port.</summary>
+[EditorBrowsable(Never)]
 public static class PortCommands
 {
     /// <summary>Closes the port. The parent receives <see cref="PortEvents.Closed"/>.</summary>
@@ -34,6 +36,7 @@ public static class PortCommands
 /// <summary>The ports a node listens on.</summary>
 /// <param name="ClusterPort">Its cluster port, when it has one.</param>
 /// <param name="BusinessPorts">Its client ports, in the configured order.</param>
+[EditorBrowsable(Never)]
 public sealed record OpenPorts(int? ClusterPort, ImmutableArray<int> BusinessPorts)
 {
     /// <summary>The Akka.Remote port, which opens right after the others; null if the node is not in an Akka.Cluster.</summary>
@@ -58,6 +61,7 @@ public sealed record OpenPorts(int? ClusterPort, ImmutableArray<int> BusinessPor
 }
 
 /// <summary>Messages between a link to a manager and the command executor.</summary>
+[EditorBrowsable(Never)]
 public static class CommandEvents
 {
     /// <summary>A manager has sent a command. The link receives <see cref="Answered"/> once.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Akka.Event;
 using ClusterActors.Store.Files;

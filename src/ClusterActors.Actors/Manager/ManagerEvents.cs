@@ -6,6 +6,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Manager;
 
 /// <summary>Events about servers and links that the gateway sends to the manager, and the manager's receipts.</summary>
+[EditorBrowsable(Never)]
 public static class ManagerEvents
 {
     /// <summary>Marks an event that is sent to the manager.</summary>
@@ -88,6 +89,7 @@ public static class ManagerEvents
 }
 
 /// <summary>Queries to the manager, and their replies.</summary>
+[EditorBrowsable(Never)]
 public static class ManagerQueries
 {
     /// <summary>Marks a query to the manager.</summary>

@@ -102,6 +102,7 @@ internal sealed record ManagerState
 }
 
 /// <summary>The manager's settings. The defaults are in <c>reference.hocon</c>.</summary>
+[EditorBrowsable(Never)]
 public sealed record ManagerSettings
 {
     /// <summary>A server that is silent for more than this many report intervals is late.</summary>

@@ -246,6 +246,7 @@ internal readonly record struct ServerHash(string Node, ulong Hash);
 /// <param name="Kind">The kind of server, which determines how long it may be silent before it is late.</param>
 /// <param name="Ip">The address that is advertised to other servers and clients.</param>
 /// <param name="ClustersPort">Its cluster port, or 0 if it sent none (PROTOCOL.md section 5).</param>
+[EditorBrowsable(Never)]
 public sealed record LinkedServer(LinkId Link, PeerKind Kind, string Ip, int ClustersPort);
 
 /// <summary>

@@ -6,6 +6,7 @@ namespace ClusterActors.Actors.Membership;
 /// Holds this node's reply to the query for the running Akka.Cluster (PROTOCOL.md section 4.7). The membership actor writes
 /// it, and connections read it directly.
 /// </summary>
+[EditorBrowsable(Never)]
 public sealed class LivingCluster
 {
     private ClusterAnswer _current = ClusterAnswer.None;

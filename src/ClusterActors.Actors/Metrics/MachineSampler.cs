@@ -1,6 +1,7 @@
 namespace ClusterActors.Actors.Metrics;
 
 /// <summary>Creates the <see cref="IMachineSampler"/> for the current platform.</summary>
+[EditorBrowsable(Never)]
 public static class MachineSampler
 {
     /// <summary>Creates a sampler and reads the CPU counters once, so that the first sample has CPU figures.</summary>
@@ -15,6 +16,7 @@ public static class MachineSampler
 }
 
 /// <summary>Measures CPU and memory usage. Not thread-safe: an instance belongs to one actor.</summary>
+[EditorBrowsable(Never)]
 public interface IMachineSampler
 {
     /// <summary>Describes what the figures are relative to: the machine or a container's limits.</summary>
@@ -31,6 +33,7 @@ public interface IMachineSampler
 }
 
 /// <summary>The resource usage of the machine and this process. A container's limit replaces the machine's capacity.</summary>
+[EditorBrowsable(Never)]
 public sealed record MachineSample
 {
     /// <summary>

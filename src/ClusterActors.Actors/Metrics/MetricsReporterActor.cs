@@ -154,6 +154,7 @@ internal static class ReportFigures
 /// <param name="Node">Node id of this server.</param>
 /// <param name="Role">1 worker, 3 both.</param>
 /// <param name="Interval">Time between reports. <c>report.interval</c>.</param>
+[EditorBrowsable(Never)]
 public sealed record ReporterSettings(string Node, int Role, TimeSpan Interval)
 {
     /// <summary>Maps client ports to their public URLs. The result is empty if the host and port are sufficient.</summary>

@@ -8,6 +8,7 @@ using ClusterActors.Actors.Worker.Chat;
 namespace ClusterActors.Actors.Worker;
 
 /// <summary>Finds the handler that <c>worker.handler</c> names.</summary>
+[EditorBrowsable(Never)]
 public static class BusinessHandlers
 {
     /// <summary>Creates a built-in handler, or a custom one from its type name.</summary>
@@ -102,6 +103,7 @@ public static class BusinessHandlers
 }
 
 /// <summary>Sends every message to all clients of the worker, the sender included (PROTOCOL.md section 8): handler <c>broadcast</c>.</summary>
+[EditorBrowsable(Never)]
 public sealed class BroadcastHandler : IBusinessHandler
 {
     private IBusinessHost? _host;
@@ -117,6 +119,7 @@ public sealed class BroadcastHandler : IBusinessHandler
 }
 
 /// <summary>Returns every message unchanged (PROTOCOL.md section 8): handler <c>echo</c>.</summary>
+[EditorBrowsable(Never)]
 public sealed class EchoHandler : IBusinessHandler
 {
     /// <inheritdoc/>

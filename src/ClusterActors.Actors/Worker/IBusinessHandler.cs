@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using ClusterActors.Protocol.Messages;
 
@@ -31,7 +30,7 @@ public interface IBusinessHandler
     /// Gets whether the handler checks <see cref="IClient.MayBlock"/> and postpones messages that would block an event loop.
     /// If true, messages are handled on the event loop, and only postponed ones go to a worker thread.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
+    [EditorBrowsable(Never)]
     bool PostponesWhatBlocks => false;
 
     /// <summary>
@@ -59,7 +58,7 @@ public interface IBusinessHandler
     /// Called when all deferrals of a client (<see cref="IClient.Defer"/>) are done, so that you can send the replies. Runs on
     /// the client's event loop and must return quickly. Not called if the client has disconnected.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
+    [EditorBrowsable(Never)]
     void OnSettled(IClient client)
     {
     }
@@ -68,7 +67,7 @@ public interface IBusinessHandler
     /// Called on an event loop after all messages of one round, so that you can submit the work collected on that thread as
     /// one batch. Called only if <see cref="PostponesWhatBlocks"/> is true. Must not block.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
+    [EditorBrowsable(Never)]
     void OnRoundEnd()
     {
     }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using System.Text;
 
@@ -29,7 +28,7 @@ public interface IClient
     IServiceProvider Services => throw new InvalidOperationException($"{GetType().Name} does not provide services.");
 
     /// <summary>Gets whether the current call for this client may block. False on an event loop.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
+    [EditorBrowsable(Never)]
     bool MayBlock { get; }
 
     /// <summary>Sends a message to the client. Messages from one call or thread arrive in order, also through groups.</summary>
@@ -55,7 +54,7 @@ public interface IClient
     /// <exception cref="InvalidOperationException">
     /// Called outside <see cref="IBusinessHandler.OnMessage"/> for this client, or the handler runs only on event loops.
     /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
+    [EditorBrowsable(Never)]
     IDeferral Defer();
 
     /// <summary>
@@ -66,11 +65,12 @@ public interface IClient
     /// No deferral is pending and the call may already block, or called outside <see cref="IBusinessHandler.OnMessage"/> for
     /// this client.
     /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
+    [EditorBrowsable(Never)]
     void Postpone();
 }
 
 /// <summary>A pending reply to a client. See <see cref="IClient.Defer"/>.</summary>
+[EditorBrowsable(Never)]
 public interface IDeferral
 {
     /// <summary>

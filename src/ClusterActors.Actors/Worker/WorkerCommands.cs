@@ -7,6 +7,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Worker;
 
 /// <summary>Commands for the worker actor.</summary>
+[EditorBrowsable(Never)]
 public static class WorkerCommands
 {
     /// <summary>Closes all client ports but not their connections. The reply is <see cref="WorkerEvents.PortsClosed"/>.</summary>
@@ -37,6 +38,7 @@ public static class WorkerCommands
 }
 
 /// <summary>Events that the worker actor receives and sends.</summary>
+[EditorBrowsable(Never)]
 public static class WorkerEvents
 {
     /// <summary>A client presented the lease of its allocation when it connected.</summary>
@@ -72,6 +74,7 @@ public static class WorkerEvents
 }
 
 /// <summary>Queries for the worker actor.</summary>
+[EditorBrowsable(Never)]
 public static class WorkerQueries
 {
     /// <summary>Requests a <see cref="Status"/>. Each lease is reported once. At startup the reply waits for the ports.</summary>

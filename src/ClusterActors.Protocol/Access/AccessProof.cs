@@ -11,6 +11,7 @@ namespace ClusterActors.Protocol.Access;
 /// nonces of both sides, so it cannot be replayed or reflected. On an encrypted link it also covers the listener's
 /// certificate, which defeats a man in the middle.
 /// </summary>
+[EditorBrowsable(Never)]
 public static class AccessProof
 {
     /// <summary>Computes the listener's proof: <c>HMAC-SHA256(secret, "listener" + Key + Nonce + Binding)</c>.</summary>
@@ -48,12 +49,14 @@ public static class AccessProof
 /// <summary>The challenge that a listener adds to its handshake response (PROTOCOL.md section 6).</summary>
 /// <param name="Nonce">The listener's nonce.</param>
 /// <param name="Proof">The listener's own proof; see <see cref="AccessProof.OfListener"/>.</param>
+[EditorBrowsable(Never)]
 public sealed record AccessChallenge(string Nonce, string Proof);
 
 /// <summary>The credentials with which a dialer authenticates itself and the listener (PROTOCOL.md section 6).</summary>
 /// <param name="Secret">The shared secret.</param>
 /// <param name="Scope">The scope that the dialer claims.</param>
 /// <param name="Node">The dialer's node id, or an operator's name.</param>
+[EditorBrowsable(Never)]
 public sealed record AccessKey(SharedSecret Secret, AccessScope Scope, string Node)
 {
     /// <summary>The <c>seq</c> of the dialer's proof, which identifies the reply to it.</summary>

@@ -1,6 +1,7 @@
 namespace ClusterActors.Protocol.Access;
 
 /// <summary>The permissions of a dialer on a link (PROTOCOL.md section 6). Each scope includes the previous ones.</summary>
+[EditorBrowsable(Never)]
 public enum AccessScope
 {
     /// <summary>Not authenticated: a client, which may request a worker.</summary>
@@ -17,6 +18,7 @@ public enum AccessScope
 }
 
 /// <summary>The names of scopes on the wire (PROTOCOL.md section 6).</summary>
+[EditorBrowsable(Never)]
 public static class AccessScopeWords
 {
     /// <summary>All scopes, for error messages.</summary>

@@ -6,6 +6,7 @@ using System.Text;
 namespace ClusterActors.Protocol.Access;
 
 /// <summary>A shared secret. It is never sent or printed; links only prove that they know it (PROTOCOL.md section 6).</summary>
+[EditorBrowsable(Never)]
 public sealed class SharedSecret : IEquatable<SharedSecret>
 {
     /// <summary>

@@ -177,6 +177,7 @@ internal static class Crc32C
 /// <param name="Origin">The store's name, which is the node id of the worker that created it.</param>
 /// <param name="Node">Node id of the requesting worker.</param>
 /// <param name="Use">The purpose of the link.</param>
+[EditorBrowsable(Never)]
 public sealed record BackupStreamRequest(string Origin, string Node, StreamUse Use) : Message
 {
     internal const int Action = 40;

@@ -9,6 +9,7 @@ namespace ClusterActors.Protocol.Backup;
 /// A message between two workers about one origin, on a link opened by <see cref="BackupStreamRequest"/> (PROTOCOL.md
 /// section 4.10). Records have the same bytes as in the log. Keys are bytes, and numbers are non-negative.
 /// </summary>
+[EditorBrowsable(Never)]
 public abstract record BackupMessage
 {
     /// <summary>Maximum size of a message: 16 MiB.</summary>
@@ -143,6 +144,7 @@ public abstract record BackupMessage
 }
 
 /// <summary>Why a replica refused a message (PROTOCOL.md section 4.10).</summary>
+[EditorBrowsable(Never)]
 public enum AckRefusal
 {
     /// <summary>It has accepted a newer term, so the sender is no longer the primary.</summary>
@@ -159,6 +161,7 @@ public enum AckRefusal
 }
 
 /// <summary>What to fetch from a store (PROTOCOL.md section 4.10).</summary>
+[EditorBrowsable(Never)]
 public enum FetchKind
 {
     /// <summary>The entries, in key order.</summary>
@@ -174,6 +177,7 @@ public enum FetchKind
 /// </summary>
 /// <param name="Ownership">The ownership number from the origin's register.</param>
 /// <param name="Start">Counts the primary's starts within that ownership.</param>
+[EditorBrowsable(Never)]
 public readonly record struct PeerTerm(long Ownership, long Start) : IComparable<PeerTerm>
 {
     /// <summary>Whether the first term is older.</summary>
@@ -219,6 +223,7 @@ public readonly record struct PeerTerm(long Ownership, long Start) : IComparable
 }
 
 /// <summary>The purpose of a link between workers (PROTOCOL.md section 4.10).</summary>
+[EditorBrowsable(Never)]
 public enum StreamUse
 {
     /// <summary>A primary sends its records to a replica.</summary>

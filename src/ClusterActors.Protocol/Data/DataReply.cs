@@ -2,6 +2,7 @@ namespace ClusterActors.Protocol.Data;
 
 /// <summary>A reply from the <c>data</c> handler (PROTOCOL.md section 8), as a client reads it.</summary>
 /// <param name="IsOk">Whether the request succeeded.</param>
+[EditorBrowsable(Never)]
 public sealed record DataReply(bool IsOk)
 {
     /// <summary>The <c>seq</c> of the request.</summary>
@@ -66,6 +67,7 @@ public static class DataCode
 /// <summary>The error of a failed request.</summary>
 /// <param name="Code">One of <see cref="DataCode"/>.</param>
 /// <param name="Msg">A human-readable message.</param>
+[EditorBrowsable(Never)]
 public readonly record struct DataFailure(string Code, string Msg);
 
 /// <summary>A change notification for a watcher (PROTOCOL.md section 8), as a client reads it.</summary>
@@ -73,6 +75,7 @@ public readonly record struct DataFailure(string Code, string Msg);
 /// <param name="Key">Its key.</param>
 /// <param name="Version">Version of the change.</param>
 /// <param name="Value">The new value; empty if the entry no longer exists.</param>
+[EditorBrowsable(Never)]
 public sealed record DataPush(DataChangeKind Kind, string Key, EntryVersion Version, ReadOnlyMemory<byte> Value)
 {
     /// <summary>The local store, named by its worker's node id; <see langword="null"/> for the sender's own store.</summary>

@@ -5,6 +5,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Protocol.Data;
 
 /// <summary>Reads replies (<c>ok=</c>) and pushes (<c>event=</c>) from the <c>data</c> handler (PROTOCOL.md section 8).</summary>
+[EditorBrowsable(Never)]
 public static class DataReplyReader
 {
     /// <summary>Reads a message; never throws.</summary>

@@ -3,6 +3,7 @@ using System.Text;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>The public WebSocket URL of a client port (RFC 6455 section 3), which may point to a proxy (PROTOCOL.md section 4.2).</summary>
+[EditorBrowsable(Never)]
 public static class ClientUrl
 {
     /// <summary>The valid format, for error messages.</summary>

@@ -7,6 +7,7 @@ namespace ClusterActors.Protocol.Messages;
 /// <param name="Kind">The event type.</param>
 /// <param name="Node">The node id of the affected server.</param>
 /// <param name="Text">The description, one sentence without a full stop.</param>
+[EditorBrowsable(Never)]
 public sealed record FleetEvent(long TimeMs, FleetEventKind Kind, string Node, string Text)
 {
     /// <summary>The maximum number of events in a request or reply.</summary>
@@ -30,6 +31,7 @@ public sealed record FleetEvent(long TimeMs, FleetEventKind Kind, string Node, s
 }
 
 /// <summary>The type of a <see cref="FleetEvent"/> (PROTOCOL.md section 4.3).</summary>
+[EditorBrowsable(Never)]
 public enum FleetEventKind
 {
     /// <summary>A type that only a newer server knows.</summary>
@@ -79,6 +81,7 @@ public enum FleetEventKind
 }
 
 /// <summary>The names of <see cref="FleetEventKind"/> values on the wire and on the console (PROTOCOL.md section 4.3).</summary>
+[EditorBrowsable(Never)]
 public static class FleetEventKindWords
 {
     /// <summary>Returns the name of an event type.</summary>

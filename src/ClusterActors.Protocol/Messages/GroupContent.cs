@@ -7,6 +7,7 @@ using System.Text.Unicode;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Group traffic between workers: the content of action 31 <c>for=groups</c> (PROTOCOL.md section 4.13).</summary>
+[EditorBrowsable(Never)]
 public abstract record GroupContent
 {
     private GroupContent()
@@ -56,6 +57,7 @@ public abstract record GroupContent
 /// <param name="Group">Name of the group.</param>
 /// <param name="IsText">Whether the payload is text.</param>
 /// <param name="Payload">The bytes that members receive.</param>
+[EditorBrowsable(Never)]
 public sealed record GroupMessage(string Group, bool IsText, ReadOnlyMemory<byte> Payload)
 {
     /// <summary>The id of the message in the history. Empty if the message is not stored.</summary>
@@ -69,6 +71,7 @@ public sealed record GroupMessage(string Group, bool IsText, ReadOnlyMemory<byte
 }
 
 /// <summary>Reads and writes <see cref="GroupContent"/> and the answers to it. Numbers are in network order, names are UTF-8.</summary>
+[EditorBrowsable(Never)]
 public static class GroupCodec
 {
     private const byte MessagesKind = 1;

@@ -8,6 +8,7 @@ using ClusterActors.Protocol.Data;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Reads the payload of a text message of a link (PROTOCOL.md sections 3 and 4).</summary>
+[EditorBrowsable(Never)]
 public static class MessageReader
 {
     /// <summary>Reads one message.</summary>
@@ -192,6 +193,7 @@ public static class MessageReader
 }
 
 /// <summary>A text message of a link, one record per action (PROTOCOL.md sections 3 and 4).</summary>
+[EditorBrowsable(Never)]
 public abstract record Message
 {
     /// <summary>Longest <see cref="Seq"/> in characters.</summary>

@@ -5,6 +5,7 @@ using ClusterActors.Protocol.Backup;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Writes messages as payloads of text frames (PROTOCOL.md sections 3 and 4): <c>action</c>, <c>seq</c>, then the rest.</summary>
+[EditorBrowsable(Never)]
 public static class MessageWriter
 {
     /// <summary>Writes any message.</summary>

@@ -6,6 +6,7 @@ namespace ClusterActors.Protocol.Messages;
 /// The single reply to a request (PROTOCOL.md section 3): action 1000 for success, 2000 for failure. A reply is never
 /// answered.
 /// </summary>
+[EditorBrowsable(Never)]
 public sealed record Reply : Message
 {
     /// <summary>The error code, one of <see cref="FailureCode"/> or a code from a newer peer; <see langword="null"/> on success.</summary>

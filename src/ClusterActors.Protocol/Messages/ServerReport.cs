@@ -8,6 +8,7 @@ namespace ClusterActors.Protocol.Messages;
 /// Every server sends the parameters in the first row of the table in section 4. CshBBrain servers omit the others, which are
 /// then <see langword="null"/> (section 5).
 /// </remarks>
+[EditorBrowsable(Never)]
 public sealed record ServerReport
 {
     /// <summary>Processor cores the server may use. Parameter <c>coreCount</c>.</summary>
@@ -114,6 +115,7 @@ public sealed record ServerReport
 
 /// <summary>A worker reports to a manager: action 1 (PROTOCOL.md section 4).</summary>
 /// <param name="Report">The report.</param>
+[EditorBrowsable(Never)]
 public sealed record ReportMessage(ServerReport Report) : Message;
 
 /// <summary>Collects and validates the parameters of a report (PROTOCOL.md section 4). Ignores unknown names.</summary>

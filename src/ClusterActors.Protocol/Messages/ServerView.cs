@@ -12,6 +12,7 @@ namespace ClusterActors.Protocol.Messages;
 /// <param name="Role">1 worker, 2 manager, 3 both.</param>
 /// <param name="LastReport">Age of its newest report in milliseconds.</param>
 /// <param name="Report">The newest report.</param>
+[EditorBrowsable(Never)]
 public sealed record ServerView(
     string Node,
     ServerState State,
@@ -47,6 +48,7 @@ public sealed record ServerView(
 }
 
 /// <summary>State of a server in a manager's registry (PROTOCOL.md section 4, action 9). Only <see cref="Up"/> is allocated to.</summary>
+[EditorBrowsable(Never)]
 public enum ServerState
 {
     /// <summary>Its link is open and its reports are on time.</summary>

@@ -61,6 +61,7 @@ internal static class EntryListing
 /// <summary>One page of keys.</summary>
 /// <param name="Names">The keys, in byte order.</param>
 /// <param name="HasMore">Whether more keys follow.</param>
+[EditorBrowsable(Never)]
 public sealed record EntryPage(IReadOnlyList<EntryName> Names, bool HasMore);
 
 /// <summary>Iterates over RocksDB keys in order. Not thread-safe.</summary>
@@ -128,4 +129,5 @@ internal sealed unsafe class EntryCursor : IDisposable
 /// <param name="Through">The last key of the range; <see langword="null"/> if the range extends to the end.</param>
 /// <param name="Count">The number of entries.</param>
 /// <param name="Hash">XXH128 over keys, versions, expiries and values.</param>
+[EditorBrowsable(Never)]
 public sealed record RangeHash(ReadOnlyMemory<byte>? Through, long Count, UInt128 Hash);

@@ -4,6 +4,7 @@ namespace ClusterActors.Store.Log;
 /// A log operation failed: the disk is full or failing, or access is denied. After a failed change the log is read-only, and
 /// every further change throws this exception again. Its index stays valid, and a restart recovers what is on disk.
 /// </summary>
+[EditorBrowsable(Never)]
 public class LogFailedException : IOException
 {
     /// <param name="operation">What failed, as a verb: <c>write</c>, <c>create</c>, ...</param>
@@ -25,6 +26,7 @@ public class LogFailedException : IOException
 
 /// <summary>A log that was intact at opening has become corrupt.</summary>
 /// <param name="damage">The location and kind of the damage.</param>
+[EditorBrowsable(Never)]
 public sealed class LogDamagedException(LogDamage damage) : Exception(damage?.ToString())
 {
     /// <summary>The location and kind of the damage.</summary>
@@ -35,6 +37,7 @@ public sealed class LogDamagedException(LogDamage damage) : Exception(damage?.To
 /// <param name="FilePath">The file.</param>
 /// <param name="Offset">The byte offset in the file.</param>
 /// <param name="Reason">A human-readable description.</param>
+[EditorBrowsable(Never)]
 public sealed record LogDamage(string FilePath, long Offset, string Reason)
 {
     /// <summary>Returns a human-readable description.</summary>
@@ -47,6 +50,7 @@ public sealed record LogDamage(string FilePath, long Offset, string Reason)
 /// </summary>
 /// <param name="path">The file.</param>
 /// <param name="cause">The underlying error.</param>
+[EditorBrowsable(Never)]
 public sealed class LogNoRoomException(string path, Exception cause) : LogFailedException("create", path, cause);
 
 /// <summary>
@@ -55,4 +59,5 @@ public sealed class LogNoRoomException(string path, Exception cause) : LogFailed
 /// </summary>
 /// <param name="path">The file or directory.</param>
 /// <param name="cause">The underlying error.</param>
+[EditorBrowsable(Never)]
 public sealed class LogSyncException(string path, Exception cause) : LogFailedException("sync", path, cause);

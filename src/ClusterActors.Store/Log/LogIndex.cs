@@ -4,6 +4,7 @@ using System.Collections.Immutable;
 namespace ClusterActors.Store.Log;
 
 /// <summary>Describes the records of a log without their contents.</summary>
+[EditorBrowsable(Never)]
 public sealed record LogIndex
 {
     /// <summary>

@@ -5,6 +5,7 @@ namespace ClusterActors.Store.Log;
 /// and are durable once synced. Not thread-safe. Members other than <see cref="Index"/> and <see cref="Segments"/> may block
 /// on the disk.
 /// </summary>
+[EditorBrowsable(Never)]
 public sealed class OriginLog : IDisposable
 {
     private const int AsideBytes = 1024 * 1024;
@@ -251,6 +252,7 @@ public sealed class OriginLog : IDisposable
 }
 
 /// <summary>Configures a log.</summary>
+[EditorBrowsable(Never)]
 public sealed record LogOptions
 {
     /// <summary>The smallest segment.</summary>
@@ -281,6 +283,7 @@ public sealed record LogOptions
 /// </summary>
 /// <param name="Term">Its term.</param>
 /// <param name="Sequence">Its sequence, counted from 1 without gaps; 0 before the first.</param>
+[EditorBrowsable(Never)]
 public readonly record struct LogPoint(LogTerm Term, long Sequence)
 {
     /// <summary>The point before the first record of an origin.</summary>
@@ -293,6 +296,7 @@ public readonly record struct LogPoint(LogTerm Term, long Sequence)
 /// <summary>The term a record was written in. Terms are compared as a pair, ownership first.</summary>
 /// <param name="Ownership">The ownership number from the origin's register; 0 or more.</param>
 /// <param name="Start">Counts the primary's starts within that ownership; 0 or more.</param>
+[EditorBrowsable(Never)]
 public readonly record struct LogTerm(long Ownership, long Start) : IComparable<LogTerm>
 {
     /// <inheritdoc/>

@@ -5,6 +5,7 @@ using System.Collections.Immutable;
 namespace ClusterActors.Store.Log;
 
 /// <summary>An immutable batch of consecutive records. The same bytes are written to the log and sent to replicas.</summary>
+[EditorBrowsable(Never)]
 public sealed class RecordGroup
 {
     private RecordGroup(ReadOnlyMemory<byte> bytes, int count, ImmutableArray<LogPoint> terms, LogPoint last)
@@ -120,6 +121,7 @@ public sealed class RecordGroup
 /// <param name="term">The term of the records.</param>
 /// <param name="first">The sequence of the first record.</param>
 /// <param name="expectedBytes">The expected size. A good estimate avoids growing the buffer.</param>
+[EditorBrowsable(Never)]
 public sealed class GroupWriter(LogTerm term, long first, int expectedBytes = 0)
 {
     private const int MinInitialBytes = 1024;
@@ -167,6 +169,7 @@ public sealed class GroupWriter(LogTerm term, long first, int expectedBytes = 0)
 }
 
 /// <summary>A record that refers to the bytes it was read from.</summary>
+[EditorBrowsable(Never)]
 public readonly ref struct LogRecord
 {
     /// <summary>Its term and sequence.</summary>
@@ -189,6 +192,7 @@ public readonly ref struct LogRecord
 }
 
 /// <summary>What a record does. The numeric value is stored on disk.</summary>
+[EditorBrowsable(Never)]
 public enum RecordOperation
 {
     /// <summary>No operation; never in a record.</summary>
@@ -205,6 +209,7 @@ public enum RecordOperation
 }
 
 /// <summary>Size limits of a record.</summary>
+[EditorBrowsable(Never)]
 public static class RecordLimits
 {
     /// <summary>Maximum size of a key. The minimum is 1 byte.</summary>

@@ -5,6 +5,7 @@ using System.Numerics;
 namespace ClusterActors.Store.Log;
 
 /// <summary>Reads records in the <see cref="RecordLayout"/>. It never throws on invalid input.</summary>
+[EditorBrowsable(Never)]
 public static class RecordReader
 {
     /// <summary>Reads one record from the start of the input.</summary>
@@ -64,6 +65,7 @@ public static class RecordReader
 }
 
 /// <summary>The result of reading a record.</summary>
+[EditorBrowsable(Never)]
 public enum RecordStatus
 {
     /// <summary>A whole record was consumed from the input.</summary>
@@ -105,6 +107,7 @@ internal static class RecordLayout
 }
 
 /// <summary>Writes records, whose layout is in <see cref="RecordLayout"/>.</summary>
+[EditorBrowsable(Never)]
 public static class RecordWriter
 {
     /// <summary>Writes one record.</summary>

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
@@ -15,6 +14,7 @@ namespace ClusterActors.Transport.Connections;
 /// <see cref="Output"/> after the actor returns. Use its members only on the thread of its event loop, unless stated
 /// otherwise.
 /// </summary>
+[EditorBrowsable(Never)]
 public sealed class Connection : IChannelHandler
 {
     private readonly Lane _lane;
@@ -504,6 +504,7 @@ internal enum ConnectionStage
 }
 
 /// <summary>The output and close limits of a connection. Section <c>connection</c> of the configuration.</summary>
+[EditorBrowsable(Never)]
 public sealed record ConnectionSettings
 {
     /// <summary>Pending output, in bytes, above which reading pauses until the output drops to half this value.</summary>
@@ -540,6 +541,7 @@ public sealed record ConnectionSettings
 }
 
 /// <summary>The id of a TCP connection, unique within the process.</summary>
+[EditorBrowsable(Never)]
 public readonly record struct ConnectionId(long Value)
 {
     /// <inheritdoc/>

@@ -313,6 +313,7 @@ internal interface IOutputSource
 }
 
 /// <summary>Pending output. Holds pooled memory only while it is non-empty, so an idle connection holds none.</summary>
+[EditorBrowsable(Never)]
 public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
 {
     private const int SmallestRent = 1024;
@@ -419,6 +420,7 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
 }
 
 /// <summary>A reference-counted buffer that many connections send. One thread writes it; any event loop may read and release it.</summary>
+[EditorBrowsable(Never)]
 public sealed class SharedOutput
 {
     private readonly MemoryTotal _total;

@@ -5,6 +5,7 @@ using ClusterActors.Transport.Polling;
 namespace ClusterActors.Transport.Connections;
 
 /// <summary>Reads a preface that a peer may send even before TLS, such as a load balancer's PROXY header.</summary>
+[EditorBrowsable(Never)]
 public interface IPreface
 {
     /// <summary>Examines the first bytes of a connection.</summary>

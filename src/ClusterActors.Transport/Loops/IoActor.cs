@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;

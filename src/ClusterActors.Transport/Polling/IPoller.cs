@@ -8,6 +8,7 @@ namespace ClusterActors.Transport.Polling;
 /// Waits for the sockets of one event loop. All members but <see cref="Wake"/> are called on the loop's thread.
 /// Implementations differ in how they wait; the tests run every one through the same <c>TransportContract</c>.
 /// </summary>
+[EditorBrowsable(Never)]
 public interface IPoller : IDisposable
 {
     /// <summary>Takes over a connected socket and begins to watch it for reading.</summary>
@@ -43,6 +44,7 @@ public interface IPoller : IDisposable
 /// A connected, non-blocking socket that belongs to one <see cref="IPoller"/>. Every member is called on the thread of the
 /// loop that owns the poller.
 /// </summary>
+[EditorBrowsable(Never)]
 public interface IChannel
 {
     /// <summary>The channel that the poller watches: this one, or the one that it wraps.</summary>
@@ -84,6 +86,7 @@ public interface IChannel
 }
 
 /// <summary>Receives a channel's readiness events, on the loop's thread and only during <see cref="IPoller.Dispatch"/>.</summary>
+[EditorBrowsable(Never)]
 public interface IChannelHandler
 {
     /// <summary>Whether <see cref="OnReadable"/> would receive immediately, so that the poller may read ahead.</summary>
@@ -104,6 +107,7 @@ public interface IChannelHandler
 /// <param name="Error"><see cref="SocketError.Success"/>, <see cref="SocketError.WouldBlock"/>, or why the connection is broken.</param>
 /// <param name="HasMore">Whether to receive again without waiting for an event, even after a short read. The channel held
 /// input back for fairness.</param>
+[EditorBrowsable(Never)]
 public readonly record struct IoResult(int Count, SocketError Error, bool HasMore = false)
 {
     /// <summary>The operation would block.</summary>
@@ -111,6 +115,7 @@ public readonly record struct IoResult(int Count, SocketError Error, bool HasMor
 }
 
 /// <summary>How a node waits for its sockets: setting <c>connection.engine</c>.</summary>
+[EditorBrowsable(Never)]
 public enum PollEngine
 {
     /// <summary><see cref="Epoll"/> on Linux, <see cref="Sockets"/> elsewhere.</summary>
@@ -124,6 +129,7 @@ public enum PollEngine
 }
 
 /// <summary>Creates pollers.</summary>
+[EditorBrowsable(Never)]
 public static class PollEngines
 {
     /// <summary>Creates a poller for one loop.</summary>
