@@ -57,7 +57,7 @@ internal sealed record DisconnectBody(
         var filter = new ClientFilter { Id = Client.Optional(0, long.MaxValue), Address = Address.Optional(), User = User.Optional() };
         var reason = Reason.Optional();
         if (filter == ClientFilter.All)
-            throw Input.Invalid("client, address or user", "there: they say who is meant");
+            throw Input.Invalid("client, address or user", "present, to select the clients");
         if (filter.WhyNot() is { } error)
             throw new ArgumentException($"The {error}.");
         return reason is null || ServerCommand.Disconnect.IsReason(reason)

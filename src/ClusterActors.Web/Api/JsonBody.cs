@@ -16,7 +16,7 @@ internal static class JsonBody
         await context.Request.Body.CopyToAsync(body, context.RequestAborted);
         return Parse(body.ToArray()) is { ValueKind: JsonValueKind.Object } json
             ? json.Deserialize(ApiJson.Of<T>())!
-            : throw new ArgumentException("What was sent is no JSON object, as {\"command\":\"drain\"} is one.");
+            : throw new ArgumentException("The body must be a JSON object, such as {\"command\":\"drain\"}.");
     }
 
     private static JsonElement Parse(ReadOnlySpan<byte> body)
@@ -34,7 +34,7 @@ internal static class JsonBody
         }
         catch (JsonException failure)
         {
-            throw new ArgumentException($"What was sent is no JSON: {failure.Message}");
+            throw new ArgumentException($"The body is not valid JSON: {failure.Message}");
         }
         catch (InvalidOperationException)
         {

@@ -65,7 +65,7 @@ public sealed class PublicAddressSpecs : IAsyncLifetime
         await using var managers = new ManagerClient([_manager.Manager]);
 
         var failure = await Assert.ThrowsAsync<WorkerUnreachableException>(() => new FleetClient(managers).ConnectAsync());
-        Assert.Contains("this port asks for a token", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("this port requires a token", failure.Message, StringComparison.Ordinal);
 
         await using var connection = await new FleetClient(managers, new ClientSettings { Token = _ => ValueTask.FromResult(TestToken.Of("ann", key)) }).ConnectAsync();
         await AssertEchoesAsync(connection);

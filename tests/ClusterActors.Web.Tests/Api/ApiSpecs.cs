@@ -34,14 +34,14 @@ public sealed class ApiSpecs
     }
 
     [Theory]
-    [InlineData("/api/v1/servers/node-1/commands", "{", 400, "bad-request", "What was sent is no JSON: ")]
-    [InlineData("/api/v1/servers/node-1/commands", "[]", 400, "bad-request", "What was sent is no JSON object")]
+    [InlineData("/api/v1/servers/node-1/commands", "{", 400, "bad-request", "The body is not valid JSON: ")]
+    [InlineData("/api/v1/servers/node-1/commands", "[]", 400, "bad-request", "The body must be a JSON object")]
     [InlineData("/api/v1/servers/node-1/commands", "{}", 400, "bad-request", "command must be a text.")]
     [InlineData("/api/v1/servers/node-1/commands", """{"command":"dance"}""", 400, "bad-request", "command must be add-workers, ")]
     [InlineData("/api/v1/servers/node-1/commands", """{"command":"add-workers","count":"2"}""", 400, "bad-request", "count must be a whole number from 1 to ")]
     [InlineData("/api/v1/servers/node-1/commands", """{"command":"add-workers","count":5000}""", 400, "out-of-range", "")]
     [InlineData("/api/v1/servers/nobody/commands", """{"command":"drain"}""", 404, "unknown-node", "")]
-    [InlineData("/api/v1/servers/node-1/disconnect", "{}", 400, "bad-request", "client, address or user must be there")]
+    [InlineData("/api/v1/servers/node-1/disconnect", "{}", 400, "bad-request", "client, address or user must be present")]
     [InlineData("/api/v1/servers/node-1/disconnect", """{"client":7}""", 404, "unknown-client", "")]
     [InlineData("/api/v1/authority", """{"node":"nobody"}""", 404, "unknown-node", "no server 'nobody' that could become leader")]
     [InlineData("/api/v1/dances", "{}", 404, "unknown-action", "There is no POST /api/v1/dances here")]

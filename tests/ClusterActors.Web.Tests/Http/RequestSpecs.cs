@@ -23,8 +23,8 @@ public sealed class RequestSpecs
             (WithBody("\u00ff\u00fe{\0}\0"), 400, "not valid UTF-8"), // UTF-16
             (WithBody("""{"part":"\ud83d"}"""), 400, "at byte 8"),
             (WithBody("""{"\udc00":1}"""), 400, "half of a surrogate pair"),
-            (WithBody(""), 400, "no JSON"),
-            (WithBody("{} {}"), 400, "no JSON"),
+            (WithBody(""), 400, "not valid JSON"),
+            (WithBody("{} {}"), 400, "not valid JSON"),
             (WithBody(new string('[', 1000)), 400, "depth"),
             (WithBody("\u00ef\u00bb\u00bf{}"), 400, "part must be a text"), // a byte order mark is skipped
             ("GET /api/v1/log HTTP/1.1\r\nHost: xn--\r\nConnection: close\r\n\r\n", 421, "http.publicNames"),

@@ -19,7 +19,7 @@ internal sealed class TokenGate : IClientGate
     // The clocks of the provider and of this node may differ.
     private static readonly TimeSpan Skew = TimeSpan.FromMinutes(1);
 
-    private static readonly ClientAdmission NotAToken = Refuse("the token is no JSON Web Token");
+    private static readonly ClientAdmission NotAToken = Refuse("the token is not a JSON Web Token");
 
     private readonly JsonWebTokenHandler _handler = new();
     private readonly TokenSettings _settings;
@@ -48,7 +48,7 @@ internal sealed class TokenGate : IClientGate
     public async ValueTask<ClientAdmission> AdmitAsync(ClientRequest request, CancellationToken cancellation)
     {
         if (request.Token is not { Length: > 0 } text)
-            return Refuse("this port asks for a token: in the header Authorization, the query parameter access_token or, from raw clients, the line Token");
+            return Refuse("this port requires a token in the Authorization header, the access_token query parameter or, from raw clients, the Token line");
         if (Parse(text) is not { } token)
             return NotAToken;
 
@@ -136,10 +136,10 @@ internal sealed class TokenGate : IClientGate
     {
         SecurityTokenExpiredException => Refuse("the token has expired"),
         SecurityTokenNotYetValidException => Refuse("the token is not valid yet"),
-        SecurityTokenNoExpirationException => Refuse("the token has no end (exp)"),
+        SecurityTokenNoExpirationException => Refuse("the token has no expiry (exp)"),
         SecurityTokenInvalidLifetimeException => Refuse("the token expires (exp) before it becomes valid (nbf)"),
-        SecurityTokenInvalidAudienceException => Refuse("the token is for somebody else (aud)"),
-        SecurityTokenInvalidIssuerException => Refuse("the token is of another issuer (iss)"),
+        SecurityTokenInvalidAudienceException => Refuse("the token is for another audience (aud)"),
+        SecurityTokenInvalidIssuerException => Refuse("the token is from another issuer (iss)"),
         SecurityTokenInvalidSignatureException => Refuse("the token is not signed by a key that this server knows"),
         _ => NotAToken,
     };

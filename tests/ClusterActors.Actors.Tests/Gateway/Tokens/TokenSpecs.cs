@@ -51,12 +51,12 @@ public sealed class TokenSpecs : IDisposable
         await using var node = await StartAsync(Pem(), "issuer = \"https://login.example.com\", audience = chat");
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
-        await AssertRefusedAsync("", "this port asks for a token: in the header Authorization");
-        await AssertRefusedAsync("nonsense", "the token is no JSON Web Token");
+        await AssertRefusedAsync("", "this port requires a token in the Authorization header");
+        await AssertRefusedAsync("nonsense", "the token is not a JSON Web Token");
         await AssertRefusedAsync(Token(key: other), "the token is not signed by a key that this server knows");
         await AssertRefusedAsync(Token(lives: TimeSpan.FromHours(-1)), "the token has expired");
-        await AssertRefusedAsync(Token(issuer: "https://evil.example"), "the token is of another issuer (iss)");
-        await AssertRefusedAsync(Token(audience: "shop"), "the token is for somebody else (aud)");
+        await AssertRefusedAsync(Token(issuer: "https://evil.example"), "the token is from another issuer (iss)");
+        await AssertRefusedAsync(Token(audience: "shop"), "the token is for another audience (aud)");
         Assert.StartsWith("HTTP/1.1 101 ", await OpenAsync(node, $"/?access_token={Token()}"), StringComparison.Ordinal);
 
         async Task AssertRefusedAsync(string token, string reason)
