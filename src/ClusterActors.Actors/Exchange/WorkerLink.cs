@@ -29,6 +29,9 @@ internal sealed class WorkerLink(string to, QueueOptions options)
     /// <summary>Whether the address is being looked up or dialed.</summary>
     public bool IsDialing { get; set; }
 
+    /// <summary>Whether the last dial used an address from an earlier list of workers.</summary>
+    public bool IsAddressCached { get; set; }
+
     /// <summary>Attempts to connect that have failed in a row.</summary>
     public int Failures { get; set; }
 

@@ -45,7 +45,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
                 HandleOpened(opened);
                 break;
             case ExchangeLinkEvents.Failed failed:
-                Fail(roster.Find(failed.To), FailureCode.Unreachable, $"{failed.To} cannot be reached: {failed.Reason}");
+                HandleDialFailed(failed);
                 break;
             case ExchangeLinkEvents.Ended ended:
                 HandleEnded(ended);
@@ -178,13 +178,28 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
         if (link.IsDialing || Discovery.Gateway is null || (now < link.RetryAt && !link.Queue.HasQuestions) || link.Queue.IsEmpty)
             return;
         link.IsDialing = true;
-        if ((HostAndPort.TryParse(link.To, out var given) ? given : Discovery.Directory.Find(link.To)) is { } address)
-            Dial(link, address);
+        if (HostAndPort.TryParse(link.To, out var given))
+            Dial(link, given);
+        else if (Discovery.Directory.Find(link.To) is { } cached)
+            Dial(link, cached, isCached: true);
         else
             Discovery.LookUp(link.To);
     }
 
-    private void Dial(WorkerLink link, HostAndPort address) => Discovery.Gateway!.Tell(new ExchangeLinkCommands.Dial(address, link.To), self);
+    private void Dial(WorkerLink link, HostAndPort address, bool isCached = false)
+    {
+        link.IsAddressCached = isCached;
+        Discovery.Gateway!.Tell(new ExchangeLinkCommands.Dial(address, link.To), self);
+    }
+
+    // The worker may have restarted at another address since it was listed, so ask the leader before giving up.
+    private void HandleDialFailed(ExchangeLinkEvents.Failed failed)
+    {
+        if (roster.Find(failed.To) is { IsAddressCached: true })
+            Discovery.LookUp(failed.To);
+        else
+            Fail(roster.Find(failed.To), FailureCode.Unreachable, $"{failed.To} cannot be reached: {failed.Reason}");
+    }
 
     private void HandleLookup(long ticket, string? failure)
     {

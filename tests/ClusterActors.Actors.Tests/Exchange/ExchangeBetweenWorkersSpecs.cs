@@ -25,6 +25,31 @@ public sealed class ExchangeBetweenWorkersSpecs
     }
 
     [Fact]
+    public async Task A_worker_that_has_moved_since_it_was_listed_is_reached_at_the_first_attempt()
+    {
+        var asking = new ScriptedHandler(false);
+        await using var manager = await TestNode.StartManagerAsync();
+        await using var first = await StartAsync("w-1", asking);
+        await using var third = await StartAsync("w-3", Answering((_, _) => "w-3"));
+        await using (await StartAsync("w-2", Answering((_, _) => "before")))
+        {
+            // This lookup also lists w-2, at the address that it is about to leave.
+            Assert.Equal("w-3", (await asking.Host.ExchangeAsync("w-3", "?")).Text);
+        }
+
+        await using var moved = await StartAsync("w-2", Answering((_, _) => "after"));
+
+        Assert.Equal("after", (await asking.Host.ExchangeAsync("w-2", "?")).Text);
+
+        async Task<TestNode> StartAsync(string name, ScriptedHandler handler)
+        {
+            var node = await TestNode.StartWorkerAsync([manager.ClusterPort], $"node = {name}", handler);
+            await Fleet.ShowsAsync(manager.ClusterPort, name, "up");
+            return node;
+        }
+    }
+
+    [Fact]
     public async Task Contents_keep_their_order_and_come_once_each()
     {
         var seen = new ConcurrentQueue<string>();
