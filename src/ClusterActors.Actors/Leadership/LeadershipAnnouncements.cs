@@ -53,7 +53,7 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
     public void AnnounceLeader(KnownLeader leader)
     {
         var isSelf = leader.Node == State.Self.Node;
-        log.Info("The leader is {Holder} ({Address}) at epoch {Epoch}{Self}",
+        log.Info("Management authority: {Holder} ({Address}) is the leader at epoch {Epoch}{Self}",
             Newest.NodeOf(leader.Node), leader.Node, leader.Epoch, isSelf ? ", which is this server" : "");
         if (options.Manager.Current is not { } manager)
             return;

@@ -244,7 +244,7 @@ public sealed class HandlerLoadingSpecs : IDisposable
         await Eventually.HoldsAsync(() => node.Output.Contains("second life", StringComparison.Ordinal), "the node has restarted");
 
         Assert.Contains("the queue is gone", node.Output, StringComparison.Ordinal);
-        Assert.Contains("has ended: a background service of its handler has failed", node.Output, StringComparison.Ordinal);
+        Assert.Contains("has stopped: a background service of its handler has failed", node.Output, StringComparison.Ordinal);
     }
 
     [Fact]
