@@ -138,11 +138,7 @@ public sealed class Connection : IChannelHandler
     public void Post(IRunnable run) => _lane.Execute(run);
 
     /// <summary>Sends a message to the actor. On the event loop, an idle actor handles it immediately. Thread-safe.</summary>
-    public void Tell(object message)
-    {
-        if (Loop is not { IsCurrent: true } loop || LiveActor is not { } actor || !loop.TryInvoke(actor, message))
-            Actor.Tell(message, ActorRefs.NoSender);
-    }
+    public void Tell(object message) => Actor.Tell(message, ActorRefs.NoSender);
 
     /// <summary>Sends a range of a shared buffer after any earlier output.</summary>
     public void Send(SharedOutput shared, int start, int end)
@@ -169,9 +165,6 @@ public sealed class Connection : IChannelHandler
     public void FlushOutput() => _writer.Flush();
 
     internal IActorRef Actor { get; set; } = ActorRefs.Nobody;
-
-    /// <summary>The actor instance, from its start until it fails or stops.</summary>
-    internal ConnectionActor? LiveActor { get; set; }
 
     internal LoopGroup Group { get; }
 

@@ -1,7 +1,5 @@
 using System.Net.Sockets;
-using System.Runtime.ExceptionServices;
 using Akka.Actor;
-using Akka.Actor.Internal;
 using Akka.Event;
 
 namespace ClusterActors.Transport.Connections;
@@ -13,10 +11,7 @@ namespace ClusterActors.Transport.Connections;
 [EditorBrowsable(Never)]
 public abstract class ConnectionActor(Connection connection) : UntypedActor
 {
-    /// <summary>Carries an exception from a direct call through the mailbox, so that the supervisor sees it.</summary>
-    private sealed record Thrown(ExceptionDispatchInfo Failure) : INoSerializationVerificationNeeded;
-
-    private readonly ActorCell _cell = (ActorCell)Context;
+    private bool _isLive;
 
     /// <summary>The connection this actor serves.</summary>
     protected Connection Connection { get; } = connection;
@@ -25,38 +20,14 @@ public abstract class ConnectionActor(Connection connection) : UntypedActor
     public sealed override void AroundPreStart()
     {
         base.AroundPreStart();
-        Connection.LiveActor = this;
+        _isLive = true;
     }
 
     /// <inheritdoc/>
     public sealed override void AroundPostStop()
     {
-        Connection.LiveActor = null;
+        _isLive = false;
         base.AroundPostStop();
-    }
-
-    /// <summary>
-    /// Handles a message directly if the mailbox is empty and no other actor runs on this thread. The thread-safe mailbox
-    /// costs as much as all other processing of a short message. Call it on the event loop; it never throws.
-    /// </summary>
-    /// <returns>Whether the message was handled.</returns>
-    internal bool TryInvoke(object message)
-    {
-        if (InternalCurrentActorCellKeeper.Current is not null || _cell.HasMessages)
-            return false;
-        InternalCurrentActorCellKeeper.Current = _cell;
-        try
-        {
-            Handle(message);
-        }
-        catch (Exception failure)
-        {
-            Connection.LiveActor = null;
-            Self.Tell(new Thrown(ExceptionDispatchInfo.Capture(failure)), ActorRefs.NoSender);
-        }
-
-        InternalCurrentActorCellKeeper.Current = null;
-        return true;
     }
 
     /// <inheritdoc/>
@@ -68,21 +39,8 @@ public abstract class ConnectionActor(Connection connection) : UntypedActor
     /// <inheritdoc/>
     protected sealed override void OnReceive(object message)
     {
-        if (message is Thrown thrown)
-            thrown.Failure.Throw();
-
-        // A failed actor handles no more messages, directly or through the mailbox.
-        if (Connection.LiveActor is null)
-            return;
-        try
-        {
+        if (_isLive)
             Handle(message);
-        }
-        catch
-        {
-            Connection.LiveActor = null;
-            throw;
-        }
     }
 
     /// <summary>Handles received bytes, preceded by any that were not consumed earlier.</summary>

@@ -125,21 +125,6 @@ public sealed class IoLoop
             RunAll(new LaneRun(lane, run));
     }
 
-    /// <summary>
-    /// Delivers a message directly to an actor if that is equivalent to using its mailbox. Call it on this loop's thread.
-    /// </summary>
-    /// <returns>False if the caller must use the mailbox.</returns>
-    internal bool TryInvoke(ConnectionActor actor, object message)
-    {
-        var wasRunning = _running;
-        _running = true;
-        var invoked = actor.TryInvoke(message);
-        _running = wasRunning;
-        if (!wasRunning && _local.TryDequeue(out var next))
-            RunAll(next);
-        return invoked;
-    }
-
     /// <summary>Serves a lane from its next round on, and then calls back on its thread.</summary>
     internal void Take(Lane lane, Action taken) => Post(new ActionRunnable(() =>
     {
