@@ -80,10 +80,15 @@ public sealed partial class ClientReadmeSpecs : IDisposable
     [SkippableFact]
     public async Task The_example_with_ws_gets_a_reply()
     {
-        Skip.IfNot(Tools.Has("node") && (await Tools.RunAsync("node", _files.Root, "-e", "require('ws')")).ExitCode == 0, "needs Node.js, and ws in NODE_PATH");
+        Skip.IfNot(Tools.Has("node") && Tools.Has("npm"), "needs Node.js and npm");
+
+        // In its own folder, because npm would remove the copy of our package next to it.
+        var app = Directory.CreateDirectory(Path.Combine(_files.Root, "app")).FullName;
+        var installed = await Tools.RunAsync("npm", app, "install", "--prefix", app, "--no-audit", "--no-fund", "ws@8");
+        Skip.IfNot(installed.ExitCode == 0, $"npm cannot install ws: {installed.Output}");
         await using var node = await StartNodeAsync();
 
-        using var script = Tools.Start("node", _files.Root, WriteNpmExample(2, "example.cjs", node));
+        using var script = Tools.Start("node", _files.Root, WriteNpmExample(2, "app/example.cjs", node));
 
         Assert.Equal("Hello hello", await FirstLineAsync(script));
     }
