@@ -46,11 +46,26 @@ public sealed class AdoptedDataSpecs
     /// <summary>Writes to <c>worker-1</c> what its copy is to have.</summary>
     private static async Task FillAsync(NodeProcess manager)
     {
+        await Fleet.HoldsAsync(() => IsAllocatedAsync(manager, "worker-1"), () => "the manager knows the store of worker-1");
         await using var data = await ConnectAsync(manager, "worker-1");
         await Fleet.HoldsAsync(async () => (await data.PutAsync("bytes", new byte[] { 0, 255, 10 })).Acks == AckLevel.One, () => "a write has a copy");
         await data.PutAsync("ends", "later", lifetime: TimeSpan.FromHours(1));
         var written = await Task.WhenAll(Enumerable.Range(0, Entries).Select(i => data.PutAsync($"key-{i}", $"value-{i}")));
         Assert.All(written, write => Assert.Equal(AckLevel.One, write.Acks));
+    }
+
+    /// <summary>A worker is ready before the manager has its first report, and until then the manager refuses clients for its store.</summary>
+    private static async Task<bool> IsAllocatedAsync(NodeProcess manager, string origin)
+    {
+        try
+        {
+            await using var data = await ConnectAsync(manager, origin);
+            return true;
+        }
+        catch (RequestRefusedException refused) when (refused.Code == FailureCode.NoCapacity)
+        {
+            return false;
+        }
     }
 
     private static async Task HasAllAsync(NodeProcess manager, string origin, string owner)
