@@ -77,11 +77,15 @@ internal sealed class GatewayActor : UntypedActor
     {
         _questions = Context.ActorOf(QuestionsActor.Props(_options.Time, QuestionsActor.RequestTimeout), "questions");
         var links = new RequestContext(
-            _settings, _options.Manager, _options.Links, IsClusterPort: true, _options.Time, _options.Gate, _options.Authority, _options.Cluster, Self, _options.Backup, _options.Exchange);
+            _settings, _options.Manager, _options.Links, IsClusterPort: true, _options.Time, _options.Gate, _options.Authority, _options.Cluster, Self, _options.Backup, _options.Exchange)
+        {
+            Partitions = _options.Partitions,
+            Planner = _options.Planner,
+        };
         if (_settings.ClusterEndpoint is { } own)
             Listen(own, new Factory(links), ClusterPort);
 
-        var portal = links with { Slots = _options.PortalClients, IsClusterPort = false, Backup = null, Exchange = null };
+        var portal = links with { Slots = _options.PortalClients, IsClusterPort = false, Backup = null, Exchange = null, Partitions = null };
         for (var i = 0; i < _settings.PortalEndpoints.Count; i++)
         {
             var endpoint = _settings.PortalEndpoints[i];
@@ -327,4 +331,11 @@ internal sealed record GatewayOptions(
     IActorRef? Authority = null,
     LivingCluster? Cluster = null,
     IActorRef? Backup = null,
-    IActorRef? Exchange = null);
+    IActorRef? Exchange = null)
+{
+    /// <summary>Hosts the partitions of the fleet store and receives <see cref="PeerLinkEvents.Offered"/>; null without a worker.</summary>
+    public IActorRef? Partitions { get; init; }
+
+    /// <summary>Places the partitions while this node is the leader; null for a standalone server.</summary>
+    public IActorRef? Planner { get; init; }
+}

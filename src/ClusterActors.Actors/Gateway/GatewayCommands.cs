@@ -48,6 +48,10 @@ public static class GatewayCommands
     /// ranked first for it.</param>
     public sealed record AskWorkers(long Ticket, string Origin) : ILeaderQuestion, INoSerializationVerificationNeeded;
 
+    /// <summary>Reports this worker's partitions. The reply is <see cref="GatewayEvents.PlacementAnswered"/>.</summary>
+    /// <param name="Report">The report, as JSON.</param>
+    public sealed record AskPlacement(string Report) : ILeaderQuestion, INoSerializationVerificationNeeded;
+
     /// <summary>
     /// Requests an allocation for a client that cannot reach the leader's cluster port, such as a browser.
     /// The reply is <see cref="GatewayEvents.AllocationAnswered"/>.
@@ -127,6 +131,9 @@ public static class GatewayEvents
     /// <param name="Ticket">The ticket of the request.</param>
     /// <param name="Reason">A human-readable reason.</param>
     public sealed record WorkersUnavailable(long Ticket, string Reason) : IGatewayEvent, INoSerializationVerificationNeeded;
+
+    /// <summary>The leader's reply to <see cref="GatewayCommands.AskPlacement"/>, or a failure if there is no leader.</summary>
+    internal sealed record PlacementAnswered(Reply Reply) : IGatewayEvent, INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The leader's reply to <see cref="GatewayCommands.AskAllocation"/>.</summary>
     /// <param name="Reply">The reply; <see langword="null"/> if the leader was unreachable or did not reply.</param>

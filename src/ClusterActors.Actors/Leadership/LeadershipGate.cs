@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using ClusterActors.Actors.Leadership.Registers;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 
@@ -17,6 +18,7 @@ namespace ClusterActors.Actors.Leadership;
 internal sealed class LeadershipGate(TimeProvider clock)
 {
     private LeadershipSnapshot? _newest;
+    private ImmutableSortedDictionary<string, Register>? _registers;
 
     /// <summary>The clock for all leadership decisions of this node.</summary>
     public TimeSpan Now => clock.GetElapsedTime(0);
@@ -35,6 +37,16 @@ internal sealed class LeadershipGate(TimeProvider clock)
 
     /// <summary>The newest epoch that this worker accepted; 0 before the first.</summary>
     public long FenceEpoch => Newest?.State.Fencing?.Fence?.Epoch ?? 0;
+
+    /// <summary>
+    /// All registers by name; null unless this node is the leader and has read them. A value may not have reached the voters
+    /// yet, so use it for planning and display only.
+    /// </summary>
+    public ImmutableSortedDictionary<string, Register>? Registers
+    {
+        get => Epoch is null ? null : Volatile.Read(ref _registers);
+        set => Volatile.Write(ref _registers, value);
+    }
 
     public void Publish(LeadershipSnapshot newest) => Volatile.Write(ref _newest, newest);
 

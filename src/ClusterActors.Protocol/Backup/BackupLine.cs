@@ -194,7 +194,7 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
             {
                 use = BackupWords.ToUse(value);
                 if (use is null)
-                    return (null, $"use {Wording.Quote(value)} must be copy or read");
+                    return (null, $"use {Wording.Quote(value)} must be copy, read or forward");
                 continue;
             }
 

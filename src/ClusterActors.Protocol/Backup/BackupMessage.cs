@@ -141,6 +141,14 @@ public abstract record BackupMessage
     {
         internal override ReadOnlyMemory<byte> Body => Records;
     }
+
+    /// <summary>Action 50, on a <see cref="StreamUse.Forward"/> link: requests from the dialer, or responses to it.</summary>
+    /// <param name="Received">From the dialer, the total bytes of items that it has received on this link; otherwise 0.</param>
+    /// <param name="Items">Items of <see cref="Partitions.StoreCodec"/>. May be empty.</param>
+    public sealed record Forwarded(long Received, ReadOnlyMemory<byte> Items) : BackupMessage
+    {
+        internal override ReadOnlyMemory<byte> Body => Items;
+    }
 }
 
 /// <summary>Why a replica refused a message (PROTOCOL.md section 4.10).</summary>
@@ -231,4 +239,7 @@ public enum StreamUse
 
     /// <summary>A worker that is taking over reads from a replica or the old primary.</summary>
     Read,
+
+    /// <summary>A worker or an operator sends requests to the fleet store (PROTOCOL.md section 4.14).</summary>
+    Forward,
 }

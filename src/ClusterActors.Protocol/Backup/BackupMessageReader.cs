@@ -86,8 +86,10 @@ public sealed class BackupMessageReader
                 return new BackupMessage.Fence(line.Number("ownership"u8)) { By = line.IsNext("by"u8) ? line.Term("by"u8) : null };
             case 47:
                 return ReadFetch(ref line);
+            case 50:
+                return new BackupMessage.Forwarded(line.Number("received"u8), line.Records());
             default:
-                line.Fail($"action {action} is not valid on a backup stream; expected 41 to 47");
+                line.Fail($"action {action} is not valid on a backup stream; expected 41 to 47, or 50");
                 return null;
         }
     }
@@ -137,12 +139,18 @@ public sealed class BackupMessageReader
 /// <summary>Converts backup enums to and from their wire names (PROTOCOL.md section 4.10).</summary>
 internal static class BackupWords
 {
-    public static ReadOnlySpan<byte> Of(StreamUse use) => use == StreamUse.Copy ? "copy"u8 : "read"u8;
+    public static ReadOnlySpan<byte> Of(StreamUse use) => use switch
+    {
+        StreamUse.Copy => "copy"u8,
+        StreamUse.Forward => "forward"u8,
+        _ => "read"u8,
+    };
 
     public static StreamUse? ToUse(ReadOnlySpan<byte> word) => word switch
     {
         _ when word.SequenceEqual("copy"u8) => StreamUse.Copy,
         _ when word.SequenceEqual("read"u8) => StreamUse.Read,
+        _ when word.SequenceEqual("forward"u8) => StreamUse.Forward,
         _ => null,
     };
 

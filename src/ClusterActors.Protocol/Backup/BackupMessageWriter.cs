@@ -116,6 +116,10 @@ public sealed class BackupMessageWriter
                 Add(ref line, "point"u8, fetched.Point);
                 line.Add("more"u8, fetched.HasMore ? 1 : 0);
                 break;
+            case BackupMessage.Forwarded forwarded:
+                line.Add("action"u8, 50);
+                line.Add("received"u8, forwarded.Received);
+                break;
         }
     }
 

@@ -35,6 +35,9 @@ public static class MessageWriter
             case WorkersRequest workers:
                 Begin(writer, 73, workers.Seq).Add("origin"u8, workers.Origin);
                 break;
+            case Partitions.PlacementRequest placement:
+                Begin(writer, Partitions.PlacementRequest.Action, placement.Seq).Add("report"u8, placement.Report);
+                break;
             case CommandRequest command:
                 CommandWriter.Write(Begin(writer, CommandWriter.ActionOf(command.Command), command.Seq), command);
                 break;

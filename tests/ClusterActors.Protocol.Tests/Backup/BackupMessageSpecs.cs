@@ -76,7 +76,7 @@ public class BackupMessageSpecs
     [Theory]
     [InlineData("", "expected action but found the end of the line")]
     [InlineData("term=3.1", "expected action but found 'term=3.1'")]
-    [InlineData("action=40", "action 40 is not valid on a backup stream; expected 41 to 47")]
+    [InlineData("action=40", "action 40 is not valid on a backup stream; expected 41 to 47, or 50")]
     [InlineData("action=1000", "action 1000 is not valid on a backup stream")]
     [InlineData("action=-41", "action '-41' must be a whole number from 0 to 9223372036854775807")]
     [InlineData("action=41", "expected term but found the end of the line")]

@@ -146,8 +146,11 @@ internal sealed class DialActor : UntypedActor, IWithTimers
 /// <summary>Dials other workers for replication or exchange. Each link has one child actor for its lifetime.</summary>
 internal sealed class PeerLinksActor : UntypedActor
 {
-    // Replication needs only a few links, so more indicate a leak. The exchange may link to every known worker.
-    private const int MaxLinks = 256;
+    // One link per replica of a partition, and one to each worker that has a primary. More indicate a leak.
+    private const int MaxStoreLinks = 4096;
+
+    // One link for the exchange and one for groups, to every known worker.
+    private const int MaxExchangeLinks = 512;
 
     private readonly GatewayOptions _options;
 
@@ -178,7 +181,7 @@ internal sealed class PeerLinksActor : UntypedActor
                     dial.Address,
                     (connection, dialer) => PeerLinkActor.Props(connection, settings, dial, owner, dialer),
                     reason => owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason)),
-                    MaxLinks,
+                    MaxStoreLinks,
                     dial.IsForReserved);
                 break;
             case ExchangeLinkCommands.Dial dial:
@@ -186,7 +189,7 @@ internal sealed class PeerLinksActor : UntypedActor
                     dial.Address,
                     (connection, dialer) => ExchangeLinkActor.Props(connection, settings, dial.To, owner, dialer),
                     reason => owner.Tell(new ExchangeLinkEvents.Failed(dial.To, reason)),
-                    2 * MaxLinks); // one link for the exchange, one for groups
+                    MaxExchangeLinks);
                 break;
             case LinkEvents.Opened:
                 _links[Sender] = null;

@@ -71,7 +71,7 @@ internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPN
         ViewRequest { Events: > 0 } => AccessScope.Viewer,
         AllocateRequest or ViewRequest => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
         CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest => AccessScope.Operator,
-        BackupStreamRequest { Use: StreamUse.Read } => AccessScope.Operator,
+        BackupStreamRequest { Use: StreamUse.Read or StreamUse.Forward } => AccessScope.Operator,
         _ => AccessScope.Node,
     };
 }

@@ -5,6 +5,7 @@ using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
 using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway.Links;
@@ -96,13 +97,16 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
 
     private (IActorRef? Duty, object? Question) Question(Message request, IActorRef self) => request switch
     {
-        BackupStreamRequest stream when context.Backup is not null =>
-            (context.Backup, new PeerLinkEvents.Offered(self, stream.Origin, stream.Use, stream.Node)),
+        BackupStreamRequest stream when StoresOf(stream) is { } stores => (stores, new PeerLinkEvents.Offered(self, stream.Origin, stream.Use, stream.Node)),
+        PlacementRequest when context.IsClusterPort => (context.Planner, request),
         AuthorityMove move => (context.Manager.Current is null ? null : context.Authority, new LeadershipQueries.Move(move, From)),
         ForceAuthorityRequest force => (context.Authority, new LeadershipQueries.Force(force, From)),
         ReadmitRequest readmit => (context.Authority, new LeadershipQueries.Readmit(readmit, From)),
         _ => (context.Manager.Current, ManagerReplies.Question(request, From)),
     };
+
+    private IActorRef? StoresOf(BackupStreamRequest stream) =>
+        stream.Use == StreamUse.Forward || FleetPartitions.NumberOf(stream.Origin) is not null ? context.Partitions : context.Backup;
 
     private Reply NoManager()
     {

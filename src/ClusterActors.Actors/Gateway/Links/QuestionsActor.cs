@@ -2,6 +2,7 @@ using System.Globalization;
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
 
 namespace ClusterActors.Actors.Gateway.Links;
 
@@ -119,6 +120,7 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
         GatewayCommands.AskRegister { Query: RegisterQuery.CompareAndSet set } => new RegisterRequest(set.Name) { Revision = set.Revision, Value = set.Value },
         GatewayCommands.AskRegister { Query: var read } => new RegisterRequest(read.Name),
         GatewayCommands.AskWorkers workers => new WorkersRequest(workers.Origin),
+        GatewayCommands.AskPlacement placement => new PlacementRequest(placement.Report),
         GatewayCommands.AskAllocation allocation => allocation.Request,
         _ => throw new ArgumentException($"{question.GetType().Name} is not a request to the leader.", nameof(question)),
     };
@@ -131,6 +133,8 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
             replyTo.Tell(new GatewayEvents.RegisterAnswered(register.Query.Ticket, Outcome(result!)));
         else if (question is GatewayCommands.AskWorkers asked && reply.IsDone && WorkerLists.Read(reply) is { } workers)
             replyTo.Tell(new GatewayEvents.WorkersAnswered(asked.Ticket, workers.Settled, workers.Workers));
+        else if (question is GatewayCommands.AskPlacement)
+            replyTo.Tell(new GatewayEvents.PlacementAnswered(reply));
         else if (question is GatewayCommands.AskAllocation)
             replyTo.Tell(new GatewayEvents.AllocationAnswered(reply));
         else
@@ -146,6 +150,8 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
             replyTo.Tell(new GatewayEvents.RegisterAnswered(register.Query.Ticket, new RegisterOutcome.Unavailable(reason)));
         else if (question is GatewayCommands.AskWorkers workers)
             replyTo.Tell(new GatewayEvents.WorkersUnavailable(workers.Ticket, reason));
+        else if (question is GatewayCommands.AskPlacement)
+            replyTo.Tell(new GatewayEvents.PlacementAnswered(Reply.Failed(FailureCode.Unreachable, reason)));
         else
             replyTo.Tell(new GatewayEvents.AllocationAnswered(Reply: null));
     }

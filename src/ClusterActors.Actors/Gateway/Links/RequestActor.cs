@@ -9,6 +9,7 @@ using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
 using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway.Links;
@@ -256,6 +257,8 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
             _cluster.Answer(query, _server!.Link, Connection.Output);
         else if (message is RegisterRequest register)
             Ask(register);
+        else if (message is PlacementRequest && _registers.IsSecond)
+            Connection.Output.WriteMessage(Reply.Failed(FailureCode.DuplicateNode, "another server already uses this name (node)") with { Seq = message.Seq });
         else if (message is ExchangeRequest exchange)
             _exchanges.Ask(exchange, Self);
         else if (!_authority.TryHandle(message, Self))
@@ -446,6 +449,12 @@ internal sealed record RequestContext(
 {
     /// <summary>The TLS settings of the client port; null without TLS.</summary>
     public PortTls? Tls { get; init; }
+
+    /// <summary>Receives <see cref="PeerLinkEvents.Offered"/> for the fleet store; null unless this is a worker's cluster port.</summary>
+    public IActorRef? Partitions { get; init; }
+
+    /// <summary>Receives <see cref="PlacementRequest"/>; null on a standalone server.</summary>
+    public IActorRef? Planner { get; init; }
 
     /// <summary>The report batches for the manager.</summary>
     public ReportOutboxes Reports { get; } = new();

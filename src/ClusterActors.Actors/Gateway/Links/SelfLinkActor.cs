@@ -7,6 +7,7 @@ using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
 
 namespace ClusterActors.Actors.Gateway.Links;
 
@@ -175,7 +176,9 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
     private void Ask(LinkEvents.Ask ask)
     {
         _asker = ask.ReplyTo;
-        if (ask.Request is not RegisterRequest register)
+        if (ask.Request is PlacementRequest && _options.Planner is { } planner)
+            Context.ActorOf(LocalRequestActor.Props(ask, _address.Host, planner, _options.Gate));
+        else if (ask.Request is not RegisterRequest register)
             Context.ActorOf(LocalRequestActor.Props(ask, _address.Host, _manager, _options.Gate));
         else if (_registers.Ask(register, Self) is { } refusal)
             ask.ReplyTo.Tell(new LinkEvents.Answered(register.Seq!, refusal));
@@ -209,14 +212,14 @@ internal sealed class LocalRequestActor : UntypedActor
 
     /// <param name="ask">The request and its caller.</param>
     /// <param name="from">This server's address.</param>
-    /// <param name="manager">This node's manager.</param>
+    /// <param name="manager">This node's manager, or its planner for a placement request.</param>
     /// <param name="gate">Checks whether the reply may still be sent.</param>
     public static Props Props(LinkEvents.Ask ask, string from, IActorRef manager, LeadershipGate gate) =>
         Akka.Actor.Props.Create(() => new LocalRequestActor(ask, from, manager, gate));
 
     protected override void PreStart()
     {
-        if (ManagerReplies.Question(_ask.Request, _from) is { } question)
+        if ((_ask.Request as PlacementRequest ?? ManagerReplies.Question(_ask.Request, _from)) is { } question)
         {
             _manager.Tell(question);
             Context.SetReceiveTimeout(QuestionsActor.RequestTimeout);

@@ -83,6 +83,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
                 asker.Tell(new LeadershipQueries.RegisterAnswer(LeadershipReplies.Interrupted(seq), null));
             _askers.Clear();
             _leader = null;
+            Gate.Registers = null;
             Timers.Cancel(nameof(Tick));
         }
 
@@ -118,6 +119,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     private void Apply(RegisterStep step)
     {
         _leader = step.State;
+        Gate.Registers = _leader.Serves ? _leader.Registers : null;
         foreach (var effect in step.Effects)
             Execute(effect);
     }

@@ -1,0 +1,62 @@
+using System.Collections.Immutable;
+using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Actors.Backup.Planner;
+
+/// <summary>What a worker holds of the fleet store, as it reports to the leader (PROTOCOL.md section 4.14).</summary>
+/// <param name="Node">Node id of the worker.</param>
+/// <param name="Address">Its cluster address.</param>
+internal sealed record PartitionsReport(string Node, string Address)
+{
+    /// <summary>The store that its files belong to; null if it has none.</summary>
+    public StoreIdentity? Store { get; init; }
+
+    /// <summary>If a caller is waiting for a store that does not exist yet, the number of partitions to create; otherwise 0.</summary>
+    public int Wants { get; init; }
+
+    /// <summary>Whether it is stopping or being decommissioned, or must hold no partitions.</summary>
+    public bool IsLeaving { get; init; }
+
+    /// <summary>Whether its disk is below the reserve.</summary>
+    public bool IsFull { get; init; }
+
+    /// <summary>Free bytes on its disk; null if that is unknown.</summary>
+    public long? FreeBytes { get; init; }
+
+    /// <summary>The hash of the table that it has. The leader omits an unchanged table.</summary>
+    public string? Table { get; init; }
+
+    /// <summary>The partitions for which it is the primary, or is about to be.</summary>
+    public ImmutableArray<PrimaryReport> Primaries { get; init; } = [];
+
+    /// <summary>The partitions of which it has a replica.</summary>
+    public ImmutableArray<ReplicaReport> Replicas { get; init; } = [];
+}
+
+/// <summary>The state of a partition at its primary.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="State">Its state.</param>
+internal sealed record PrimaryReport(int Partition, OriginState State)
+{
+    /// <summary>Why it is not served.</summary>
+    public string? Why { get; init; }
+
+    /// <summary>The durability of a write that is acknowledged now.</summary>
+    public AckLevel? Acks { get; init; }
+
+    /// <summary>Sequence of the last record.</summary>
+    public long? Sequence { get; init; }
+
+    /// <summary>Its replicas, including those that are not in sync yet.</summary>
+    public ImmutableArray<CopyView> Copies { get; init; } = [];
+
+    /// <summary>What the register said when the primary last changed it. Sent only if the table shows that the voters have lost it.</summary>
+    public string? Register { get; init; }
+}
+
+/// <summary>The state of a partition at a replica.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Store">The id of the replica's store.</param>
+/// <param name="SilentMs">Milliseconds since it last accepted a message from a primary, or since it was opened.</param>
+internal sealed record ReplicaReport(int Partition, string Store, long SilentMs);

@@ -1,0 +1,49 @@
+using System.Collections.Immutable;
+
+namespace ClusterActors.Actors.Backup.Planner;
+
+/// <summary>
+/// Where the partitions of the fleet store are and should be: the leader's reply to a <see cref="PartitionsReport"/>
+/// (PROTOCOL.md section 4.14). It is advice. Only the registers and the replication rules decide who may serve.
+/// </summary>
+internal sealed record PlacementTable
+{
+    /// <summary>The table of a fleet whose store was never used.</summary>
+    public static PlacementTable Unused { get; } = new();
+
+    /// <summary>The store; null until its first use.</summary>
+    public StoreIdentity? Store { get; init; }
+
+    /// <summary>One row per partition.</summary>
+    public ImmutableArray<PartitionRow> Rows { get; init; } = [];
+
+    /// <summary>The cluster address of each worker that the rows name.</summary>
+    public ImmutableSortedDictionary<string, string> Addresses { get; init; } = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
+
+    /// <summary>Whether missing replicas are being rebuilt.</summary>
+    public bool IsRepairing { get; init; }
+}
+
+/// <summary>Identifies a fleet store, so that partitions of different stores are never mixed.</summary>
+/// <param name="Id">A random id.</param>
+/// <param name="Partitions">The number of partitions, which never changes.</param>
+internal sealed record StoreIdentity(string Id, int Partitions);
+
+/// <summary>The placement of one partition.</summary>
+internal sealed record PartitionRow
+{
+    /// <summary>The primary that the register names; null if it names none.</summary>
+    public string? Primary { get; init; }
+
+    /// <summary>The workers that should have the partition, best first. A primary replicates to the others among them.</summary>
+    public ImmutableArray<string> Holders { get; init; } = [];
+
+    /// <summary>The worker that should become the primary now; null if none should.</summary>
+    public string? Successor { get; init; }
+
+    /// <summary>Whether the current primary is alive and hands over to <see cref="Successor"/>.</summary>
+    public bool IsPlanned { get; init; }
+
+    /// <summary>The leaving workers whose part is being moved elsewhere. Other leaving workers have nothing to wait for.</summary>
+    public ImmutableArray<string> Relieves { get; init; } = [];
+}
