@@ -1,0 +1,47 @@
+namespace ClusterActors.Rooms;
+
+/// <summary>Marks a type as a call to a room that has no result. Calls travel as JSON.</summary>
+public interface IRoomCall;
+
+/// <summary>Marks a type as a call to a room. Calls and replies travel as JSON.</summary>
+/// <typeparam name="TReply">The type of the reply.</typeparam>
+public interface IRoomCall<TReply>;
+
+/// <summary>Implemented by a room for each call without a result that it handles.</summary>
+/// <typeparam name="TCall">The call.</typeparam>
+public interface IHandle<in TCall>
+    where TCall : IRoomCall
+{
+    /// <summary>Handles a call. Nothing else runs in the room until it has completed. If it throws, nothing is saved or published.</summary>
+    /// <param name="call">The call.</param>
+    /// <param name="cancel">Cancelled at the call's deadline, or when the instance is discarded.</param>
+    ValueTask HandleAsync(TCall call, CancellationToken cancel);
+}
+
+/// <summary>Implemented by a room for each call that it handles.</summary>
+/// <typeparam name="TCall">The call.</typeparam>
+/// <typeparam name="TReply">The type of the reply.</typeparam>
+public interface IHandle<in TCall, TReply>
+    where TCall : IRoomCall<TReply>
+{
+    /// <inheritdoc cref="IHandle{TCall}.HandleAsync"/>
+    ValueTask<TReply> HandleAsync(TCall call, CancellationToken cancel);
+}
+
+/// <summary>Gives a room type the name under which its rooms are stored and addressed, so that you can rename the class.</summary>
+/// <param name="name">1 to 64 ASCII letters, digits, dots, hyphens and underscores.</param>
+[AttributeUsage(AttributeTargets.Class, Inherited = false)]
+public sealed class RoomAttribute(string name) : Attribute
+{
+    /// <summary>The name of the room type.</summary>
+    public string Name { get; } = name;
+}
+
+/// <summary>Sets the name of a call between workers. The default is the name of its type, without the namespace.</summary>
+/// <param name="name">1 to 64 characters, unique among the calls of a room.</param>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct, Inherited = false)]
+public sealed class RoomCallAttribute(string name) : Attribute
+{
+    /// <summary>The name of the call.</summary>
+    public string Name { get; } = name;
+}

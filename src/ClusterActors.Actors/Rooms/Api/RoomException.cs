@@ -1,0 +1,47 @@
+namespace ClusterActors.Rooms;
+
+/// <summary>Thrown when a call to a room fails.</summary>
+/// <param name="error">The kind of failure.</param>
+/// <param name="message">What failed and why.</param>
+public sealed class RoomException(RoomError error, string message) : Exception(message)
+{
+    /// <summary>The kind of failure.</summary>
+    public RoomError Error { get; } = error;
+
+    /// <summary>
+    /// Whether the call may have run and saved, or still may. Ask the room to find out. If false, the call has saved nothing
+    /// and never will, so you can make it again.
+    /// </summary>
+    public bool MayHaveHappened { get; init; }
+
+    /// <summary>For <see cref="RoomError.Failed"/>, the full name of the exception type that the room threw.</summary>
+    public string? ExceptionType { get; init; }
+}
+
+/// <summary>The kinds of <see cref="RoomException"/>.</summary>
+public enum RoomError
+{
+    /// <summary>The room threw an exception, or the call or its reply is not valid JSON for its type.</summary>
+    Failed,
+
+    /// <summary>No reply arrived in time.</summary>
+    Timeout,
+
+    /// <summary>The room's mailbox is full, or this worker has too many calls in flight.</summary>
+    Overloaded,
+
+    /// <summary>The call, its reply or the state is over its size limit.</summary>
+    TooLarge,
+
+    /// <summary>The room type is not registered, or it does not handle the call.</summary>
+    Unknown,
+
+    /// <summary>The call would wait for a room that is waiting for it.</summary>
+    Cycle,
+
+    /// <summary>The stored state cannot be read. It is left unchanged.</summary>
+    UnreadableState,
+
+    /// <summary>This node cannot use rooms, or it has stopped.</summary>
+    Unavailable,
+}

@@ -1,0 +1,42 @@
+using System.Text.Json;
+
+namespace ClusterActors.Rooms;
+
+/// <summary>The options of all rooms. Set them with <c>services.Configure&lt;RoomOptions&gt;(...)</c>, the same on every worker.</summary>
+public sealed class RoomOptions
+{
+    /// <summary>How long a call may take, including the wait for a failover; 100 ms to 10 minutes. The default is 30 seconds.</summary>
+    public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a room stays in memory after its last call or alarm; 100 ms to 30 days. The default is 2 minutes.</summary>
+    public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(2);
+
+    /// <summary>How many calls may wait for one room, 1 to 10,000. The default is 1,000.</summary>
+    public int MailboxSize { get; set; } = 1000;
+
+    /// <summary>The maximum size of a call or a reply as JSON, 1 to 100,000 bytes. The default is 64 KiB.</summary>
+    public int MaxCallBytes { get; set; } = 64 * 1024;
+
+    /// <summary>The maximum size of a room's state as JSON, 1 byte to 512 KiB. The default is 512 KiB.</summary>
+    public int MaxStateBytes { get; set; } = 512 * 1024;
+
+    /// <summary>Serializes state, calls, replies and published values. The default is a copy of <see cref="JsonSerializerOptions.Web"/>.</summary>
+    public JsonSerializerOptions Json { get; set; } = new(JsonSerializerOptions.Web);
+
+    /// <summary>Returns one sentence for each invalid option.</summary>
+    internal IEnumerable<string> Problems() => new[]
+    {
+        Check(nameof(CallTimeout), CallTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10)),
+        Check(nameof(IdleTimeout), IdleTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(30)),
+        Check(nameof(MailboxSize), MailboxSize, 1, 10_000),
+        Check(nameof(MaxCallBytes), MaxCallBytes, 1, 100_000),
+        Check(nameof(MaxStateBytes), MaxStateBytes, 1, 512 * 1024),
+        Json is null ? "RoomOptions.Json must not be null." : null,
+    }.OfType<string>();
+
+    private static string? Check<T>(string name, T value, T min, T max)
+        where T : IComparable<T> =>
+        value.CompareTo(min) < 0 || value.CompareTo(max) > 0
+            ? FormattableString.Invariant($"RoomOptions.{name} is {value}; it must be from {min} to {max}.")
+            : null;
+}
