@@ -1,0 +1,165 @@
+using System.Text;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Actors.Worker;
+
+namespace ClusterActors.Rooms;
+
+/// <summary>The members that all rooms share. Derive your room from <see cref="Room{TState}"/>.</summary>
+/// <remarks>
+/// Use the protected members only while a call, an alarm, a timer or <see cref="OnStartAsync"/> is running. Elsewhere, and in
+/// the constructor, they throw <see cref="InvalidOperationException"/>.
+/// </remarks>
+public abstract class Room
+{
+    private protected Room()
+    {
+    }
+
+    /// <summary>The room's id.</summary>
+    protected string Id => Turn.Key.Id;
+
+    /// <summary>The time on the clock that alarms and timers use. Tests can advance it.</summary>
+    protected DateTimeOffset Now => Turn.Now;
+
+    /// <summary>The room's durable alarms.</summary>
+    protected IRoomAlarms Alarms => Turn;
+
+    /// <summary>The room's in-memory timers.</summary>
+    protected IRoomTimers Timers => Turn;
+
+    private protected RoomTurn Turn => RoomTurn.Current is { IsOver: false } turn && ReferenceEquals(turn.Room, this)
+        ? turn
+        : throw new InvalidOperationException(
+            $"{GetType().Name} used a member of Room outside a call, an alarm, a timer or OnStartAsync. "
+            + "Await all work before the method returns, and move work from the constructor to OnStartAsync.");
+
+    /// <summary>The state, for serialization.</summary>
+    internal abstract object BoxedState { get; }
+
+    /// <summary>Sends a value as JSON to the subscribed clients, after the current call's changes are durable.</summary>
+    /// <exception cref="ArgumentException">The message is too long for a group.</exception>
+    protected void Publish<T>(T value) => Turn.PublishJson(value);
+
+    /// <summary>Sends a text to the subscribed clients, after the current call's changes are durable.</summary>
+    /// <exception cref="ArgumentException">The message is too long for a group.</exception>
+    protected void Publish(string text) => Turn.Publish(MessageKind.Text, Encoding.UTF8.GetBytes(text));
+
+    /// <summary>Sends a message to the subscribed clients, after the current call's changes are durable.</summary>
+    /// <exception cref="ArgumentException">The message is too long for a group.</exception>
+    protected void Publish(MessageKind kind, ReadOnlySpan<byte> payload) => Turn.Publish(kind, payload.ToArray());
+
+    /// <summary>
+    /// Deletes the room's state, alarms and timers when the current call has completed, including those that the call sets.
+    /// The next call gets a new object with the initial state. Subscriptions remain.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">Called in <see cref="OnStartAsync"/>.</exception>
+    protected void Delete()
+    {
+        if (Turn.Kind == TurnKind.Start)
+            throw new InvalidOperationException("A room cannot delete itself in OnStartAsync. Set an alarm, and delete it there.");
+        Turn.Deletes = true;
+    }
+
+    /// <summary>Called before the first call or alarm of this object, with the state loaded. Start timers here.</summary>
+    /// <remarks>If it throws, the waiting calls fail, and the next call tries again with a new object.</remarks>
+    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
+    protected virtual ValueTask OnStartAsync(CancellationToken cancel) => default;
+
+    /// <summary>Called when an alarm is due. If it throws, it is called again after 1 s, then 2 s, and so on up to 5 minutes.</summary>
+    /// <param name="name">The alarm's name. The alarm is no longer set; set it again to repeat it.</param>
+    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
+    protected virtual ValueTask OnAlarmAsync(string name, CancellationToken cancel) =>
+        throw new NotSupportedException($"{GetType().Name} has the alarm \"{name}\" but does not override OnAlarmAsync.");
+
+    /// <summary>Called when a timer is due. An exception is logged, and a periodic timer continues.</summary>
+    /// <param name="name">The timer's name.</param>
+    /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the instance is discarded.</param>
+    protected virtual ValueTask OnTimerAsync(string name, CancellationToken cancel) =>
+        throw new NotSupportedException($"{GetType().Name} has the timer \"{name}\" but does not override OnTimerAsync.");
+
+    /// <summary>Sets the state; <see langword="null"/> stands for the initial state.</summary>
+    internal abstract void Restore(object? state);
+
+    internal ValueTask RunStartAsync(CancellationToken cancel) => OnStartAsync(cancel);
+
+    internal ValueTask RunAlarmAsync(string name, CancellationToken cancel) => OnAlarmAsync(name, cancel);
+
+    internal ValueTask RunTimerAsync(string name, CancellationToken cancel) => OnTimerAsync(name, cancel);
+}
+
+/// <summary>
+/// One live object per id in the whole fleet, with durable state. Give your class a <see cref="RoomAttribute"/>, implement
+/// <see cref="IHandle{TCall, TReply}"/> for each call, and register it with <c>services.AddRoom</c>. Its constructor can take
+/// any service. If it is disposable, it is disposed when the room stops.
+/// </summary>
+/// <typeparam name="TState">The saved state. It is stored as JSON. Prefer an immutable record.</typeparam>
+public abstract class Room<TState> : Room
+    where TState : notnull
+{
+    /// <summary>Creates the object. The state is not loaded yet; see <see cref="Room.OnStartAsync"/>.</summary>
+    protected Room()
+    {
+    }
+
+    /// <summary>The last state that was passed to <see cref="Save"/>, or the result of <see cref="Initial"/>.</summary>
+    protected TState State { get; private set; } = default!;
+
+    internal sealed override object BoxedState => State;
+
+    /// <summary>Returns the state of a room that has never saved, or was deleted.</summary>
+    protected abstract TState Initial();
+
+    /// <summary>
+    /// Replaces <see cref="State"/>. It is written when the current call has completed, and is durable before the reply leaves.
+    /// If the call throws, the room returns to the state that it had before.
+    /// </summary>
+    protected void Save(TState state)
+    {
+        if (state is null)
+            throw new ArgumentNullException(nameof(state), "The state must not be null. Call Delete to remove it.");
+        Turn.Saves = true;
+        State = state;
+    }
+
+    internal sealed override void Restore(object? state) => State = state is null ? Initial() : (TState)state;
+}
+
+/// <summary>
+/// The named alarms of a room. They are saved in the same write as the state. An alarm fires at least once and never early,
+/// also if the room has stopped or the fleet has restarted.
+/// </summary>
+[EditorBrowsable(Advanced)]
+public interface IRoomAlarms
+{
+    /// <summary>Sets an alarm, or moves the one of that name.</summary>
+    /// <param name="name">1 to 64 characters. A room can have 100 alarms.</param>
+    /// <param name="delay">The time from now. If it is not positive, the alarm fires after the current call.</param>
+    void Set(string name, TimeSpan delay);
+
+    /// <summary>Sets an alarm, or moves the one of that name.</summary>
+    /// <param name="name">1 to 64 characters. A room can have 100 alarms.</param>
+    /// <param name="due">When to fire. If that has passed, the alarm fires after the current call.</param>
+    void Set(string name, DateTimeOffset due);
+
+    /// <summary>Removes an alarm.</summary>
+    /// <returns>False if it was not set.</returns>
+    bool Cancel(string name);
+
+    /// <summary>Returns when an alarm is due, or <see langword="null"/> if it is not set.</summary>
+    DateTimeOffset? Get(string name);
+}
+
+/// <summary>The named timers of a room. They cost no write, end with the object, and do not keep an idle room in memory.</summary>
+[EditorBrowsable(Advanced)]
+public interface IRoomTimers
+{
+    /// <summary>Starts a timer, or restarts the one of that name.</summary>
+    /// <param name="name">1 to 64 characters. A room can have 100 timers.</param>
+    /// <param name="delay">The time until the first tick.</param>
+    /// <param name="period">The time between ticks, at least 1 ms; <see langword="null"/> for one tick. Missed ticks are skipped.</param>
+    void Start(string name, TimeSpan delay, TimeSpan? period = null);
+
+    /// <summary>Stops a timer. It does not tick again.</summary>
+    /// <returns>False if it was not running.</returns>
+    bool Stop(string name);
+}

@@ -1,0 +1,226 @@
+using System.Text.Json;
+using ClusterActors.Rooms;
+
+namespace ClusterActors.Actors.Rooms;
+
+/// <summary>A call before it has an id. The members are those of <see cref="RoomRequest"/>.</summary>
+internal readonly record struct OutgoingCall(RoomKey Room, RoomRequestKind Kind, string Call, byte[] Json, long SentAt, long Deadline)
+{
+    public RoomKey[] Callers { get; init; } = [];
+
+    public string? TraceParent { get; init; }
+}
+
+/// <summary>The reply type of a call without a result.</summary>
+internal readonly struct NoReply;
+
+/// <summary>A call in flight, with its attempts. Thread-safe.</summary>
+/// <remarks>
+/// It counts the attempts that are unaccounted for. While there is one, the call may have happened, and further attempts are
+/// marked as resends, whose outcome the room always stores. A reply is final if it is stored, or if it accounts for the last
+/// attempt. No other attempt can then contradict it.
+/// </remarks>
+internal abstract class PendingCall : IRoomReplyTarget
+{
+    private const int Ended = -1;
+    private const int FirstResendMilliseconds = 400;
+    private const int FirstRetryMilliseconds = 10;
+
+    private readonly string _name;
+    private readonly long _started = Environment.TickCount64;
+    private readonly long _timeout;
+    private volatile RoomRequest? _request;
+    private volatile string? _lastProblem;
+    private CancellationTokenRegistration _cancellation;
+    private long _nextAttempt = long.MaxValue;
+    private int _unaccounted;
+    private int _attempts;
+
+    protected PendingCall(RoomRuntime runtime, in OutgoingCall call)
+    {
+        Runtime = runtime;
+        Room = call.Room;
+        Hash = call.Room.GetHashCode();
+        _name = call.Kind == RoomRequestKind.Call ? call.Call : call.Kind.ToString();
+        _timeout = call.Deadline - call.SentAt;
+    }
+
+    public RoomKey Room { get; }
+
+    public int Hash { get; }
+
+    public int Slot { get; set; }
+
+    /// <summary>The first attempt; <see langword="null"/> until the call has begun.</summary>
+    public RoomRequest? Request => _request;
+
+    protected RoomRuntime Runtime { get; }
+
+    public void Begin(RoomCallId id, in OutgoingCall call, CancellationToken cancellation)
+    {
+        _request = new RoomRequest(call.Room, call.Kind, call.Call, id, call.Json, call.SentAt, call.Deadline)
+        {
+            Callers = call.Callers,
+            TraceParent = call.TraceParent,
+            ReplyTo = this,
+        };
+        _cancellation = cancellation.UnsafeRegister(static (pending, token) => ((PendingCall)pending!).Cancel(token), this);
+        Attempt(_started);
+    }
+
+    /// <summary>Ends the call at its deadline, or makes the next attempt when that is due.</summary>
+    /// <param name="now">The value of <see cref="Environment.TickCount64"/>.</param>
+    public void OnTick(long now)
+    {
+        if (now - _started >= _timeout)
+            Fail(RoomError.Timeout, FormattableString.Invariant($"There was no result within {Math.Max(_timeout, 0) / 1000.0:0.###} s. {_lastProblem}").TrimEnd());
+        else if (now >= Volatile.Read(ref _nextAttempt))
+            Attempt(now);
+    }
+
+    /// <summary>Makes the next attempt due.</summary>
+    public void Hurry()
+    {
+        if (Volatile.Read(ref _nextAttempt) != long.MaxValue)
+            Volatile.Write(ref _nextAttempt, 0);
+    }
+
+    /// <inheritdoc/>
+    public void OnReply(RoomReply reply)
+    {
+        if (reply.Status is RoomStatus.Retry or RoomStatus.InProgress or RoomStatus.Interrupted)
+        {
+            KeepTrying(reply);
+        }
+        else if (reply.IsRecorded || reply.Status == RoomStatus.Forgotten)
+        {
+            if (Interlocked.Exchange(ref _unaccounted, Ended) is not Ended and var unaccounted)
+                Finish(reply, mayHaveHappened: !reply.IsRecorded && unaccounted > 1);
+        }
+        else if (Interlocked.CompareExchange(ref _unaccounted, Ended, 1) == 1)
+        {
+            Finish(reply, mayHaveHappened: false);
+        }
+        else
+        {
+            KeepTrying(reply);
+        }
+    }
+
+    /// <summary>Ends the call without a final reply.</summary>
+    public void Fail(RoomError error, string problem)
+    {
+        var unaccounted = Interlocked.Exchange(ref _unaccounted, Ended);
+        if (unaccounted == Ended)
+            return;
+        Release();
+        Throw(error, problem, mayHaveHappened: unaccounted > 0, exceptionType: null);
+    }
+
+    protected abstract void SetResult(byte[] json);
+
+    protected abstract void SetException(RoomException failure);
+
+    protected abstract void SetCanceled(CancellationToken token);
+
+    private static RoomError ErrorOf(RoomStatus status) => status switch
+    {
+        RoomStatus.Failed => RoomError.Failed,
+        RoomStatus.Forgotten => RoomError.Timeout,
+        RoomStatus.Overloaded => RoomError.Overloaded,
+        RoomStatus.Unknown => RoomError.Unknown,
+        RoomStatus.Unreadable => RoomError.UnreadableState,
+        RoomStatus.TooLarge => RoomError.TooLarge,
+        _ => RoomError.Unavailable,
+    };
+
+    private void Attempt(long now)
+    {
+        var earlier = Count(+1);
+        if (earlier == Ended)
+            return;
+        Volatile.Write(ref _nextAttempt, now + (FirstResendMilliseconds << Math.Min(earlier, 2)));
+        _attempts++;
+        Runtime.Send(earlier == 0 ? _request! : _request! with { IsResend = true });
+    }
+
+    private void KeepTrying(RoomReply reply)
+    {
+        if (reply.Status != RoomStatus.Interrupted)
+            Count(-1);
+        if (reply.Status == RoomStatus.InProgress)
+            return;
+        _lastProblem = reply.Error;
+        Volatile.Write(ref _nextAttempt, Environment.TickCount64 + (FirstRetryMilliseconds << Math.Min(_attempts, 5)));
+    }
+
+    /// <summary>Changes the number of attempts that are unaccounted for, unless the call has ended. Returns the number before.</summary>
+    private int Count(int change)
+    {
+        while (true)
+        {
+            var before = Volatile.Read(ref _unaccounted);
+            if (before == Ended || Interlocked.CompareExchange(ref _unaccounted, Math.Max(before + change, 0), before) == before)
+                return before;
+        }
+    }
+
+    private void Cancel(CancellationToken token)
+    {
+        if (Interlocked.Exchange(ref _unaccounted, Ended) == Ended)
+            return;
+        Runtime.Caller.Release(this);
+        SetCanceled(token);
+    }
+
+    private void Finish(RoomReply reply, bool mayHaveHappened)
+    {
+        Release();
+        if (reply.Status != RoomStatus.Done)
+        {
+            Throw(ErrorOf(reply.Status), reply.Error ?? $"The room replied with status {reply.Status}.", mayHaveHappened, reply.ErrorType);
+            return;
+        }
+
+        try
+        {
+            SetResult(reply.Json);
+        }
+        catch (Exception failure)
+        {
+            Throw(RoomError.Failed, $"The call has completed, but its reply cannot be read: {failure.Message}", mayHaveHappened: true, failure.GetType().FullName);
+        }
+    }
+
+    private void Release()
+    {
+        Runtime.Caller.Release(this);
+        _cancellation.Unregister();
+    }
+
+    private void Throw(RoomError error, string problem, bool mayHaveHappened, string? exceptionType)
+    {
+        Runtime.Monitor?.CallFailed(Room.Type, error);
+        var outcome = mayHaveHappened ? "It may have taken effect." : "It has saved nothing.";
+        SetException(new RoomException(error, $"The call {_name} to {Room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
+        {
+            MayHaveHappened = mayHaveHappened,
+            ExceptionType = exceptionType,
+        });
+    }
+}
+
+/// <summary>A call in flight whose reply is a <typeparamref name="TReply"/>.</summary>
+internal sealed class PendingCall<TReply>(RoomRuntime runtime, in OutgoingCall call) : PendingCall(runtime, call)
+{
+    private readonly TaskCompletionSource<TReply> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public Task<TReply> Task => _reply.Task;
+
+    protected override void SetResult(byte[] json) =>
+        _reply.SetResult(typeof(TReply) == typeof(NoReply) ? default! : JsonSerializer.Deserialize<TReply>(json, Runtime.Options.Json)!);
+
+    protected override void SetException(RoomException failure) => _reply.SetException(failure);
+
+    protected override void SetCanceled(CancellationToken token) => _reply.SetCanceled(token);
+}

@@ -1,0 +1,42 @@
+using System.Security.Cryptography;
+using System.Text;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Rooms;
+
+namespace ClusterActors.Actors.Rooms;
+
+/// <summary>Connects rooms with their subscribed clients. Thread-safe.</summary>
+internal interface IRoomAudience
+{
+    /// <summary>The maximum size of a message.</summary>
+    int MaxBytes { get; }
+
+    /// <summary>Sends a message to the subscribers, and waits while other workers lag.</summary>
+    /// <returns>False if the node has stopped.</returns>
+    ValueTask<bool> PublishAsync(RoomKey room, MessageKind kind, byte[] payload);
+
+    /// <summary>Subscribes a client, and waits until the other workers know of it.</summary>
+    Task SubscribeAsync(RoomKey room, IClient client);
+
+    void Unsubscribe(RoomKey room, IClient client);
+}
+
+/// <summary>Keeps the subscribers of each room in a group.</summary>
+internal sealed class RoomAudience(IBusinessHost host, int maxBytes) : IRoomAudience
+{
+    public int MaxBytes => maxBytes;
+
+    /// <summary>Returns the name of a room's group. An address that is too long for a group name is hashed.</summary>
+    public static string GroupOf(RoomKey room)
+    {
+        var name = $"$rooms/{room.Type}/{room.Id}";
+        return CommandRequest.IsName(name) ? name : $"$rooms/#{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))}";
+    }
+
+    public ValueTask<bool> PublishAsync(RoomKey room, MessageKind kind, byte[] payload) => host.SendToGroupAsync(GroupOf(room), kind, payload);
+
+    public Task SubscribeAsync(RoomKey room, IClient client) => host.Groups.AddAsync(client, GroupOf(room), most: 0);
+
+    public void Unsubscribe(RoomKey room, IClient client) => host.Groups.Remove(client, GroupOf(room));
+}

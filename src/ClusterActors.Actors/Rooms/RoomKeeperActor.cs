@@ -1,0 +1,43 @@
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Rooms.Storage;
+
+namespace ClusterActors.Actors.Rooms;
+
+/// <summary>Does a worker's periodic work for rooms. It keeps the fleet's alarm scanners running and stops idle rooms.</summary>
+internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWithTimers
+{
+    private sealed record KeepScannersAlive : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private sealed record StopIdleRooms : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(1);
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(RoomRuntime runtime) => Akka.Actor.Props.Create(() => new RoomKeeperActor(runtime));
+
+    protected override void PreStart()
+    {
+        Timers.StartPeriodicTimer(nameof(KeepScannersAlive), new KeepScannersAlive(), TimeSpan.Zero, KeepAliveInterval);
+        Timers.StartPeriodicTimer(nameof(StopIdleRooms), new StopIdleRooms(), runtime.Options.IdleTimeout / 4);
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case KeepScannersAlive:
+                for (var shard = 0; shard < AlarmIndex.Shards; shard++)
+                    runtime.Send(new RoomRequest(AlarmIndex.ScannerOf(shard), RoomRequestKind.KeepAlive, "", default, [], SentAt: 0, Deadline: 0));
+                break;
+            case StopIdleRooms:
+                foreach (var (_, room) in runtime.Types.SelectMany(type => type.Live).Where(room => room.Value.IdleFor >= runtime.Options.IdleTimeout))
+                    room.Actor.Tell(RoomActor.StopIfIdle.Instance);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Akka.Event;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Rooms;
+
+namespace ClusterActors.Actors.Rooms;
+
+/// <summary>The metrics, traces and log of a worker's rooms. Thread-safe.</summary>
+internal sealed class RoomMonitor
+{
+    private const string TypeTag = "clusteractors.room.type";
+
+    private static readonly ActivitySource Activities = new("ClusterActors.Rooms");
+    private static readonly double[] Buckets = [0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30];
+
+    private readonly ILoggingAdapter _log;
+    private readonly LogThrottle _throttle;
+    private readonly Counter<long> _failures;
+    private readonly Counter<long> _callErrors;
+    private readonly Histogram<double> _duration;
+
+    public RoomMonitor(RoomRuntime runtime, Meter meter, ILoggingAdapter log, LogThrottle throttle)
+    {
+        (_log, _throttle) = (log, throttle);
+        meter.CreateObservableUpDownCounter("clusteractors.rooms.live", () => ByType(counts => counts.Live), "{room}", "Rooms in this worker's memory.");
+        meter.CreateObservableCounter("clusteractors.rooms.calls", () => ByType(counts => counts.Calls), "{call}", "Calls that rooms on this worker have run.");
+        meter.CreateObservableGauge("clusteractors.rooms.alarms.overdue", () => runtime.OverdueAlarms, "{alarm}", "Rooms whose alarm is more than 2 s late.");
+        _failures = meter.CreateCounter<long>("clusteractors.rooms.failures", "{failure}", "Failures in the rooms on this worker, by what failed.");
+        _callErrors = meter.CreateCounter<long>("clusteractors.rooms.call.errors", "{call}", "Calls from this worker that ended with an exception, by error.");
+        _duration = meter.CreateHistogram(
+            "clusteractors.rooms.call.duration",
+            "s",
+            "Time from the start of a call in its room to its reply, including the save.",
+            tags: null,
+            new InstrumentAdvice<double> { HistogramBucketBoundaries = Buckets });
+
+        IEnumerable<Measurement<long>> ByType(Func<RoomTypeCounts, long> value) =>
+            runtime.Counts().Select(counts => new Measurement<long>(value(counts), Tag(TypeTag, counts.Type)));
+    }
+
+    /// <summary>Starts the span of a call, if anything listens.</summary>
+    public static Activity? StartActivity(RoomRequest request) => Activities.HasListeners()
+        ? Activities.StartActivity($"{request.Room.Type} {request.Call}", ActivityKind.Server, request.TraceParent)?.SetTag("clusteractors.room.id", request.Room.Id)
+        : null;
+
+    /// <summary>Counts a call that has run.</summary>
+    /// <param name="type">The room type.</param>
+    /// <param name="started">The <see cref="Stopwatch"/> timestamp of its start.</param>
+    public void CallEnded(RoomType type, long started)
+    {
+        var duration = Stopwatch.GetElapsedTime(started);
+        type.CountCall(duration);
+        if (_duration.Enabled)
+            _duration.Record(duration.TotalSeconds, Tag(TypeTag, type.Name));
+    }
+
+    /// <summary>Counts an exception that a caller gets.</summary>
+    public void CallFailed(string type, RoomError error) => _callErrors.Add(1, Tag(TypeTag, type), Tag("error.type", error.ToString()));
+
+    /// <summary>Counts and logs a failure in a room.</summary>
+    /// <param name="type">The room type.</param>
+    /// <param name="id">The room's id.</param>
+    /// <param name="operation">What failed: one of a few constant words, which become a tag of the metric.</param>
+    /// <param name="problem">A description or an exception.</param>
+    public void Failed(RoomType type, string id, string operation, object problem)
+    {
+        type.CountFailure();
+        _failures.Add(1, Tag(TypeTag, type.Name), Tag("clusteractors.room.operation", operation));
+        _throttle.Log(
+            _log,
+            operation == "read" ? LogLevel.ErrorLevel : LogLevel.WarningLevel,
+            $"room {type.Name} {operation} {problem.GetType().Name}",
+            "Room {RoomType}/{RoomId}: {Operation} failed: {Problem}",
+            type.Name, id, operation, problem);
+    }
+
+    /// <summary>Logs a failure of the alarm index, which is tried again later.</summary>
+    public void IndexFailed(string operation, Exception failure) => _throttle.Log(
+        _log, LogLevel.WarningLevel, $"room alarms {operation}", "Cannot {Operation}, so alarms may be late: {Problem}", operation, failure.Message);
+
+    private static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
+}

@@ -1,0 +1,160 @@
+using System.Collections.Frozen;
+using System.Diagnostics.Metrics;
+using System.Text;
+using System.Text.Json;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Rooms;
+using Microsoft.Extensions.Options;
+
+namespace ClusterActors.Actors.Rooms;
+
+/// <summary>What rooms need from their node.</summary>
+/// <param name="Store">Stores records and the alarm index.</param>
+/// <param name="Audience">Reaches subscribed clients.</param>
+/// <param name="Clock">The clock of alarms and timers. Deadlines, retries and idle time always use real time.</param>
+internal sealed record RoomNode(IRoomStore Store, IRoomAudience Audience, TimeProvider Clock)
+{
+    /// <summary>The time on <see cref="Clock"/> in Unix milliseconds.</summary>
+    public long Now => Clock.GetUtcNow().ToUnixTimeMilliseconds();
+}
+
+/// <summary>What is stored for a room, for operators.</summary>
+/// <param name="State">The state as JSON; <see langword="null"/> if the room has only alarms or its record cannot be read.</param>
+/// <param name="Alarms">When each alarm is due.</param>
+/// <param name="Problem">Why the record or the state cannot be read.</param>
+internal sealed record RoomSnapshot(string? State, IReadOnlyDictionary<string, DateTimeOffset> Alarms, string? Problem);
+
+/// <summary>
+/// The rooms of one worker. The container creates it, so that services can depend on <see cref="IRooms"/> before the node
+/// has started. Calls wait until it has. Thread-safe.
+/// </summary>
+internal sealed class RoomRuntime : IRooms, IDisposable
+{
+    private readonly FrozenDictionary<string, RoomType> _byName;
+    private readonly FrozenDictionary<Type, RoomType> _byClass;
+    private readonly int[] _overdue = new int[AlarmIndex.Shards];
+    private volatile IRoomRouter? _router;
+    private volatile RoomNode? _node;
+
+    /// <exception cref="InvalidOperationException">An option is invalid, or a room's constructor or types cannot be used.</exception>
+    public RoomRuntime(IServiceProvider services, IEnumerable<RoomClass> classes, IOptions<RoomOptions> options)
+    {
+        Services = services;
+        Options = options.Value;
+        if (string.Join(' ', Options.Problems()) is { Length: > 0 } problems)
+            throw new InvalidOperationException(problems);
+        Options.Json.MakeReadOnly(populateMissingResolver: true);
+        _byName = classes.ToFrozenDictionary(room => room.Name, room => new RoomType(room, Options.Json), StringComparer.Ordinal);
+        _byClass = _byName.Values.ToFrozenDictionary(type => type.Class);
+        Caller = new RoomCaller(this);
+    }
+
+    /// <summary>The real time in Unix milliseconds, as in the deadlines of requests.</summary>
+    public static long RealNow => TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public IServiceProvider Services { get; }
+
+    public RoomOptions Options { get; }
+
+    public RoomCaller Caller { get; }
+
+    /// <summary>Takes the replies that arrive from other workers.</summary>
+    public IRoomReplyTarget Replies => Caller;
+
+    /// <exception cref="InvalidOperationException">The node has not started.</exception>
+    public RoomNode Node => _node ?? throw new InvalidOperationException(
+        "This node has not started yet, or has no worker. Wait for IHostApplicationLifetime.ApplicationStarted.");
+
+    /// <summary>Set together with <see cref="Node"/>.</summary>
+    public RoomMonitor? Monitor { get; private set; }
+
+    public IEnumerable<RoomType> Types => _byName.Values;
+
+    /// <summary>The rooms in this worker's memory.</summary>
+    public IEnumerable<RoomKey> LiveRooms => Types.SelectMany(type => type.Live.Select(room => new RoomKey(type.Name, room.Key)));
+
+    /// <summary>The rooms whose alarm is late, as seen by the scanners on this worker.</summary>
+    public int OverdueAlarms => _overdue.Sum();
+
+    public IRoomRef Get<TRoom>(string id)
+        where TRoom : Room => new RoomRef(this, TypeOf(typeof(TRoom)), id);
+
+    /// <exception cref="RoomException">The class is not registered.</exception>
+    public RoomType TypeOf(Type room) => _byClass.GetValueOrDefault(room) ?? throw new RoomException(
+        RoomError.Unknown, $"The room {room.FullName} is not registered. Call services.AddRoom<{room.Name}>() on every worker.");
+
+    public RoomType? FindType(string name) => _byName.GetValueOrDefault(name);
+
+    /// <summary>Connects the rooms to their node. Call it once, before any actor of a room starts.</summary>
+    public void Attach(RoomNode node, ActorSystem system, Meter meter)
+    {
+        Monitor = new RoomMonitor(this, meter, Logging.GetLogger(system, typeof(Room)), LogThrottle.Of(system));
+        _node = node;
+    }
+
+    /// <summary>Lets calls go out.</summary>
+    public void Start(IRoomRouter router) => _router = router;
+
+    /// <summary>Returns the function that gives a parent the <see cref="Props"/> for an entity id, <c>type/id</c>.</summary>
+    public Func<string, Props> EntityProps(IRoomParent parent)
+    {
+        var (room, scanner) = (RoomActor.Props(this, parent), AlarmScannerActor.Props(this, parent));
+        return entity => entity.StartsWith(AlarmIndex.ScannerType, StringComparison.Ordinal) ? scanner : room;
+    }
+
+    /// <summary>Sends one attempt to its room.</summary>
+    public void Send(RoomRequest request)
+    {
+        if (TryDeliver(request))
+            return;
+        if (_router is { } router)
+            router.Send(request);
+        else
+            request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Retry, "This node has not started."));
+    }
+
+    /// <summary>Delivers a request that has a <see cref="RoomRequest.ReplyTo"/>, if its room is live on this worker.</summary>
+    public bool TryDeliver(RoomRequest request)
+    {
+        if (FindLive(request.Room) is not { } room)
+            return false;
+        room.Actor.Tell(request, ActorRefs.NoSender);
+        return true;
+    }
+
+    public bool IsLive(RoomKey room) => FindLive(room) is not null;
+
+    public IReadOnlyList<RoomTypeCounts> Counts() => [.. Types.Select(type => type.Counts).OrderBy(counts => counts.Type, StringComparer.Ordinal)];
+
+    public void ReportOverdue(int shard, int count) => Volatile.Write(ref _overdue[shard], count);
+
+    /// <summary>Reads what is stored for a room, without starting it.</summary>
+    /// <returns><see langword="null"/> if the room has neither state nor alarms.</returns>
+    public async Task<RoomSnapshot?> InspectAsync(RoomKey room, CancellationToken cancellation)
+    {
+        if (await Node.Store.ReadAsync(room, cancellation).ConfigureAwait(false) is not { } stored)
+            return null;
+        var record = RoomRecord.Empty;
+        string? problem = null;
+        try
+        {
+            record = RoomRecordJson.Read(stored.Json, out _);
+            FindType(room.Type)?.ReadState(record.State);
+        }
+        catch (Exception failure)
+        {
+            problem = failure is JsonException ? failure.Message : $"{failure.GetType().Name}: {failure.Message}";
+        }
+
+        var alarms = record.Alarms.ToDictionary(alarm => alarm.Key, alarm => DateTimeOffset.FromUnixTimeMilliseconds(alarm.Value.Due), StringComparer.Ordinal);
+        return record.IsEmpty && problem is null ? null : new RoomSnapshot(record.State is null ? null : Encoding.UTF8.GetString(record.State), alarms, problem);
+    }
+
+    /// <summary>Fails the calls in flight and all later ones.</summary>
+    public void Dispose() => Caller.Dispose();
+
+    private LiveRoom? FindLive(RoomKey room) => _byName.TryGetValue(room.Type, out var type) && type.Live.TryGetValue(room.Id, out var live) ? live : null;
+}

@@ -1,0 +1,81 @@
+using System.Globalization;
+using System.Text;
+using ClusterActors.Protocol.Data;
+using ClusterActors.Rooms;
+
+namespace ClusterActors.Actors.Rooms.Storage;
+
+/// <summary>Stores rooms in the fleet store, under the reserved prefix <c>$rooms/</c>.</summary>
+/// <remarks>
+/// A record has the key <c>$rooms/state/TYPE/ID</c>. An index entry has the key <c>$rooms/alarms/{SHARD}/DUE/TOKEN</c>, with
+/// hexadecimal numbers of a fixed width, and the value <c>TYPE/ID</c>. The tag keeps a shard in one partition.
+/// </remarks>
+internal sealed class FleetRoomStore(IFleetStore store) : IRoomStore
+{
+    // A listing reads whole pages. A short range of time is therefore listed by the prefixes of its buckets, which have
+    // 4.096 s each, so that it does not read the alarms of the future.
+    private const int BucketBits = 12;
+    private const int MaxBuckets = 4;
+
+    private const int DueDigits = 12;
+    private const int TokenDigits = 16;
+
+    public async Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation) =>
+        await store.GetAsync(KeyOf(room), cancellation).ConfigureAwait(false) is { } entry ? new StoredRoom(entry.Value, entry.Version.ToString()) : null;
+
+    public async Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation) =>
+        (await store.TryPutAsync(KeyOf(room), json, expected is null ? null : Parse(expected), lifetime, cancellation).ConfigureAwait(false))?.ToString();
+
+    public Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation) =>
+        store.PutAsync(KeyOf(entry.Shard, entry.Due, entry.Token), entry.Room.ToString(), cancellation);
+
+    public Task RemoveAlarmAsync(AlarmEntry entry, CancellationToken cancellation) => store.RemoveAsync(KeyOf(entry.Shard, entry.Due, entry.Token), cancellation);
+
+    public async Task<IReadOnlyList<AlarmEntry>> ListAlarmsAsync(int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation)
+    {
+        var entries = new List<AlarmEntry>();
+        var start = KeyOf(shard, after.Due, after.Token);
+        foreach (var prefix in PrefixesOf(shard, after.Due, until))
+        {
+            await foreach (var (key, value) in store.ListAsync(prefix, string.CompareOrdinal(start, prefix) > 0 ? start : "", cancellation).ConfigureAwait(false))
+            {
+                var entry = ParseEntry(shard, key, Encoding.UTF8.GetString(value.Value.Span));
+                if (entry.Due > until)
+                    return entries;
+                entries.Add(entry);
+                if (entries.Count == limit)
+                    return entries;
+            }
+        }
+
+        return entries;
+    }
+
+    // A brace in an id would be read as a tag, and put many rooms into one partition.
+    private static string KeyOf(RoomKey room) =>
+        $"$rooms/state/{room.Type}/{room.Id.Replace("%", "%25", StringComparison.Ordinal).Replace("{", "%7B", StringComparison.Ordinal)}";
+
+    private static string PrefixOf(int shard) => string.Create(CultureInfo.InvariantCulture, $"$rooms/alarms/{{{shard}}}/");
+
+    private static string KeyOf(int shard, long due, long token) => string.Create(CultureInfo.InvariantCulture, $"{PrefixOf(shard)}{due:x12}/{token:x16}");
+
+    private static IEnumerable<string> PrefixesOf(int shard, long from, long until)
+    {
+        var (first, last) = (from >> BucketBits, until >> BucketBits);
+        return last - first >= MaxBuckets
+            ? [PrefixOf(shard)]
+            : Enumerable.Range(0, (int)Math.Max(last - first + 1, 0)).Select(offset => string.Create(CultureInfo.InvariantCulture, $"{PrefixOf(shard)}{first + offset:x9}"));
+    }
+
+    private static AlarmEntry ParseEntry(int shard, string key, string value) =>
+        key.Split('/') is [_, _, _, { Length: DueDigits } dueText, { Length: TokenDigits } tokenText]
+        && long.TryParse(dueText, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var due)
+        && long.TryParse(tokenText, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var token)
+        && value.Split('/', 2) is [var type, var id]
+            ? new AlarmEntry(shard, due, token, new RoomKey(type, id))
+            : throw new InvalidDataException($"The key {key} of the fleet store is not an entry of the alarm index. Only rooms may write below $rooms/.");
+
+    private static EntryVersion Parse(string version) => EntryVersion.TryParse(Encoding.UTF8.GetBytes(version), out var parsed)
+        ? parsed
+        : throw new ArgumentException($"\"{version}\" is not a version of the fleet store.", nameof(version));
+}

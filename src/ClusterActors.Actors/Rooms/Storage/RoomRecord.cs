@@ -1,0 +1,37 @@
+using System.Collections.Immutable;
+
+namespace ClusterActors.Actors.Rooms.Storage;
+
+/// <summary>An alarm.</summary>
+/// <param name="Due">When it fires, in Unix milliseconds.</param>
+/// <param name="Failures">How often its handler has thrown in a row.</param>
+internal readonly record struct Alarm(long Due, int Failures = 0);
+
+/// <summary>The position of a room's entry in its shard of the alarm index.</summary>
+internal sealed record IndexPosition(long Due, long Token);
+
+/// <summary>What is stored for a room, apart from its <see cref="CallReceipts"/>.</summary>
+/// <param name="State">The state as JSON; <see langword="null"/> if the room has never saved or was deleted.</param>
+/// <param name="Alarms">The alarms by name.</param>
+/// <param name="Indexed">The index entry that wakes the room no later than its first alarm needs.</param>
+internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Alarm> Alarms, IndexPosition? Indexed)
+{
+    public static RoomRecord Empty { get; } = new(null, ImmutableDictionary.Create<string, Alarm>(StringComparer.Ordinal), null);
+
+    /// <summary>Whether the record is needed only as a fence and for its receipts. Such a record expires.</summary>
+    public bool IsEmpty => State is null && Alarms.IsEmpty;
+
+    /// <summary>When the first alarm is due; <see cref="long.MaxValue"/> if there is none.</summary>
+    public long FirstDue => Alarms.IsEmpty ? long.MaxValue : Alarms.Min(alarm => alarm.Value.Due);
+
+    /// <summary>Returns the record with the index entry that its alarms need.</summary>
+    /// <remarks>An entry that is too early is kept until it is due, so that postponing an alarm costs no further write.</remarks>
+    public RoomRecord Reindexed(long now)
+    {
+        if (Alarms.IsEmpty)
+            return Indexed is null ? this : this with { Indexed = null };
+        var needed = Math.Max(FirstDue, now);
+        var isUseful = Indexed is { } entry && entry.Due <= needed && (entry.Due > now || needed == now);
+        return isUseful ? this : this with { Indexed = new IndexPosition(needed, Random.Shared.NextInt64(1, long.MaxValue)) };
+    }
+}

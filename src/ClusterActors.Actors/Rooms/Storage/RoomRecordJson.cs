@@ -1,0 +1,138 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+
+namespace ClusterActors.Actors.Rooms.Storage;
+
+/// <summary>Reads and writes the stored form of a room.</summary>
+/// <remarks>
+/// <code>
+/// { "format": 1, "state": ..., "alarms": { "name": [due, failures] }, "indexed": [due, token],
+///   "forgotten": [sentAt, resentAt],
+///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType]] }
+/// </code>
+/// All properties but the first are optional. Times are Unix milliseconds.
+/// </remarks>
+internal static class RoomRecordJson
+{
+    private const int Format = 1;
+
+    private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+
+    // The serializer's own limit applies to the state and the replies.
+    private static readonly JsonDocumentOptions Reading = new() { MaxDepth = 1024 };
+
+    public static ReadOnlyMemory<byte> Write(RoomRecord record, CallReceipts receipts)
+    {
+        var buffer = new ArrayBufferWriter<byte>(512 + (record.State?.Length ?? 0));
+        using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true }))
+        {
+            json.WriteStartObject();
+            json.WriteNumber("format"u8, Format);
+            if (record.State is { } state)
+            {
+                json.WritePropertyName("state"u8);
+                json.WriteRawValue(state, skipInputValidation: true);
+            }
+
+            if (!record.Alarms.IsEmpty)
+            {
+                json.WriteStartObject("alarms"u8);
+                foreach (var (name, alarm) in record.Alarms)
+                    WritePair(json, name, alarm.Due, alarm.Failures);
+                json.WriteEndObject();
+            }
+
+            if (record.Indexed is { } indexed)
+                WritePair(json, "indexed", indexed.Due, indexed.Token);
+            if (receipts.ForgottenUpTo > 0)
+                WritePair(json, "forgotten", receipts.ForgottenUpTo, receipts.ResendsForgottenUpTo);
+            json.WriteStartArray("calls"u8);
+            foreach (var receipt in receipts.All)
+                WriteReceipt(json, receipt);
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
+
+        return buffer.WrittenMemory;
+    }
+
+    /// <exception cref="JsonException">The bytes are not a record that this version can read.</exception>
+    public static RoomRecord Read(ReadOnlyMemory<byte> bytes, out CallReceipts receipts)
+    {
+        var part = "format";
+        try
+        {
+            using var document = JsonDocument.Parse(bytes, Reading);
+            var root = document.RootElement;
+            if (root.GetProperty(part).GetInt32() is not Format and var format)
+                throw new JsonException($"The record has format {format}, and this version reads only format {Format}.");
+            var record = RoomRecord.Empty;
+            receipts = new CallReceipts();
+            if (root.TryGetProperty(part = "state", out var state))
+                record = record with { State = Raw(state) };
+            if (root.TryGetProperty(part = "alarms", out var alarms))
+                record = record with { Alarms = record.Alarms.SetItems(alarms.EnumerateObject().Select(ReadAlarm)) };
+            if (root.TryGetProperty(part = "indexed", out var indexed))
+                record = record with { Indexed = new IndexPosition(Time(indexed[0]), indexed[1].GetInt64()) };
+            if (root.TryGetProperty(part = "forgotten", out var forgotten))
+                (receipts.ForgottenUpTo, receipts.ResendsForgottenUpTo) = (Time(forgotten[0]), Time(forgotten[1]));
+            if (root.TryGetProperty(part = "calls", out var calls))
+            {
+                foreach (var call in calls.EnumerateArray())
+                    receipts.Add(ReadReceipt(call));
+            }
+
+            return record;
+        }
+        catch (Exception failure) when (failure is InvalidOperationException or FormatException or KeyNotFoundException or IndexOutOfRangeException)
+        {
+            throw new JsonException($"The property \"{part}\" of the record is missing or invalid: {failure.Message}", failure);
+        }
+    }
+
+    private static void WritePair(Utf8JsonWriter json, string name, long first, long second)
+    {
+        json.WriteStartArray(name);
+        json.WriteNumberValue(first);
+        json.WriteNumberValue(second);
+        json.WriteEndArray();
+    }
+
+    private static void WriteReceipt(Utf8JsonWriter json, Receipt receipt)
+    {
+        var reply = receipt.Reply;
+        json.WriteStartArray();
+        foreach (var number in (ReadOnlySpan<long>)[reply.Id.Caller, reply.Id.Slot, reply.Id.Sequence, receipt.SentAt, receipt.ResentAt, (long)reply.Status])
+            json.WriteNumberValue(number);
+        if (reply.Status != RoomStatus.Done)
+        {
+            json.WriteStringValue(reply.Error);
+            json.WriteStringValue(reply.ErrorType);
+        }
+        else if (reply.Json.Length > 0)
+        {
+            json.WriteRawValue(reply.Json, skipInputValidation: true);
+        }
+
+        json.WriteEndArray();
+    }
+
+    private static Receipt ReadReceipt(JsonElement call)
+    {
+        var id = new RoomCallId(call[0].GetInt64(), call[1].GetInt32(), call[2].GetInt64());
+        var status = (RoomStatus)call[5].GetByte();
+        var reply = status == RoomStatus.Done
+            ? new RoomReply(id, status, call.GetArrayLength() > 6 ? Raw(call[6]) : []) { IsRecorded = true }
+            : new RoomReply(id, status, []) { IsRecorded = true, Error = call[6].GetString(), ErrorType = call[7].GetString() };
+        return new Receipt(reply, Time(call[3]), Time(call[4]));
+    }
+
+    private static KeyValuePair<string, Alarm> ReadAlarm(JsonProperty alarm) =>
+        KeyValuePair.Create(alarm.Name, new Alarm(Time(alarm.Value[0]), alarm.Value[1].GetUInt16()));
+
+    private static long Time(JsonElement number) =>
+        number.GetInt64() is >= 0 and var time && time <= MaxTime ? time : throw new FormatException($"{number} is not a time.");
+
+    private static byte[] Raw(JsonElement value) => JsonMarshal.GetRawUtf8Value(value).ToArray();
+}

@@ -1,0 +1,79 @@
+using ClusterActors.Rooms;
+
+namespace ClusterActors.Actors.Rooms.Storage;
+
+/// <summary>A room's record as an instance found it, after that instance has fenced off all earlier ones.</summary>
+/// <param name="Storage">Writes the later records of the instance.</param>
+/// <param name="Record">The record.</param>
+/// <param name="Receipts">Its receipts.</param>
+/// <param name="State">The deserialized state; <see langword="null"/> for the initial state.</param>
+internal sealed record LoadedRoom(RoomStorage Storage, RoomRecord Record, CallReceipts Receipts, object? State);
+
+/// <summary>Thrown when a stored record or state cannot be deserialized.</summary>
+internal sealed class UnreadableRoomException(Exception cause) : Exception(cause.Message, cause);
+
+/// <summary>One instance's right to write a room's record. It lasts until another instance starts. Use it for one write at a time.</summary>
+internal sealed class RoomStorage
+{
+    private const int MaxFenceAttempts = 3;
+
+    // Longer than any call, so that a late attempt still finds the receipts of a deleted room.
+    private static readonly TimeSpan EmptyLifetime = TimeSpan.FromMinutes(30);
+
+    private readonly IRoomStore _store;
+    private string _version;
+    private bool _expires;
+
+    private RoomStorage(IRoomStore store, string version, bool expires) => (_store, _version, _expires) = (store, version, expires);
+
+    /// <summary>Reads a record and writes it back unchanged. A save that an earlier instance still has in flight then fails.</summary>
+    /// <exception cref="UnreadableRoomException">The record cannot be read. Nothing was written.</exception>
+    public static async Task<LoadedRoom> LoadAsync(IRoomStore store, RoomKey room, Func<byte[]?, object?> readState, Func<bool> mayAct, CancellationToken cancellation)
+    {
+        for (var attempt = 0; attempt < MaxFenceAttempts; attempt++)
+        {
+            var stored = await store.ReadAsync(room, cancellation).ConfigureAwait(false);
+            var (record, receipts, state) = Parse(stored, readState);
+            if (!mayAct())
+                throw new InvalidOperationException("This worker may have been removed from the cluster.");
+            var json = stored?.Json ?? RoomRecordJson.Write(record, receipts);
+            if (await store.TryWriteAsync(room, json, stored?.Version, LifetimeOf(record), cancellation).ConfigureAwait(false) is { } version)
+                return new LoadedRoom(new RoomStorage(store, version, record.IsEmpty), record, receipts, state);
+        }
+
+        throw new InvalidOperationException("Another instance of the room keeps writing its state.");
+    }
+
+    /// <summary>Writes a record.</summary>
+    /// <returns>False if another instance has started. Nothing was written then.</returns>
+    public async Task<bool> TryWriteAsync(RoomKey room, RoomRecord record, ReadOnlyMemory<byte> json, CancellationToken cancellation)
+    {
+        var version = await _store.TryWriteAsync(room, json, _version, LifetimeOf(record), cancellation).ConfigureAwait(false);
+
+        // An empty record may have expired under a live room. No record at all means the same state, so the history is intact.
+        if (version is null && _expires)
+            version = await _store.TryWriteAsync(room, json, expected: null, LifetimeOf(record), cancellation).ConfigureAwait(false);
+        if (version is null)
+            return false;
+        (_version, _expires) = (version, record.IsEmpty);
+        return true;
+    }
+
+    private static TimeSpan? LifetimeOf(RoomRecord record) => record.IsEmpty ? EmptyLifetime : null;
+
+    private static (RoomRecord Record, CallReceipts Receipts, object? State) Parse(StoredRoom? stored, Func<byte[]?, object?> readState)
+    {
+        if (stored is null)
+            return (RoomRecord.Empty, new CallReceipts(), null);
+        try
+        {
+            var record = RoomRecordJson.Read(stored.Json, out var receipts);
+            return (record, receipts, readState(record.State));
+        }
+        catch (Exception failure)
+        {
+            // The constructors and converters of the state's type can throw anything.
+            throw new UnreadableRoomException(failure);
+        }
+    }
+}
