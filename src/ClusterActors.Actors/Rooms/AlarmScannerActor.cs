@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Rooms.Storage;
@@ -59,9 +57,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
     /// <summary>Wakes the room of an entry, and removes the entry once the room no longer relies on it.</summary>
     public static async Task WakeAsync(RoomRuntime runtime, AlarmEntry entry)
     {
-        var (now, token) = (RoomRuntime.RealNow, Encoding.UTF8.GetBytes(entry.Token.ToString(CultureInfo.InvariantCulture)));
-        var wake = new OutgoingCall(entry.Room, RoomRequestKind.Wake, "", token, now, now + (long)runtime.Options.CallTimeout.TotalMilliseconds);
-        await runtime.Caller.Start<NoReply>(wake, CancellationToken.None).ConfigureAwait(false);
+        await runtime.WakeAsync(entry.Room, entry.Token).ConfigureAwait(false);
         using var timeout = new CancellationTokenSource(runtime.Options.CallTimeout);
         await runtime.Node.Store.RemoveAlarmAsync(entry, timeout.Token).ConfigureAwait(false);
     }

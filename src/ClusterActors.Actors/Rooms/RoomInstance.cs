@@ -179,7 +179,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         Room = _room,
         Request = request,
         Callers = callers,
-        Deadline = request?.Deadline ?? RoomRuntime.RealNow + (long)runtime.Options.CallTimeout.TotalMilliseconds,
+        Deadline = request?.Deadline ?? runtime.DeadlineAfter(RoomRuntime.RealNow),
         EarlierSaves = earlierSaves,
         Alarms = _record.Alarms,
         Timers = _timers,

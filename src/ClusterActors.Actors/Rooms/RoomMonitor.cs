@@ -39,6 +39,9 @@ internal sealed class RoomMonitor
             runtime.Counts().Select(counts => new Measurement<long>(value(counts), Tag(TypeTag, counts.Type)));
     }
 
+    /// <summary>Receives the arguments of <see cref="Failed"/>, so that a user's test sees a failure that no caller does.</summary>
+    public Action<RoomKey, string, object>? OnFailure { get; set; }
+
     /// <summary>Starts the span of a call, if anything listens.</summary>
     public static Activity? StartActivity(RoomRequest request) => Activities.HasListeners()
         ? Activities.StartActivity($"{request.Room.Type} {request.Call}", ActivityKind.Server, request.TraceParent)?.SetTag("clusteractors.room.id", request.Room.Id)
@@ -66,6 +69,7 @@ internal sealed class RoomMonitor
     public void Failed(RoomType type, string id, string operation, object problem)
     {
         type.CountFailure();
+        OnFailure?.Invoke(new RoomKey(type.Name, id), operation, problem);
         _failures.Add(1, Tag(TypeTag, type.Name), Tag("clusteractors.room.operation", operation));
         _throttle.Log(
             _log,

@@ -73,7 +73,7 @@ internal sealed class RoomRef : IRoomRef
     private Task<TReply> Send<TReply>(RoomRequestKind kind, string name, byte[] json, CancellationToken cancellation)
     {
         var now = RoomRuntime.RealNow;
-        var call = new OutgoingCall(Key, kind, name, json, now, now + (long)_runtime.Options.CallTimeout.TotalMilliseconds) { TraceParent = Activity.Current?.Id };
+        var call = new OutgoingCall(Key, kind, name, json, now, _runtime.DeadlineAfter(now)) { TraceParent = Activity.Current?.Id };
         if (RoomTurn.Current is not { IsOver: false } turn)
             return _runtime.Caller.Start<TReply>(call, cancellation);
 

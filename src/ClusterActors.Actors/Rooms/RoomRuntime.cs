@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Diagnostics.Metrics;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Akka.Actor;
@@ -124,6 +125,18 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         room.Actor.Tell(request, ActorRefs.NoSender);
         return true;
     }
+
+    /// <summary>Makes a room look at its alarms, and waits until its record is written.</summary>
+    /// <param name="room">The room.</param>
+    /// <param name="token">The index entry that the room must no longer rely on; 0 for none.</param>
+    public Task WakeAsync(RoomKey room, long token)
+    {
+        var (now, json) = (RealNow, Encoding.UTF8.GetBytes(token.ToString(CultureInfo.InvariantCulture)));
+        return Caller.Start<NoReply>(new OutgoingCall(room, RoomRequestKind.Wake, "", json, now, DeadlineAfter(now)), CancellationToken.None);
+    }
+
+    /// <summary>Returns the deadline of work that begins at a time, both in Unix milliseconds.</summary>
+    public long DeadlineAfter(long start) => start + (long)Options.CallTimeout.TotalMilliseconds;
 
     public bool IsLive(RoomKey room) => FindLive(room) is not null;
 

@@ -1,0 +1,171 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.Json;
+using Akka.Actor;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Actors.Telemetry;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Rooms;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+
+namespace ClusterActors.Testing;
+
+/// <summary>
+/// Runs one room with the real runtime, a fake clock and a store in memory. It opens no port and writes no file. Calls,
+/// replies and state pass through JSON as they do in a fleet.
+/// </summary>
+/// <remarks>
+/// <code>
+/// await using var room = TestRoom.Start&lt;AuctionRoom&gt;();
+/// Assert.True(await room.CallAsync(new Bid("ann", 120m)));
+/// await room.AdvanceAsync(TimeSpan.FromSeconds(30));
+/// Assert.True((await room.GetStateAsync&lt;Auction&gt;())!.Closed);
+/// </code>
+/// </remarks>
+public sealed class TestRoom : IAsyncDisposable
+{
+    private sealed class Recorder(RoomKey tested) : IRoomAudience
+    {
+        private const string NoClients = "A TestRoom has no clients. Read its Published property, or use a TestWorker.";
+
+        public ConcurrentQueue<string> Texts { get; } = new();
+
+        // The limit of a node with the default settings.
+        public int MaxBytes => 1024 * 1024;
+
+        public ValueTask<bool> PublishAsync(RoomKey room, MessageKind kind, byte[] payload)
+        {
+            if (room == tested)
+                Texts.Enqueue(kind == MessageKind.Text ? Encoding.UTF8.GetString(payload) : Convert.ToBase64String(payload));
+            return new(true);
+        }
+
+        public Task SubscribeAsync(RoomKey room, IClient client) => throw new NotSupportedException(NoClients);
+
+        public void Unsubscribe(RoomKey room, IClient client) => throw new NotSupportedException(NoClients);
+    }
+
+    private readonly FakeTimeProvider _clock;
+    private readonly ServiceProvider _services;
+    private readonly RoomRuntime _runtime;
+    private readonly RoomKey _key;
+    private readonly IRoomRef _room;
+    private readonly Recorder _recorder;
+    private readonly ActorSystem _system;
+    private readonly IActorRef _parent;
+    private readonly MemoryRoomStore _store = new();
+    private readonly ConcurrentQueue<Exception> _failures = new();
+
+    private TestRoom(ServiceProvider services, FakeTimeProvider clock, Type room, string id)
+    {
+        (_services, _clock) = (services, clock);
+        _runtime = services.GetRequiredService<RoomRuntime>();
+        _room = new RoomRef(_runtime, _runtime.TypeOf(room), id);
+        _key = new RoomKey(_runtime.TypeOf(room).Name, id);
+        _recorder = new Recorder(_key);
+        _system = ActorSystem.Create("test-room", "akka { stdout-loglevel = OFF, loglevel = OFF, loggers = [], coordinated-shutdown.run-by-clr-shutdown-hook = off }");
+        _runtime.Attach(new RoomNode(_store, _recorder, clock), _system, NodeMetrics.Of(_system).Meter);
+        _runtime.Monitor!.OnFailure = NoteFailure;
+        _parent = _system.ActorOf(LocalRoomsActor.Props(_runtime), "rooms");
+        _runtime.Start(new LocalRoomsActor.Router(_parent));
+    }
+
+    /// <summary>The time on the fake clock. It starts at 2000-01-01 00:00 UTC.</summary>
+    public DateTimeOffset Now => _clock.GetUtcNow();
+
+    /// <summary>The messages that the room has published, in order. A binary message is in Base64.</summary>
+    public IReadOnlyList<string> Published => [.. _recorder.Texts];
+
+    /// <summary>Reaches the other rooms of the test. They share the clock and the store.</summary>
+    public IRooms Rooms => _runtime;
+
+    /// <summary>Sets up a room. It starts with its first call.</summary>
+    /// <typeparam name="TRoom">The room to test.</typeparam>
+    /// <param name="id">The room's id.</param>
+    /// <param name="services">
+    /// Adds the services that the room needs, and the rooms that it calls. The defaults are <c>ILogger&lt;T&gt;</c>,
+    /// <see cref="IRooms"/> and the fake <see cref="TimeProvider"/>.
+    /// </param>
+    /// <exception cref="ArgumentException">The class is not a valid room, or the id is invalid.</exception>
+    public static TestRoom Start<TRoom>(string id = "test", Action<IServiceCollection>? services = null)
+        where TRoom : Room
+    {
+        var clock = new FakeTimeProvider();
+        var collection = new ServiceCollection().AddLogging().AddSingleton<TimeProvider>(clock).AddRoom<TRoom>();
+        services?.Invoke(collection);
+        return new TestRoom(collection.BuildServiceProvider(validateScopes: true), clock, typeof(TRoom), id);
+    }
+
+    /// <inheritdoc cref="IRoomRef.CallAsync{TReply}"/>
+    public Task<TReply> CallAsync<TReply>(IRoomCall<TReply> call, CancellationToken cancellation = default) => _room.CallAsync(call, cancellation);
+
+    /// <inheritdoc cref="IRoomRef.CallAsync(IRoomCall, CancellationToken)"/>
+    public Task CallAsync(IRoomCall call, CancellationToken cancellation = default) => _room.CallAsync(call, cancellation);
+
+    /// <summary>Reads the saved state from the store.</summary>
+    /// <returns>The state, or the default of <typeparamref name="TState"/> if the room has never saved or was deleted.</returns>
+    public async Task<TState?> GetStateAsync<TState>() =>
+        await _runtime.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false) is { State: { } json }
+            ? JsonSerializer.Deserialize<TState>(json, _runtime.Options.Json)
+            : default;
+
+    /// <summary>Advances the clock. Each alarm and timer runs at its time, and has saved and published when the task completes.</summary>
+    /// <exception cref="InvalidOperationException">An alarm or a timer has thrown. The clock has advanced all the same.</exception>
+    public async Task AdvanceAsync(TimeSpan duration)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero);
+        var end = Now + duration;
+        while (await SettleAsync().ConfigureAwait(false) is var due && due <= end.ToUnixTimeMilliseconds())
+        {
+            if (due > _runtime.Node.Now)
+                _clock.SetUtcNow(DateTimeOffset.FromUnixTimeMilliseconds(due));
+            foreach (var entry in _store.Alarms.Where(entry => entry.Due <= due))
+                await AlarmScannerActor.WakeAsync(_runtime, entry).ConfigureAwait(false);
+        }
+
+        _clock.SetUtcNow(end);
+        await SettleAsync().ConfigureAwait(false);
+        if (_failures.TryDequeue(out var failure))
+        {
+            _failures.Clear();
+            throw failure;
+        }
+    }
+
+    /// <summary>Stops all rooms, as a move to another worker does. State and alarms remain; fields and timers are lost.</summary>
+    public Task RestartAsync() => StopRoomsAsync(forGood: false);
+
+    /// <summary>Stops the rooms and disposes of the services.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (_system.WhenTerminated.IsCompleted)
+            return;
+        await StopRoomsAsync(forGood: true).ConfigureAwait(false);
+        await _system.Terminate().ConfigureAwait(false);
+        await _services.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private Task StopRoomsAsync(bool forGood)
+    {
+        var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _parent.Tell(new LocalRoomsActor.StopAll(stopped, forGood));
+        return stopped.Task;
+    }
+
+    /// <summary>Waits for the turns and writes that the live rooms have begun, and returns when anything is due next.</summary>
+    private async Task<long> SettleAsync()
+    {
+        await Task.WhenAll(_runtime.LiveRooms.Select(room => _runtime.WakeAsync(room, token: 0))).ConfigureAwait(false);
+        return _runtime.Types.SelectMany(type => type.Live.Values).Select(room => room.NextDue)
+            .Concat(_store.Alarms.Select(entry => entry.Due))
+            .Append(long.MaxValue)
+            .Min();
+    }
+
+    private void NoteFailure(RoomKey room, string operation, object problem)
+    {
+        if (operation is "alarm" or "timer" && _failures.IsEmpty)
+            _failures.Enqueue(new InvalidOperationException($"The {operation} of {room} has failed: {(problem as Exception)?.Message ?? problem}", problem as Exception));
+    }
+}
