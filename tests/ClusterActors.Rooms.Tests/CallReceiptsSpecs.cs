@@ -1,0 +1,69 @@
+using System.Text;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Actors.Rooms.Storage;
+
+namespace ClusterActors.Rooms.Tests;
+
+public class CallReceiptsSpecs
+{
+    private readonly CallReceipts _receipts = new();
+
+    [Fact]
+    public void The_stored_form_stays_as_it_is()
+    {
+        const string Json = """
+            {"format":1,"state":{"a":[1]},"alarms":{"close":[5000,2]},"indexed":[4000,77],"forgotten":[3,2],"calls":[[9,0,1,10,0,0,"ok"],[9,1,2,11,11,0],[9,2,3,12,12,1,"bad","System.Exception"]]}
+            """;
+
+        var record = RoomRecordJson.Read(Encoding.UTF8.GetBytes(Json), out var receipts);
+
+        Assert.Equal((new Alarm(5000, 2), new IndexPosition(4000, 77)), (record.Alarms["close"], record.Indexed));
+        Assert.Equal("\"ok\""u8.ToArray(), receipts.Find(Request(slot: 0, sequence: 1, sentAt: 10))!.Json);
+        Assert.Equal(Json, Encoding.UTF8.GetString(RoomRecordJson.Write(record, receipts).Span));
+    }
+
+    [Fact]
+    public void A_slot_keeps_only_its_last_call_and_refuses_earlier_ones()
+    {
+        for (var sequence = 1; sequence <= 1000; sequence++)
+            Record(Request(slot: 0, sequence, sentAt: sequence));
+
+        Assert.Single(_receipts.All);
+        Assert.Equal(RoomStatus.Forgotten, _receipts.Find(Request(slot: 0, sequence: 999, sentAt: 999))!.Status);
+        Assert.Equal(RoomStatus.Done, _receipts.Find(Request(slot: 0, sequence: 1000, sentAt: 1000))!.Status);
+        Assert.Null(_receipts.Find(Request(slot: 0, sequence: 1001, sentAt: 1)));
+    }
+
+    [Fact]
+    public void Receipts_are_bounded_and_a_resend_of_a_dropped_one_is_refused()
+    {
+        for (var slot = 0; slot < 100; slot++)
+            Record(Request(slot, sequence: 1, sentAt: 100 + slot), bytes: 60_000);
+
+        _receipts.Trim(sentBefore: 0);
+
+        Assert.InRange(RoomRecordJson.Write(RoomRecord.Empty, _receipts).Length, 1, CallReceipts.MaxBytes);
+        Assert.Equal(RoomStatus.Done, _receipts.Find(Request(slot: 99, sequence: 1, sentAt: 199, isResend: true))!.Status);
+        Assert.Equal(RoomStatus.Forgotten, _receipts.Find(Request(slot: 0, sequence: 1, sentAt: 100, isResend: true))!.Status);
+        Assert.Null(_receipts.Find(Request(slot: 500, sequence: 1, sentAt: 100)));
+    }
+
+    [Fact]
+    public void A_first_attempt_is_refused_if_its_resend_may_have_been_dropped()
+    {
+        Record(Request(slot: 0, sequence: 1, sentAt: 100, isResend: true));
+        Record(Request(slot: 0, sequence: 2, sentAt: 200));
+
+        _receipts.Trim(sentBefore: 300);
+
+        Assert.Empty(_receipts.All);
+        Assert.Equal(RoomStatus.Forgotten, _receipts.Find(Request(slot: 0, sequence: 1, sentAt: 100))!.Status);
+        Assert.Null(_receipts.Find(Request(slot: 0, sequence: 3, sentAt: 101)));
+    }
+
+    private static RoomRequest Request(int slot, long sequence, long sentAt, bool isResend = false) =>
+        new(RoomHarness.Key, RoomRequestKind.Call, "call", new RoomCallId(9, slot, sequence), [], sentAt, sentAt + 1000) { IsResend = isResend };
+
+    private void Record(RoomRequest request, int bytes = 1) =>
+        _receipts.Record(request, new RoomReply(request.Id, RoomStatus.Done, Encoding.UTF8.GetBytes(new string('1', bytes))));
+}

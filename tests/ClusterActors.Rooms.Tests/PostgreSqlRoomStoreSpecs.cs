@@ -1,0 +1,106 @@
+using ClusterActors.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+
+namespace ClusterActors.Rooms.Tests;
+
+[Trait("Category", "Slow")]
+public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStoreContract, IClassFixture<PostgreSqlServer>, IDisposable
+{
+    private readonly List<ServiceProvider> _containers = [];
+
+    [Fact]
+    public async Task Workers_that_start_together_create_the_tables_once()
+    {
+        var schema = await server.CreateSchemaAsync();
+
+        var versions = await Task.WhenAll(Enumerable.Range(0, 8).Select(number => WriteAsync(Open(schema), $"{number}", "{}"u8.ToArray())));
+
+        Assert.DoesNotContain(null, versions);
+    }
+
+    [Fact]
+    public async Task A_role_that_cannot_create_tables_uses_existing_ones_through_a_registered_data_source()
+    {
+        var schema = await server.CreateSchemaAsync();
+        var name = new NpgsqlConnectionStringBuilder(schema).SearchPath;
+        await PostgreSqlServer.ExecuteAsync(schema, $"CREATE ROLE {name} LOGIN; GRANT USAGE ON SCHEMA {name} TO {name}");
+        var store = Open(services => services.AddSingleton(_ => NpgsqlDataSource.Create($"{schema};Username={name}")).AddPostgreSqlRoomStore());
+        await Assert.ThrowsAsync<PostgresException>(() => WriteAsync(store, "a", "{}"u8.ToArray()));
+
+        await Open(schema).ReadAsync(RoomHarness.Key, default);
+        await PostgreSqlServer.ExecuteAsync(schema, $"GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {name} TO {name}");
+
+        Assert.NotNull(await WriteAsync(store, "a", "{}"u8.ToArray()));
+    }
+
+    [Fact]
+    public async Task A_write_that_the_server_rejects_does_not_fail_the_others_of_its_transaction()
+    {
+        var store = await CreateAsync();
+        await store.ReadAsync(RoomHarness.Key, default);
+
+        var writes = Enumerable.Range(0, 100).Select(number => WriteAsync(store, $"{number}", number == 50 ? "{"u8.ToArray() : "{}"u8.ToArray())).ToList();
+
+        await Assert.ThrowsAsync<PostgresException>(() => writes[50]);
+        Assert.DoesNotContain(null, await Task.WhenAll(writes.Where(write => write != writes[50])));
+    }
+
+    [Fact]
+    public async Task Expired_rows_are_removed()
+    {
+        var schema = await server.CreateSchemaAsync();
+        var store = Open(schema);
+        await WriteAsync(store, "kept", "{}"u8.ToArray());
+        await PostgreSqlServer.ExecuteAsync(schema, "INSERT INTO clusteractors_rooms SELECT 'old', n, 1, '{}', now() FROM generate_series(1, 2500) n");
+
+        await store.TryWriteAsync(RoomHarness.Key, "{}"u8.ToArray(), null, TimeSpan.FromHours(1), default);
+
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        while (await PostgreSqlServer.ExecuteAsync(schema, "SELECT count(*) FROM clusteractors_rooms") is not 2L)
+            await Task.Delay(20, limit.Token);
+        Assert.NotNull(await store.ReadAsync(RoomHarness.Key, default));
+    }
+
+    [Fact]
+    public async Task Calls_count_once_across_a_crash_of_the_server()
+    {
+        await using var rooms = new RoomHarness(await CreateAsync());
+        await rooms.Room.CallAsync(new Count());
+
+        var crash = server.CrashAsync();
+        var counts = await Task.WhenAll(Enumerable.Range(0, 16).Select(async id =>
+        {
+            var acknowledged = 0;
+            for (; !crash.IsCompleted; acknowledged++)
+                await rooms[$"{id}"].CallAsync(new Increment());
+            return acknowledged;
+        }));
+        await crash;
+        await rooms.StopRoomsAsync();
+
+        Assert.Equal(counts, await Task.WhenAll(Enumerable.Range(0, 16).Select(id => rooms[$"{id}"].CallAsync(new Count()))));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("Database=shop")]
+    [InlineData("Hots=db")]
+    [InlineData("postgres://db/shop")]
+    public void An_invalid_connection_string_is_refused_at_registration(string text) =>
+        Assert.ThrowsAny<ArgumentException>(() => new ServiceCollection().AddPostgreSqlRoomStore(text));
+
+    public void Dispose() => _containers.ForEach(container => container.Dispose());
+
+    protected override async Task<IRoomStore> CreateAsync() => Open(await server.CreateSchemaAsync());
+
+    private static Task<string?> WriteAsync(IRoomStore store, string id, byte[] json) => store.TryWriteAsync(new RoomKey("test", id), json, null, null, default);
+
+    private IRoomStore Open(string connectionString) => Open(services => services.AddPostgreSqlRoomStore(connectionString));
+
+    private IRoomStore Open(Func<IServiceCollection, IServiceCollection> register)
+    {
+        _containers.Add(register(new ServiceCollection()).BuildServiceProvider());
+        return _containers[^1].GetRequiredService<IRoomStore>();
+    }
+}

@@ -1,0 +1,75 @@
+using System.Diagnostics;
+using System.Globalization;
+using ClusterActors.TestSupport;
+using Npgsql;
+
+namespace ClusterActors.Rooms.Tests;
+
+/// <summary>A PostgreSQL server in a temporary directory, on a free loopback port. It starts on first use.</summary>
+public sealed class PostgreSqlServer : IAsyncLifetime
+{
+    private const string DebianFolder = "/usr/lib/postgresql";
+
+    private static readonly string? Programs = Directory.Exists(DebianFolder)
+        ? Directory.GetDirectories(DebianFolder).Order(StringComparer.Ordinal).Select(version => Path.Combine(version, "bin"))
+            .LastOrDefault(bin => File.Exists(Path.Combine(bin, "initdb")))
+        : null;
+
+    private readonly string _folder = Path.Combine(Path.GetTempPath(), $"clusteractors-postgres-{Guid.NewGuid():N}");
+    private readonly int _port = FreePort.Next();
+    private readonly Lazy<Task> _started;
+
+    public PostgreSqlServer() => _started = new(StartAsync);
+
+    private string ConnectionString => $"Host=127.0.0.1;Port={_port};Username=postgres;Database=postgres;Maximum Pool Size=10;GSS Encryption Mode=Disable";
+
+    /// <summary>Returns the connection string of a new, empty schema. Skips the test if PostgreSQL is not installed.</summary>
+    public async Task<string> CreateSchemaAsync()
+    {
+        Skip.If(Programs is null, $"needs the Debian package postgresql, in {DebianFolder}");
+        await _started.Value;
+        var schema = $"test_{Guid.NewGuid():N}";
+        await ExecuteAsync(ConnectionString, $"CREATE SCHEMA {schema}");
+        return $"{ConnectionString};Search Path={schema}";
+    }
+
+    /// <summary>Runs SQL and returns the first value of its result.</summary>
+    public static async Task<object?> ExecuteAsync(string connectionString, string sql)
+    {
+        await using var connection = new NpgsqlConnection($"{connectionString};Pooling=false");
+        await connection.OpenAsync();
+        await using var command = new NpgsqlCommand(sql, connection);
+        return await command.ExecuteScalarAsync();
+    }
+
+    /// <summary>Ends the server as a crash would, and starts it again.</summary>
+    public Task CrashAsync() => RunAsync("pg_ctl", "restart", "-D", _folder, "-m", "immediate", "-w", "-l", Path.Combine(_folder, "log"));
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        if (File.Exists(Path.Combine(_folder, "postmaster.pid")))
+            await RunAsync("pg_ctl", "stop", "-D", _folder, "-m", "immediate", "-w");
+        if (Directory.Exists(_folder))
+            Directory.Delete(_folder, recursive: true);
+    }
+
+    private static async Task RunAsync(string program, params string[] arguments)
+    {
+        // PostgreSQL refuses to run as root.
+        string[] command = [.. Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : Array.Empty<string>(), Path.Combine(Programs!, program), .. arguments];
+        var start = new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = "/", RedirectStandardOutput = true, RedirectStandardError = true };
+        using var process = Process.Start(start)!;
+        var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+        Assert.True(process.ExitCode == 0, $"{program} ended with {process.ExitCode}: {string.Concat(output)}");
+    }
+
+    private async Task StartAsync()
+    {
+        await RunAsync("initdb", "-D", _folder, "-U", "postgres", "--auth=trust", "--no-sync", "--encoding=UTF8", "--locale=C");
+        var options = string.Create(CultureInfo.InvariantCulture, $"-p {_port} -c listen_addresses=127.0.0.1 -c unix_socket_directories=''");
+        await RunAsync("pg_ctl", "start", "-D", _folder, "-w", "-l", Path.Combine(_folder, "log"), "-o", options);
+    }
+}

@@ -1,0 +1,156 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Actors.Telemetry;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.Rooms.Tests;
+
+/// <summary>A store whose record writes a test can hold back or fail.</summary>
+internal sealed class FaultyStore(IRoomStore inner) : IRoomStore
+{
+    private int _writes;
+
+    public IRoomStore Inner => inner;
+
+    public int Writes => _writes;
+
+    /// <summary>Wraps each write of a record.</summary>
+    public Func<Func<Task<string?>>, Task<string?>> OnWrite { get; set; } = write => write();
+
+    public Func<Task> BeforeAddAlarm { get; set; } = () => Task.CompletedTask;
+
+    /// <summary>Makes only the next write go through a wrapper.</summary>
+    public void OnNextWrite(Func<Func<Task<string?>>, Task<string?>> wrapper) => OnWrite = write =>
+    {
+        OnWrite = next => next();
+        return wrapper(write);
+    };
+
+    /// <summary>Holds the next write back until the result is completed.</summary>
+    public TaskCompletionSource HoldNextWrite()
+    {
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        OnNextWrite(async write =>
+        {
+            await gate.Task;
+            return await write();
+        });
+        return gate;
+    }
+
+    public Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation) => inner.ReadAsync(room, cancellation);
+
+    public Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation)
+    {
+        var written = OnWrite(() => inner.TryWriteAsync(room, json, expected, lifetime, CancellationToken.None));
+        Interlocked.Increment(ref _writes);
+        return written;
+    }
+
+    public async Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation)
+    {
+        await BeforeAddAlarm();
+        await inner.AddAlarmAsync(entry, cancellation);
+    }
+
+    public Task RemoveAlarmAsync(AlarmEntry entry, CancellationToken cancellation) => inner.RemoveAlarmAsync(entry, cancellation);
+
+    public Task<IReadOnlyList<AlarmEntry>> ListAlarmsAsync(int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation) =>
+        inner.ListAlarmsAsync(shard, after, until, limit, cancellation);
+}
+
+/// <summary>The rooms of one worker without its node. Two of them on one store are two instances that overlap.</summary>
+internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
+{
+    private readonly ServiceProvider _services;
+    private readonly IActorRef _parent;
+
+    public RoomHarness(
+        IRoomStore? store = null, Action<RoomOptions>? options = null, TimeProvider? clock = null, Func<IRoomRouter, IRoomRouter>? route = null, Script? script = null)
+    {
+        Script = script ?? new Script();
+        Store = new FaultyStore(store ?? new MemoryRoomStore());
+        _services = new ServiceCollection()
+            .AddSingleton(Script)
+            .AddRoom<ScriptRoom>()
+            .Configure<RoomOptions>(defaults => defaults.CallTimeout = TimeSpan.FromMinutes(2))
+            .Configure(options ?? (_ => { }))
+            .BuildServiceProvider();
+        Runtime = _services.GetRequiredService<RoomRuntime>();
+        System = ActorSystem.Create("rooms", "akka { stdout-loglevel = OFF, loglevel = OFF, loggers = [] }");
+        Runtime.Attach(new RoomNode(Store, this, clock ?? TimeProvider.System), System, NodeMetrics.Of(System).Meter);
+        Runtime.Monitor!.OnFailure = (_, operation, _) => Failures.Enqueue(operation);
+        _parent = System.ActorOf(LocalRoomsActor.Props(Runtime));
+        Router = new LocalRoomsActor.Router(_parent);
+        Runtime.Start(route?.Invoke(Router) ?? Router);
+    }
+
+    public static RoomKey Key { get; } = new("script", "a");
+
+    public ActorSystem System { get; }
+
+    public RoomRuntime Runtime { get; }
+
+    public IRoomRouter Router { get; }
+
+    public Script Script { get; }
+
+    public FaultyStore Store { get; }
+
+    public ConcurrentQueue<string> Published { get; } = new();
+
+    public ConcurrentQueue<string> Failures { get; } = new();
+
+    public IRoomRef Room => this[Key.Id];
+
+    int IRoomAudience.MaxBytes => 1000;
+
+    public IRoomRef this[string id] => Runtime.Get<ScriptRoom>(id);
+
+    public static TaskCompletionSource Gate() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public Task<string> RunAsync(Action<ScriptRoom> step) => Room.CallAsync(Script.Step(step));
+
+    public Task<string> RunAsync(Func<ScriptRoom, CancellationToken, Task<string>> step) => Room.CallAsync(Script.Step(step));
+
+    /// <summary>Starts the alarm scanners and the check for idle rooms.</summary>
+    public RoomHarness WithKeeper()
+    {
+        System.ActorOf(RoomKeeperActor.Props(Runtime));
+        return this;
+    }
+
+    public Task StopRoomsAsync()
+    {
+        var stopped = Gate();
+        _parent.Tell(new LocalRoomsActor.StopAll(stopped, ForGood: false));
+        return stopped.Task;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await System.Terminate();
+        await _services.DisposeAsync();
+    }
+
+    ValueTask<bool> IRoomAudience.PublishAsync(RoomKey room, MessageKind kind, byte[] payload)
+    {
+        Published.Enqueue(global::System.Text.Encoding.UTF8.GetString(payload));
+        return new(true);
+    }
+
+    Task IRoomAudience.SubscribeAsync(RoomKey room, IClient client) => throw new NotSupportedException();
+
+    void IRoomAudience.Unsubscribe(RoomKey room, IClient client) => throw new NotSupportedException();
+}
+
+/// <summary>A router or a reply target that is a function.</summary>
+internal sealed class Relay(Action<RoomRequest>? send = null, Action<RoomReply>? reply = null) : IRoomRouter, IRoomReplyTarget
+{
+    public void Send(RoomRequest request) => send!(request);
+
+    public void OnReply(RoomReply message) => reply!(message);
+}

@@ -1,0 +1,165 @@
+using System.Text;
+using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Testing;
+using ClusterActors.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+
+namespace ClusterActors.Rooms.Tests;
+
+/// <summary>What every <see cref="IRoomStore"/> must do. Each test gets an empty store.</summary>
+public abstract class RoomStoreContract
+{
+    private const long Time = 1_800_000_000_000;
+
+    private static readonly RoomKey Key = new("auction", "lot-7");
+
+    [Fact]
+    public async Task A_write_succeeds_only_on_the_expected_version()
+    {
+        var store = await CreateAsync();
+        Assert.Null(await store.ReadAsync(Key, default));
+
+        var first = await WriteAsync(store, Key, """{ "b": 1,  "a": "é\u0000" }""", expected: null);
+        Assert.Null(await WriteAsync(store, Key, "{}", expected: null));
+        Assert.Equal(("""{ "b": 1,  "a": "é\u0000" }""", first), await ReadAsync(store, Key));
+
+        var second = await WriteAsync(store, Key, """{ "b": 1,  "a": "é\u0000" }""", first);
+        Assert.NotNull(second);
+        Assert.NotEqual(first, second);
+        Assert.Null(await WriteAsync(store, Key, "{}", first));
+        Assert.Null(await WriteAsync(store, Key with { Id = "missing" }, "{}", second));
+        Assert.Equal(second, (await ReadAsync(store, Key)).Version);
+    }
+
+    [Fact]
+    public async Task One_of_many_concurrent_writes_wins()
+    {
+        var store = await CreateAsync();
+        string? version = null;
+        for (var round = 0; round < 3; round++)
+        {
+            var versions = await Task.WhenAll(Enumerable.Range(0, 20).Select(writer => WriteAsync(store, Key, $$"""{"by":{{writer}}}""", version)));
+
+            version = Assert.Single(versions, each => each is not null);
+            Assert.Equal(($$"""{"by":{{Array.IndexOf(versions, version)}}}""", version), await ReadAsync(store, Key));
+        }
+    }
+
+    [Fact]
+    public async Task Different_addresses_are_different_rooms()
+    {
+        var store = await CreateAsync();
+        RoomKey[] keys = [new("b", "a"), .. new[] { "a", "A", "a ", "a/b", "{a}", "%7Ba}", "'; --", "é", "e\u0301", "😀", new string('{', 256) }.Select(id => new RoomKey("a", id))];
+
+        var versions = await Task.WhenAll(keys.Select((key, number) => WriteAsync(store, key, $$"""{"n":{{number}}}""", expected: null)));
+
+        Assert.Equal(versions.Select((version, number) => ($$"""{"n":{{number}}}""", version)), await Task.WhenAll(keys.Select(key => ReadAsync(store, key))));
+    }
+
+    [Fact]
+    public async Task A_record_can_have_a_mebibyte()
+    {
+        var store = await CreateAsync();
+        var json = $$"""{"a":"{{new string('x', (1 << 20) - 8)}}"}""";
+
+        await WriteAsync(store, Key, json, expected: null);
+
+        Assert.Equal(json, (await ReadAsync(store, Key)).Json);
+    }
+
+    [Fact]
+    public async Task An_expired_record_is_missing_and_a_write_without_a_lifetime_ends_the_expiry()
+    {
+        var store = await CreateAsync();
+        var kept = Key with { Id = "kept" };
+        var temporary = await store.TryWriteAsync(kept, "{}"u8.ToArray(), null, TimeSpan.FromSeconds(1), default);
+        _ = await WriteAsync(store, kept, "{}", temporary) ?? await WriteAsync(store, kept, "{}", expected: null);
+        var expired = await store.TryWriteAsync(Key, "{}"u8.ToArray(), null, TimeSpan.FromSeconds(1), default);
+
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        while (await store.ReadAsync(Key, limit.Token) is not null)
+            await Task.Delay(50, limit.Token);
+
+        Assert.NotNull(await store.ReadAsync(kept, default));
+        Assert.Null(await WriteAsync(store, Key, "{}", expired));
+        Assert.NotEqual(expired, await WriteAsync(store, Key, "{}", expected: null) ?? expired);
+    }
+
+    [Fact]
+    public async Task The_index_lists_a_range_of_one_shard_in_order()
+    {
+        var store = await CreateAsync();
+        AlarmEntry[] entries =
+        [
+            new(1, 0, 5, Key), new(1, Time - 1, 9, Key), new(1, Time, 2, new RoomKey("a", "x/{y}")), new(1, Time, long.MaxValue, Key),
+            new(1, Time + 5000, 1, Key), new(1, Time + 5001, 1, Key), new(1, 253_402_300_799_999, 1, Key),
+        ];
+        await Task.WhenAll(entries.Reverse().Append(new AlarmEntry(10, Time, 3, Key)).Select(entry => store.AddAlarmAsync(entry, default)));
+        await store.AddAlarmAsync(entries[2], default);
+
+        Assert.Equal(entries, await store.ListAlarmsAsync(1, (0, 0), long.MaxValue, 100, default));
+        Assert.Equal(entries[..2], await store.ListAlarmsAsync(1, (0, 0), Time, 2, default));
+        Assert.Equal(entries[2..5], await store.ListAlarmsAsync(1, (Time, 0), Time + 5000, 100, default));
+        Assert.Equal(entries[3..4], await store.ListAlarmsAsync(1, (Time, 2), Time, 100, default));
+        Assert.Empty(await store.ListAlarmsAsync(1, (Time, 0), Time - 10_000, 100, default));
+
+        await store.RemoveAlarmAsync(entries[1], default);
+        await store.RemoveAlarmAsync(entries[1], default);
+        Assert.Equal([entries[0]], await store.ListAlarmsAsync(1, (0, 0), Time - 1, 100, default));
+    }
+
+    [Fact]
+    public async Task Rooms_keep_their_state_and_alarms_when_all_workers_restart()
+    {
+        var (store, clock) = (await CreateAsync(), new FakeTimeProvider());
+        await using (var before = new RoomHarness(store, clock: clock))
+        {
+            await Task.WhenAll(Enumerable.Range(0, 100).Select(number => before[$"{number % 10}"].CallAsync(new Increment())));
+            await before["3"].CallAsync(before.Script.Step(room => room.Alarms.Set("close", TimeSpan.FromHours(1))));
+        }
+
+        clock.Advance(TimeSpan.FromDays(1));
+        await using var after = new RoomHarness(store, clock: clock).WithKeeper();
+
+        await Eventually.EqualsAsync(1, () => after.Script.CountOf("alarm close"), "the alarm has fired");
+        Assert.Equal((11, 10), (await after["3"].CallAsync(new Count()), await after["4"].CallAsync(new Count())));
+    }
+
+    protected abstract Task<IRoomStore> CreateAsync();
+
+    private static Task<string?> WriteAsync(IRoomStore store, RoomKey key, string json, string? expected) =>
+        store.TryWriteAsync(key, Encoding.UTF8.GetBytes(json), expected, lifetime: null, default);
+
+    private static async Task<(string Json, string? Version)> ReadAsync(IRoomStore store, RoomKey key) =>
+        await store.ReadAsync(key, default) is { } stored ? (Encoding.UTF8.GetString(stored.Json.Span), stored.Version) : ("", null);
+}
+
+public sealed class MemoryRoomStoreSpecs : RoomStoreContract
+{
+    protected override Task<IRoomStore> CreateAsync() => Task.FromResult<IRoomStore>(new MemoryRoomStore());
+}
+
+public sealed class FleetRoomStoreSpecs : RoomStoreContract, IAsyncLifetime
+{
+    private sealed class StoreUser(IFleetStore store, List<IFleetStore> found) : IAsyncBusinessHandler
+    {
+        public void Start(IBusinessHost host) => found.Add(store);
+
+        public ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation) => default;
+    }
+
+    private TestWorker? _worker;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await (_worker?.DisposeAsync() ?? default);
+
+    protected override async Task<IRoomStore> CreateAsync()
+    {
+        var found = new List<IFleetStore>();
+        _worker = await TestWorker.StartAsync<StoreUser>(services => services.AddSingleton(found));
+        return new FleetRoomStore(found.Single());
+    }
+}

@@ -1,0 +1,105 @@
+using System.Collections.Concurrent;
+
+namespace ClusterActors.Rooms.Tests;
+
+/// <summary>A mutable state, so that tests can change it in place.</summary>
+public sealed class Tally
+{
+    public int Count { get; set; }
+
+    public string Text { get; set; } = "";
+}
+
+public sealed record Increment : IRoomCall<int>;
+
+public sealed record Count : IRoomCall<int>;
+
+/// <summary>Runs the step of the <see cref="Script"/> that has this name.</summary>
+public sealed record Run(string Step, string Padding = "") : IRoomCall<string>;
+
+/// <summary>The code that a test wants to run inside a <see cref="ScriptRoom"/>, and what has happened there.</summary>
+public sealed class Script
+{
+    private readonly ConcurrentDictionary<string, Func<ScriptRoom, CancellationToken, Task<string>>> _steps = new();
+
+    public ConcurrentQueue<string> Events { get; } = new();
+
+    public Func<ScriptRoom, Task> OnStart { get; set; } = _ => Task.CompletedTask;
+
+    public Action<ScriptRoom, string> OnDue { get; set; } = (room, _) => room.Add();
+
+    public int CountOf(string what) => Events.Count(each => each == what);
+
+    public Run Step(Func<ScriptRoom, CancellationToken, Task<string>> step)
+    {
+        var name = Guid.NewGuid().ToString();
+        _steps[name] = step;
+        return new Run(name);
+    }
+
+    public Run Step(Action<ScriptRoom> step) => Step((room, _) =>
+    {
+        step(room);
+        return Task.FromResult("");
+    });
+
+    public Task<string> RunAsync(string step, ScriptRoom room, CancellationToken cancel) => _steps[step](room, cancel);
+}
+
+/// <summary>A counter that also opens its protected members to a <see cref="Script"/>.</summary>
+[Room("script")]
+public sealed class ScriptRoom(Script script, IRooms rooms) : Room<Tally>, IHandle<Increment, int>, IHandle<Count, int>, IHandle<Run, string>, IDisposable
+{
+    public new Tally State => base.State;
+
+    public new IRoomAlarms Alarms => base.Alarms;
+
+    public new IRoomTimers Timers => base.Timers;
+
+    public new DateTimeOffset Now => base.Now;
+
+    public IRoomRef Other(string id) => rooms.Get<ScriptRoom>(id);
+
+    public new void Save(Tally state) => base.Save(state);
+
+    public new void Publish(string text) => base.Publish(text);
+
+    public new void Delete() => base.Delete();
+
+    public int Add()
+    {
+        Save(new Tally { Count = State.Count + 1 });
+        return State.Count;
+    }
+
+    public ValueTask<int> HandleAsync(Increment call, CancellationToken cancel)
+    {
+        script.Events.Enqueue("increment");
+        return new(Add());
+    }
+
+    public ValueTask<int> HandleAsync(Count call, CancellationToken cancel) => new(State.Count);
+
+    public ValueTask<string> HandleAsync(Run call, CancellationToken cancel) => new(script.RunAsync(call.Step, this, cancel));
+
+    public void Dispose() => script.Events.Enqueue("dispose");
+
+    protected override Tally Initial() => new();
+
+    protected override ValueTask OnStartAsync(CancellationToken cancel)
+    {
+        script.Events.Enqueue("start");
+        return new(script.OnStart(this));
+    }
+
+    protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel) => OnDue($"alarm {name}");
+
+    protected override ValueTask OnTimerAsync(string name, CancellationToken cancel) => OnDue($"timer {name}");
+
+    private ValueTask OnDue(string what)
+    {
+        script.Events.Enqueue(what);
+        script.OnDue(this, what);
+        return default;
+    }
+}
