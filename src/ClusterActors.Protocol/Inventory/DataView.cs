@@ -1,0 +1,95 @@
+using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Protocol.Inventory;
+
+/// <summary>
+/// All data of a fleet, as the leader sees it: the reply to action 75 (PROTOCOL.md section 4.15). It is built from the
+/// registers, so it also lists stores whose workers are gone.
+/// </summary>
+/// <param name="Leader">Node id of the leader that replied.</param>
+[EditorBrowsable(Never)]
+public sealed record DataView(string Leader)
+{
+    /// <summary>Whether all workers have had time to report to this leader. Until then a missing worker may only be late.</summary>
+    public bool IsSettled { get; init; }
+
+    /// <summary>The id of the fleet store; <see langword="null"/> until its first use.</summary>
+    public string? StoreId { get; init; }
+
+    /// <summary>The number of partitions of the fleet store; 0 until its first use.</summary>
+    public int PartitionCount => Partitions.Count;
+
+    /// <summary>The partitions of the fleet store. The index is the partition number.</summary>
+    public IReadOnlyList<StoreView> Partitions { get; init; } = [];
+
+    /// <summary>The local stores, by name. Retired stores are omitted.</summary>
+    public IReadOnlyList<StoreView> LocalStores { get; init; } = [];
+
+    /// <summary>The workers that the leader knows or that hold data, by node id.</summary>
+    public IReadOnlyList<DataWorkerView> Workers { get; init; } = [];
+
+    /// <summary>When the last backup of the whole fleet was completed; <see langword="null"/> if none was recorded.</summary>
+    public DateTimeOffset? LastBackupAt { get; init; }
+}
+
+/// <summary>A partition or a local store. Unknown values are <see langword="null"/>.</summary>
+/// <param name="Name">Its origin: <c>fleet/7</c>, or the node id of the worker that created the local store.</param>
+/// <param name="State">Its state. It is never <see cref="OriginState.Elsewhere"/>.</param>
+[EditorBrowsable(Never)]
+public sealed record StoreView(string Name, OriginState State)
+{
+    /// <summary>Whether clients can read and write it now.</summary>
+    public bool IsServed => State is OriginState.Serving or OriginState.Degraded;
+
+    /// <summary>Node id of the primary, even if that worker is gone.</summary>
+    public string? Primary { get; init; }
+
+    /// <summary>
+    /// Whether <see cref="Primary"/> is only the custodian of a local store whose worker is gone. A custodian replicates the
+    /// store and serves no clients.
+    /// </summary>
+    public bool IsInCustody { get; init; }
+
+    /// <summary>The durability of a write that is acknowledged now; <see langword="null"/> while writes are rejected.</summary>
+    public AckLevel? Acks { get; init; }
+
+    /// <summary>How many replicas must confirm a write. With 0, only the primary is sure to have every acknowledged write.</summary>
+    public int Needed { get; init; }
+
+    /// <summary>The configured number of replicas.</summary>
+    public int Wanted { get; init; }
+
+    /// <summary>Sequence of the last record.</summary>
+    public long? Sequence { get; init; }
+
+    /// <summary>The replicas and their lag, including replicas that are gone or not in sync yet.</summary>
+    public IReadOnlyList<CopyView> Replicas { get; init; } = [];
+
+    /// <summary>The move in progress, human-readable.</summary>
+    public string? Move { get; init; }
+
+    /// <summary>What is wrong, or why a move has to wait: human-readable, without a final period.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>What an operator can do about <see cref="Problem"/>; <see langword="null"/> if the fleet needs no help.</summary>
+    public string? Action { get; init; }
+}
+
+/// <summary>A worker in a <see cref="DataView"/>.</summary>
+/// <param name="Node">Its node id.</param>
+[EditorBrowsable(Never)]
+public sealed record DataWorkerView(string Node)
+{
+    /// <summary>The host:port of its cluster port; <see langword="null"/> if the leader does not know it.</summary>
+    public string? Address { get; init; }
+
+    /// <summary>Whether it reports to the leader.</summary>
+    public bool IsLive { get; init; }
+
+    /// <summary>Whether it is stopping or being decommissioned.</summary>
+    public bool IsLeaving { get; init; }
+
+    /// <summary>Free bytes on its data disk; <see langword="null"/> if that is unknown.</summary>
+    public long? FreeBytes { get; init; }
+}
