@@ -1,12 +1,13 @@
 using System.Security.Cryptography;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Client;
 
 /// <summary>
-/// Sends requests to the managers of a fleet: allocations (action 0), views (9), worker commands (2-5, 7, 8, 10-13) and
-/// leadership changes (6, 71, 72). See PROTOCOL.md section 4.
+/// Sends requests to the managers of a fleet: allocations (action 0), views (9, 75), worker commands (2-5, 7, 8, 10-13,
+/// 78), leadership changes (6, 71, 72) and records about data (76, 77). See PROTOCOL.md section 4.
 /// </summary>
 /// <remarks>
 /// The client tries the managers in order, and reuses the working connection until <see cref="DisposeAsync"/>. It follows
@@ -81,6 +82,43 @@ public sealed class ManagerClient : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfNegative(events);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(events, FleetEvent.MaxEvents);
         return AskAsync(new ManagerCall(new ViewRequest { Events = events }, _settings.Timeout), Replies.ReadView, cancellation);
+    }
+
+    /// <summary>Returns the leader's view of all partitions and local stores (action 75).</summary>
+    /// <param name="cancellation">Cancels the request.</param>
+    /// <exception cref="ManagerUnreachableException">No manager replied.</exception>
+    /// <exception cref="RequestRefusedException">A manager refused, with <see cref="FailureCode.UnknownAction"/> if it runs
+    /// version 0.6 or older, or with <see cref="FailureCode.NotAuthority"/> if no leader was found in time.</exception>
+    /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
+    public Task<DataView> DataAsync(CancellationToken cancellation = default) => AskLeaderAsync(
+        new InventoryRequest.View(),
+        reply => DataView.TryRead(reply, out var view, out var reason) ? view! : throw new LinkException($"sent a reply that cannot be read: {reason}"),
+        cancellation);
+
+    /// <summary>Records that a backup of the whole fleet has just been completed (action 76). It requires operator access.</summary>
+    /// <param name="by">The caller's name for the log, 1-128 bytes without control characters.</param>
+    /// <param name="cancellation">Cancels the wait. The backup may still be recorded.</param>
+    /// <exception cref="ArgumentException"><paramref name="by"/> is invalid.</exception>
+    /// <inheritdoc cref="DataAsync" path="/exception"/>
+    public Task RecordBackupAsync(string? by = null, CancellationToken cancellation = default)
+    {
+        CheckBy(by);
+        return AskLeaderAsync(new InventoryRequest.RecordBackup(by), reply => reply, cancellation);
+    }
+
+    /// <summary>
+    /// Gives up a local store that is not served (action 77). <b>Its remaining copies are deleted.</b> It requires operator access.
+    /// </summary>
+    /// <param name="origin">The name of the store.</param>
+    /// <param name="by">The caller's name for the log, 1-128 bytes without control characters.</param>
+    /// <param name="cancellation">Cancels the wait. The store may still be retired.</param>
+    /// <exception cref="ArgumentException">A string is empty, is too long or contains control characters.</exception>
+    /// <inheritdoc cref="DataAsync" path="/exception"/>
+    public Task RetireAsync(string origin, string? by = null, CancellationToken cancellation = default)
+    {
+        CheckName(origin, nameof(origin));
+        CheckBy(by);
+        return AskLeaderAsync(new InventoryRequest.Retire(origin, by), reply => reply, cancellation);
     }
 
     /// <summary>Sends a command to a running worker (actions 2-5, 7, 8, 10 and 11).</summary>
@@ -289,6 +327,11 @@ public sealed class ManagerClient : IAsyncDisposable
         };
         return AskAsync(call, answer => read(answer, request), cancellation);
     }
+
+    private Task<T> AskLeaderAsync<T>(InventoryRequest request, Func<Reply, T> read, CancellationToken cancellation) => AskAsync(
+        new ManagerCall(request, _settings.Timeout) { LeaderTimeout = _settings.AuthorityWait },
+        answer => answer.Reply.IsDone ? read(answer.Reply) : throw Replies.Refusal(answer),
+        cancellation);
 
     private Task<WorkerAllocation> AskForWorkerAsync(AllocateRequest request, CancellationToken cancellation)
     {

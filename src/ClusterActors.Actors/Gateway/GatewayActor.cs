@@ -81,6 +81,7 @@ internal sealed class GatewayActor : UntypedActor
         {
             Partitions = _options.Partitions,
             Planner = _options.Planner,
+            Inventory = _options.Inventory,
         };
         if (_settings.ClusterEndpoint is { } own)
             Listen(own, new Factory(links), ClusterPort);
@@ -338,4 +339,7 @@ internal sealed record GatewayOptions(
 
     /// <summary>Places the partitions while this node is the leader; null for a standalone server.</summary>
     public IActorRef? Planner { get; init; }
+
+    /// <summary>Serves the view of all data while this node is the leader; null for a standalone server.</summary>
+    public IActorRef? Inventory { get; init; }
 }

@@ -52,6 +52,9 @@ public static class GatewayCommands
     /// <param name="Report">The report, as JSON.</param>
     public sealed record AskPlacement(string Report) : ILeaderQuestion, INoSerializationVerificationNeeded;
 
+    /// <summary>Announces that this worker is about to stop. The reply is <see cref="GatewayEvents.LastCopiesAnswered"/>.</summary>
+    internal sealed record AskLastCopies(string Node) : ILeaderQuestion, INoSerializationVerificationNeeded;
+
     /// <summary>
     /// Requests an allocation for a client that cannot reach the leader's cluster port, such as a browser.
     /// The reply is <see cref="GatewayEvents.AllocationAnswered"/>.
@@ -135,6 +138,9 @@ public static class GatewayEvents
     /// <summary>The leader's reply to <see cref="GatewayCommands.AskPlacement"/>, or a failure if there is no leader.</summary>
     internal sealed record PlacementAnswered(Reply Reply) : IGatewayEvent, INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    /// <summary>The leader's reply to <see cref="GatewayCommands.AskLastCopies"/>, or a failure if there is no leader.</summary>
+    internal sealed record LastCopiesAnswered(Reply Reply) : IGatewayEvent, INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     /// <summary>The leader's reply to <see cref="GatewayCommands.AskAllocation"/>.</summary>
     /// <param name="Reply">The reply; <see langword="null"/> if the leader was unreachable or did not reply.</param>
     public sealed record AllocationAnswered(Reply? Reply) : IGatewayEvent, INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -210,7 +216,11 @@ internal static class LinkEvents
 /// <param name="Node">Its node id.</param>
 /// <param name="Address">Its advertised cluster address, <c>host:port</c>.</param>
 [EditorBrowsable(Never)]
-public sealed record LivingWorker(string Node, string Address);
+public sealed record LivingWorker(string Node, string Address)
+{
+    /// <summary>Whether it is being decommissioned, so that replicas should move off it.</summary>
+    internal bool IsLeaving { get; init; }
+}
 
 /// <summary>The result of a <see cref="RegisterQuery"/>.</summary>
 [EditorBrowsable(Never)]

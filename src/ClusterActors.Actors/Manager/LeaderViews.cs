@@ -174,7 +174,17 @@ internal static class LiveWorkers
                 .Select(server => KeyValuePair.Create(server.Node, AddressOf(server, names)))
                 .Where(worker => worker.Value is not null)
                 .Take(MaxWorkers)!,
-        ]);
+        ])
+        {
+            Leaving = [.. state.Registry.Servers.Where(server => server.Report.Decommissioned == true).Select(server => server.Node)],
+        };
+    }
+
+    /// <summary>Returns a function that gives the cluster address of a server, or null if it has no valid one.</summary>
+    public static Func<ServerEntry, string?> Addresses(LeadershipGate gate)
+    {
+        var names = NamesOf(gate);
+        return server => AddressOf(server, names);
     }
 
     private static bool Lives(ServerEntry server, ManagerSettings settings, TimeSpan now) =>

@@ -113,7 +113,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
                 Apply(MemberNews.Apply(_state, member, Now));
                 break;
             case ViewFleet view:
-                Sender.Tell(FleetViews.Of(_state, Now, _gate) with { Events = _state.Events.Newest(view.Events) });
+                Sender.Tell(FleetViews.Of(_state, Now, _gate) with { Events = _state.Events.Newest(view.Events), HasDataView = true });
                 break;
             case ListWorkers list:
                 Sender.Tell(_gate.Epoch is null ? NotAuthority.Instance : LiveWorkers.Of(_state, list, Now, _gate));
@@ -296,8 +296,10 @@ internal static class ServerNotes
                 + $"Configure the address of the leader, {gate.Leader?.Node ?? "not known yet"}, as its manager and restart it";
         }
 
+        if (server.Report.Decommissioned == true)
+            yield return $"decommissioned: its data is moved to other workers; 'decommission {server.Node}' shows the progress";
         if (server.Judge(settings, now) == Standing.Draining
-            && server.Report.Origins.FirstOrDefault(origin => origin is { State: OriginState.Waiting, Why: not null }) is { } waiting)
+            && server.Report.Origins.FirstOrDefault(origin => origin is { State: OriginState.Waiting, Why: not null, IsInCustody: false }) is { } waiting)
             yield return $"rejects writes: {waiting.Why}";
         if (Namesakes.Describe(server) is { } other)
             yield return $"duplicate: {other}";

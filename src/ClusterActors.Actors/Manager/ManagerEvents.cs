@@ -180,6 +180,9 @@ public static class ManagerQueries
     {
         /// <summary>The requested number of recent events, oldest first.</summary>
         public ImmutableArray<FleetEvent> Events { get; init; } = [];
+
+        /// <summary>Whether this node also serves action 75.</summary>
+        internal bool HasDataView { get; init; }
     }
 
     /// <summary>A manager's view of leadership.</summary>
@@ -203,7 +206,11 @@ public static class ManagerQueries
     /// <summary>The live workers.</summary>
     /// <param name="Settled">Whether every worker has had time to connect to this manager.</param>
     /// <param name="Living">Node ids with the cluster addresses of the workers.</param>
-    public sealed record Workers(bool Settled, ImmutableArray<KeyValuePair<string, string>> Living) : INoSerializationVerificationNeeded;
+    public sealed record Workers(bool Settled, ImmutableArray<KeyValuePair<string, string>> Living) : INoSerializationVerificationNeeded
+    {
+        /// <summary>The workers among them that are being decommissioned.</summary>
+        internal ImmutableHashSet<string> Leaving { get; init; } = [];
+    }
 
     /// <summary>
     /// A command for a worker: actions 2-5, 7, 8, 10, 11 (PROTOCOL.md section 4.4). Answered with

@@ -24,6 +24,12 @@ internal sealed class ManagerFigures : IExtension
     /// <summary>Whether this node is a manager.</summary>
     public bool IsManager => Volatile.Read(ref _state) is not null;
 
+    /// <summary>The registered servers, with their standing at the last evaluation. Empty unless this node is a manager.</summary>
+    public IEnumerable<ServerEntry> Servers => Volatile.Read(ref _state)?.Registry.Servers ?? [];
+
+    /// <summary>Listed servers that stopped reporting without leaving gracefully. Null unless this node is a manager.</summary>
+    public long? LostServers => Sum(server => server.Standing >= Standing.Late && server.Presence != Presence.Left, (_, _) => 1);
+
     /// <summary>Allocation requests that were granted.</summary>
     public long Granted => Volatile.Read(ref _granted);
 

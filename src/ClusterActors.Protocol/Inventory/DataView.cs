@@ -31,6 +31,31 @@ public sealed record DataView(string Leader)
 
     /// <summary>When the last backup of the whole fleet was completed; <see langword="null"/> if none was recorded.</summary>
     public DateTimeOffset? LastBackupAt { get; init; }
+
+    /// <summary>The partitions, followed by the local stores.</summary>
+    public IEnumerable<StoreView> Stores => Partitions.Concat(LocalStores);
+
+    /// <summary>Serializes the view as the JSON object used on the wire.</summary>
+    public string ToJson() => JsonArrays.WriteObject(this, DataViewJson.Write);
+
+    /// <summary>Converts this value to a reply.</summary>
+    public Reply ToReply() => Reply.Done(new Parameter("data", ToJson()));
+
+    /// <summary>Parses a reply to action 75.</summary>
+    /// <param name="reply">A successful reply.</param>
+    /// <param name="view">The view, on success.</param>
+    /// <param name="reason">The error, on failure.</param>
+    public static bool TryRead(Reply reply, out DataView? view, out string? reason)
+    {
+        ArgumentNullException.ThrowIfNull(reply);
+        IReadOnlyList<DataView> views = [];
+        var values = new ReplyReader(reply);
+        var json = values.Text("data");
+        reason = values.Reason ?? JsonArrays.TryRead("data", $"[{json}]", DataViewJson.Read, out views, 1);
+        reason ??= views.Count == 1 ? null : "data must be a JSON object";
+        view = reason is null ? views[0] : null;
+        return reason is null;
+    }
 }
 
 /// <summary>A partition or a local store. Unknown values are <see langword="null"/>.</summary>
@@ -63,6 +88,15 @@ public sealed record StoreView(string Name, OriginState State)
     /// <summary>Sequence of the last record.</summary>
     public long? Sequence { get; init; }
 
+    /// <summary>Milliseconds since the last scrub ended.</summary>
+    public long? ScrubbedMs { get; init; }
+
+    /// <summary>The number of damaged replicas that the last scrub found and had rebuilt.</summary>
+    public int? Repaired { get; init; }
+
+    /// <summary>Entries processed by a running takeover or scrub.</summary>
+    public long? ProgressDone { get; init; }
+
     /// <summary>The replicas and their lag, including replicas that are gone or not in sync yet.</summary>
     public IReadOnlyList<CopyView> Replicas { get; init; } = [];
 
@@ -74,6 +108,26 @@ public sealed record StoreView(string Name, OriginState State)
 
     /// <summary>What an operator can do about <see cref="Problem"/>; <see langword="null"/> if the fleet needs no help.</summary>
     public string? Action { get; init; }
+
+    /// <summary>The workers that the store depends on: the primary, followed by the in-sync replicas.</summary>
+    public IEnumerable<string> Holders => Replicas.Where(replica => replica.Counts).Select(replica => replica.Node).Prepend(Primary).OfType<string>();
+
+    /// <summary>
+    /// Returns whether a set of workers has every acknowledged write: it includes the primary, or enough in-sync replicas for
+    /// a takeover without <c>--force</c>.
+    /// </summary>
+    /// <param name="isAvailable">Whether a worker belongs to the set.</param>
+    public bool IsSafeWith(Func<string, bool> isAvailable)
+    {
+        ArgumentNullException.ThrowIfNull(isAvailable);
+        if (Primary is not null && isAvailable(Primary) && State is not (OriginState.Broken or OriginState.Restoring or OriginState.Unknown))
+            return true;
+        var inSync = Replicas.Where(replica => replica.Counts).ToList();
+        return Needed > 0 && inSync.Count(replica => isAvailable(replica.Node)) >= Math.Max(1, inSync.Count - Needed + 1);
+    }
+
+    /// <summary>Serializes the store as the JSON object used on the wire.</summary>
+    public string ToJson() => JsonArrays.WriteObject(this, DataViewJson.WriteStore);
 }
 
 /// <summary>A worker in a <see cref="DataView"/>.</summary>

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>Actions 2-5, 7, 8, 10-14 and 32: a command for a worker (PROTOCOL.md section 4.4).</summary>
+/// <summary>Actions 2-5, 7, 8, 10-14, 32 and 78: a command for a worker (PROTOCOL.md section 4.4).</summary>
 /// <param name="Command">The command.</param>
 [EditorBrowsable(Never)]
 public sealed record CommandRequest(ServerCommand Command) : Message
@@ -33,7 +33,7 @@ public sealed record CommandRequest(ServerCommand Command) : Message
         text is { Length: > 0 } && Encoding.UTF8.GetByteCount(text) <= MaxNameBytes && !text.Any(char.IsControl);
 }
 
-/// <summary>Reads actions 2-5, 7, 8, 10-14 and 32 (PROTOCOL.md section 4.4) from a well-formed message.</summary>
+/// <summary>Reads actions 2-5, 7, 8, 10-14, 32 and 78 (PROTOCOL.md section 4.4) from a well-formed message.</summary>
 internal ref struct CommandReader
 {
     private int? _count;
@@ -54,7 +54,7 @@ internal ref struct CommandReader
     private ClientCommandReader _clients;
 
     /// <summary>Whether <see cref="Read"/> knows the action.</summary>
-    public static bool Knows(long action) => action is (>= 2 and <= 5) or 7 or 8 or (>= 10 and <= 14) or 32;
+    public static bool Knows(long action) => action is (>= 2 and <= 5) or 7 or 8 or (>= 10 and <= 14) or 32 or 78;
 
     /// <summary>Returns the command, or an error message.</summary>
     public static (Message? Message, string? Reason) Read(long action, ReadOnlySpan<byte> payload)
@@ -75,7 +75,7 @@ internal ref struct CommandReader
     private static string Needed(long action) => action switch
     {
         7 or 8 => "port",
-        10 => "on",
+        10 or 78 => "on",
         11 => "what, and origin to adopt",
         13 => "client, address or user",
         14 => "part and level",
@@ -92,10 +92,11 @@ internal ref struct CommandReader
         7 when _port is { } port => new ServerCommand.OpenPort(port),
         8 when _port is { } port => new ServerCommand.ClosePort(port, _drain),
         10 when _on is { } on => new ServerCommand.Drain(on),
-        11 when _what is { } what && (what != BackupOrder.Adopt || _origin is not null) => new ServerCommand.Backup(what, _origin, _force ?? false),
+        11 when _what is { } what && (what is BackupOrder.Scrub or BackupOrder.Restore || _origin is not null) => new ServerCommand.Backup(what, _origin, _force ?? false),
         12 or 13 => _clients.Build(action),
         14 when _part is { } part && _level is { } level => new ServerCommand.SetLogLevel(part, level),
         32 => _exchange.Build(),
+        78 when _on is { } on => new ServerCommand.Decommission(on),
         _ => null,
     };
 
@@ -108,7 +109,7 @@ internal ref struct CommandReader
             return TakeNumber("port", value, 0, ref _port);
         if (action == 8 && name.SequenceEqual("drain"u8))
             return TakeNumber("drain", value, 0, ref _drain);
-        if (action == 10 && name.SequenceEqual("on"u8))
+        if (action is 10 or 78 && name.SequenceEqual("on"u8))
             return TakeSwitch("on", value, ref _on);
         if (action == 11 && name.SequenceEqual("what"u8))
             return TakeOrder(value);
@@ -157,9 +158,11 @@ internal ref struct CommandReader
             var word when word.SequenceEqual("scrub"u8) => BackupOrder.Scrub,
             var word when word.SequenceEqual("restore"u8) => BackupOrder.Restore,
             var word when word.SequenceEqual("adopt"u8) => BackupOrder.Adopt,
+            var word when word.SequenceEqual("keep"u8) => BackupOrder.Keep,
+            var word when word.SequenceEqual("discard"u8) => BackupOrder.Discard,
             _ => null,
         };
-        return _what is null ? $"what {Wording.Quote(value)} must be scrub, restore or adopt" : null;
+        return _what is null ? $"what {Wording.Quote(value)} must be scrub, restore, adopt, keep or discard" : null;
     }
 
     private string? TakeLevel(ReadOnlySpan<byte> value)
@@ -189,7 +192,7 @@ internal ref struct CommandReader
         value.Contains((byte)'%') ? PercentCoding.Decode(value, new byte[value.Length]) : value;
 }
 
-/// <summary>Writes actions 2-5, 7, 8, 10-14 and 32 (PROTOCOL.md section 4.4).</summary>
+/// <summary>Writes actions 2-5, 7, 8, 10-14, 32 and 78 (PROTOCOL.md section 4.4).</summary>
 internal static class CommandWriter
 {
     public static long ActionOf(ServerCommand command) => command switch
@@ -206,6 +209,7 @@ internal static class CommandWriter
         ServerCommand.Disconnect => 13,
         ServerCommand.SetLogLevel => 14,
         ServerCommand.Exchange or ServerCommand.SendEntries => 32,
+        ServerCommand.Decommission => 78,
         _ => throw new ArgumentException($"{command.GetType().Name} has no wire format.", nameof(command)),
     };
 
@@ -235,6 +239,9 @@ internal static class CommandWriter
                     parameters.Add("drain"u8, seconds);
                 break;
             case ServerCommand.Drain(var on):
+                parameters.Add("on"u8, on ? 1 : 0);
+                break;
+            case ServerCommand.Decommission(var on):
                 parameters.Add("on"u8, on ? 1 : 0);
                 break;
             case ServerCommand.Backup(var what, var origin, var force):
@@ -293,4 +300,10 @@ public enum BackupOrder
 
     /// <summary>Become the primary for another worker's local store.</summary>
     Adopt,
+
+    /// <summary>Become the custodian of another worker's local store: its primary, without serving clients.</summary>
+    Keep,
+
+    /// <summary>Delete a store that is in custody here, because it was retired.</summary>
+    Discard,
 }

@@ -45,6 +45,7 @@ public static class MessageReader
                 70 => ClusterAddresses.ReadQuery(payload),
                 73 => RegisterParameters.ReadWorkers(payload),
                 Partitions.PlacementRequest.Action => Partitions.PlacementRequest.Read(payload),
+                var action when Inventory.InventoryRequest.Knows(action) => Inventory.InventoryRequest.Read(action, payload),
                 var action when CommandReader.Knows(action) => CommandReader.Read(action, payload),
                 var action when AuthorityNote.Knows(action) => ReadNote((int)action, payload),
                 var action when AuthorityReader.Knows(action) => AuthorityReader.Read(action, payload),

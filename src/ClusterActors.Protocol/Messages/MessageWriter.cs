@@ -38,6 +38,9 @@ public static class MessageWriter
             case Partitions.PlacementRequest placement:
                 Begin(writer, Partitions.PlacementRequest.Action, placement.Seq).Add("report"u8, placement.Report);
                 break;
+            case Inventory.InventoryRequest inventory:
+                inventory.Write(Begin(writer, inventory.Action, inventory.Seq));
+                break;
             case CommandRequest command:
                 CommandWriter.Write(Begin(writer, CommandWriter.ActionOf(command.Command), command.Seq), command);
                 break;

@@ -28,6 +28,9 @@ public sealed record OriginView(string Origin, OriginState State)
     /// <summary>Node id of the primary. It may be omitted if the reporting worker is the primary.</summary>
     public string? Owner { get; init; }
 
+    /// <summary>Whether the reporting worker is only the custodian: it replicates the store and serves no clients.</summary>
+    public bool IsInCustody { get; init; }
+
     /// <summary>The durability of a write that is acknowledged now; <see langword="null"/> while writes are rejected.</summary>
     public AckLevel? Acks { get; init; }
 
@@ -131,6 +134,8 @@ internal static class OriginViewJson
             json.WriteString("why"u8, Truncate(why));
         if (origin.Owner is { } owner)
             json.WriteString("owner"u8, owner);
+        if (origin.IsInCustody)
+            json.WriteBoolean("custody"u8, true);
         if (origin.Acks is { } acks)
             json.WriteString("acks"u8, DataWords.Of(acks));
         json.WriteNumber("wanted"u8, origin.Wanted);
@@ -152,6 +157,7 @@ internal static class OriginViewJson
         {
             Why = members.TextIfAny("why"),
             Owner = members.TextIfAny("owner"),
+            IsInCustody = members.FlagIfAny("custody") ?? false,
             Acks = members.TextIfAny("acks") is { } acks ? DataWords.ToAckLevel(Encoding.UTF8.GetBytes(acks)) : null,
             Wanted = (int)members.Whole("wanted", int.MaxValue, 0),
             Sequence = members.WholeIfAny("sequence", long.MaxValue),
@@ -169,7 +175,7 @@ internal static class OriginViewJson
         return members.Reason is null ? origin : null;
     }
 
-    private static void WriteReplica(Utf8JsonWriter json, CopyView replica)
+    public static void WriteReplica(Utf8JsonWriter json, CopyView replica)
     {
         json.WriteString("node"u8, replica.Node);
         json.WriteBoolean("counts"u8, replica.Counts);
@@ -178,7 +184,7 @@ internal static class OriginViewJson
         json.WriteNumber("behindMs"u8, replica.BehindMs);
     }
 
-    private static CopyView? ReadReplica(JsonObjectReader members)
+    public static CopyView? ReadReplica(JsonObjectReader members)
     {
         var replica = new CopyView(
             members.Text("node"),

@@ -41,10 +41,17 @@ public abstract record ServerCommand
     /// <param name="On">Whether to drain.</param>
     public sealed record Drain(bool On) : ServerCommand;
 
+    /// <summary>
+    /// Action 78: drain a worker and move all data off it, or undo that. The reply confirms the start; action 75 shows the
+    /// progress.
+    /// </summary>
+    /// <param name="On">Whether to decommission the worker.</param>
+    public sealed record Decommission(bool On) : ServerCommand;
+
     /// <summary>Action 11: start an operation on a local store. The reply confirms the start; reports show the progress.</summary>
     /// <param name="What">The operation.</param>
     /// <param name="Origin">The store, named by its worker's node id (1-128 bytes without control characters);
-    /// <see langword="null"/> for the receiver's own. Required for <see cref="BackupOrder.Adopt"/>.</param>
+    /// <see langword="null"/> for the receiver's own. Required except to scrub or restore.</param>
     /// <param name="Force">Whether to proceed even if acknowledged writes may be lost.</param>
     public sealed record Backup(BackupOrder What, string? Origin, bool Force) : ServerCommand;
 
@@ -149,6 +156,7 @@ public static class ServerCommandWords
             ServerCommand.ClosePort(var port, null) => Words("close-port", port),
             ServerCommand.ClosePort(var port, { } seconds) => Words(Words("close-port", port) + " --drain", seconds),
             ServerCommand.Drain(var on) => on ? "drain" : "undrain",
+            ServerCommand.Decommission(var on) => on ? "decommission" : "decommission --undo",
             ServerCommand.SetLogLevel(var part, var level) => $"log-level {Wording.Name(part)} {level.ToWord()}",
             ServerCommand.Backup(var what, var origin, var force) =>
                 $"backup {what.ToWord()}{(origin is null ? "" : $" {origin}")}{(force ? " --force" : "")}",
@@ -167,6 +175,8 @@ public static class ServerCommandWords
         BackupOrder.Scrub => "scrub",
         BackupOrder.Restore => "restore",
         BackupOrder.Adopt => "adopt",
+        BackupOrder.Keep => "keep",
+        BackupOrder.Discard => "discard",
         _ => throw new ArgumentOutOfRangeException(nameof(order), order, "Unknown backup operation."),
     };
 

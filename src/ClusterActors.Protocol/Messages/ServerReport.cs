@@ -95,6 +95,12 @@ public sealed record ServerReport
     /// <summary>Whether the worker is being drained. Parameter <c>draining</c>, 0 or 1.</summary>
     public bool Draining { get; init; }
 
+    /// <summary>
+    /// Whether the worker is being decommissioned; <see langword="null"/> if its version supports neither that nor custody.
+    /// Parameter <c>decommissioned</c> (extension), 0 or 1.
+    /// </summary>
+    public bool? Decommissioned { get; init; }
+
     /// <summary>Lease tokens that clients presented since the last report. Parameter <c>leases</c>, comma-separated.</summary>
     public IReadOnlyList<string> Leases { get; init; } = [];
 
@@ -135,6 +141,7 @@ internal ref struct ReportReader
     private IReadOnlyList<OriginView>? _origins;
     private IReadOnlyList<FleetEvent>? _events;
     private bool _draining;
+    private bool? _decommissioned;
     private string? _allowed;
 
     /// <summary>Reads one decoded parameter. On failure, the reason names the parameter, the value and what is allowed.</summary>
@@ -164,7 +171,8 @@ internal ref struct ReportReader
             13 => name.SequenceEqual("clustersCount"u8) ? Whole(value, int.MaxValue, ref _clustersCount)
                 : name.SequenceEqual("acceptorCount"u8) ? Whole(value, int.MaxValue, ref _acceptorCount)
                 : !name.SequenceEqual("processMemory"u8) || Whole(value, ref _processMemory),
-            14 => !name.SequenceEqual("maxClientCount"u8) || Whole(value, int.MaxValue, ref _maxClientCount),
+            14 => name.SequenceEqual("maxClientCount"u8) ? Whole(value, int.MaxValue, ref _maxClientCount)
+                : !name.SequenceEqual("decommissioned"u8) || Flag(value, ref _decommissioned),
             15 => !name.SequenceEqual("processCpuUsage"u8) || Percent(value, ref _processCpuUsage),
             17 => !name.SequenceEqual("readerWriterCount"u8) || Whole(value, int.MaxValue, ref _readerWriterCount),
             _ => true,
@@ -200,6 +208,7 @@ internal ref struct ReportReader
         Urls = _urls ?? [],
         QueueLength = _queueLength,
         Draining = _draining,
+        Decommissioned = _decommissioned,
         Leases = _leases ?? [],
         Origins = _origins ?? [],
         Events = _events ?? [],
@@ -245,6 +254,14 @@ internal ref struct ReportReader
     {
         field = value.SequenceEqual("1"u8);
         return field || value.SequenceEqual("0"u8) || Refuse("0 or 1");
+    }
+
+    private bool Flag(scoped ReadOnlySpan<byte> value, ref bool? field)
+    {
+        var flag = false;
+        var good = Flag(value, ref flag);
+        field = flag;
+        return good;
     }
 
     private bool Text(scoped ReadOnlySpan<byte> value, ref string? field)
@@ -380,6 +397,8 @@ internal static class ReportFields
             sink.Texts("urls"u8, report.Urls);
         Number(ref sink, "queueLength"u8, report.QueueLength);
         sink.Number("draining"u8, report.Draining ? 1 : 0);
+        if (report.Decommissioned is { } decommissioned)
+            sink.Number("decommissioned"u8, decommissioned ? 1 : 0);
         if (report.Leases.Count > 0)
             sink.Texts("leases"u8, report.Leases);
         if (report.Origins.Count > 0)

@@ -31,6 +31,9 @@ public sealed record ViewReply(int Count, string? Authority, long Epoch, string 
     /// </summary>
     public IReadOnlyList<FleetEvent> Events { get; init; } = [];
 
+    /// <summary>Whether the manager knows action 75. Parameter <c>dataView</c> (extension), 1 or absent.</summary>
+    public bool HasDataView { get; init; }
+
     /// <summary>Converts this value to a reply.</summary>
     /// <param name="seq">The request id.</param>
     public Reply ToReply(string? seq = null) =>
@@ -60,6 +63,8 @@ public sealed record ViewReply(int Count, string? Authority, long Epoch, string 
             values.Add(new("since", since.ToString(CultureInfo.InvariantCulture)));
         if (Why is not null)
             values.Add(new("why", Why));
+        if (HasDataView)
+            values.Add(new("dataView", "1"));
         if (Voters.Count > 0)
             values.Add(new("voters", JsonArrays.Write(Voters, VoterViewJson.Write)));
         if (Events.Count > 0)
@@ -96,6 +101,7 @@ public sealed record ViewReply(int Count, string? Authority, long Epoch, string 
                 Holder = holder,
                 SinceMs = since,
                 Why = reply.Find("why"),
+                HasDataView = reply.Find("dataView") == "1",
                 Voters = voters,
                 Events = events,
             };

@@ -7,6 +7,7 @@ using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Handshake;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 
@@ -69,8 +70,9 @@ internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPN
 
         // Events reveal the sender and source address of commands.
         ViewRequest { Events: > 0 } => AccessScope.Viewer,
-        AllocateRequest or ViewRequest => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
+        AllocateRequest or ViewRequest or InventoryRequest.View => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
         CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest => AccessScope.Operator,
+        InventoryRequest.RecordBackup or InventoryRequest.Retire => AccessScope.Operator,
         BackupStreamRequest { Use: StreamUse.Read or StreamUse.Forward } => AccessScope.Operator,
         _ => AccessScope.Node,
     };
@@ -145,7 +147,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     }
 
     private static bool IsOrder(Message message) =>
-        message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest;
+        message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or InventoryRequest.RecordBackup or InventoryRequest.Retire;
 
     private static string WhatIsMissing(AccessScope needed) => needed switch
     {
@@ -159,7 +161,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     {
         _ when IsOrder(message) && !context.IsClusterPort => "commands are not accepted on a client port; send them to the cluster port of a manager",
         _ when IsOrder(message) && _isCshBBrain => "an existing CshBBrain server may send reports and receive commands, but may not send commands",
-        ClusterQuery when !context.IsClusterPort => "send this query to the cluster port of a server",
+        ClusterQuery or InventoryRequest.Stopping when !context.IsClusterPort => "send this query to the cluster port of a server",
         RegisterRequest when !context.IsClusterPort || _isCshBBrain || context.Authority is null =>
             "registers are available only to servers, on the leader's cluster port",
         ExchangeRequest when !context.IsClusterPort => "handler data is exchanged only over the cluster port",

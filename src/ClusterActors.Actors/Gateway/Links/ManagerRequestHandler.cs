@@ -4,6 +4,7 @@ using Akka.Actor;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Transport.Connections;
@@ -99,6 +100,7 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
     {
         BackupStreamRequest stream when StoresOf(stream) is { } stores => (stores, new PeerLinkEvents.Offered(self, stream.Origin, stream.Use, stream.Node)),
         PlacementRequest when context.IsClusterPort => (context.Planner, request),
+        InventoryRequest when context.Inventory is not null => (context.Manager.Current is null ? null : context.Inventory, request),
         AuthorityMove move => (context.Manager.Current is null ? null : context.Authority, new LeadershipQueries.Move(move, From)),
         ForceAuthorityRequest force => (context.Authority, new LeadershipQueries.Force(force, From)),
         ReadmitRequest readmit => (context.Authority, new LeadershipQueries.Readmit(readmit, From)),
@@ -150,7 +152,7 @@ internal static class ManagerReplies
             GatewayEvents.AllocationAnswered answered => answered.Reply ?? LeadershipReplies.NotAuthority(gate),
             ManagerQueries.AllocationGranted granted => Write(granted, request),
             ManagerQueries.AllocationRefused refused => Write(refused, request),
-            ManagerQueries.Workers workers => WorkerLists.Write(workers.Settled, workers.Living.Select(one => new LivingWorker(one.Key, one.Value))),
+            ManagerQueries.Workers workers => WorkerLists.Write(workers.Settled, workers.Living.Select(one => new LivingWorker(one.Key, one.Value) { IsLeaving = workers.Leaving.Contains(one.Key) })),
             ManagerQueries.FleetView view => Of(view).ToReply(),
             ManagerQueries.CommandAnswer command => command.Reply,
             PeerLinkCommands.Accept accept => Reply.Done(new Parameter("node", accept.Node)),
@@ -184,6 +186,7 @@ internal static class ManagerReplies
             SinceMs = view.Holder.SinceMs,
             Why = view.Holder.Why,
             Voters = view.Holder.Voters,
+            HasDataView = view.HasDataView,
             Events = view.Events,
         };
 

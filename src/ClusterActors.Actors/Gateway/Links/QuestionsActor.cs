@@ -1,6 +1,7 @@
 using System.Globalization;
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 
@@ -121,6 +122,7 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
         GatewayCommands.AskRegister { Query: var read } => new RegisterRequest(read.Name),
         GatewayCommands.AskWorkers workers => new WorkersRequest(workers.Origin),
         GatewayCommands.AskPlacement placement => new PlacementRequest(placement.Report),
+        GatewayCommands.AskLastCopies stopping => new InventoryRequest.Stopping(stopping.Node),
         GatewayCommands.AskAllocation allocation => allocation.Request,
         _ => throw new ArgumentException($"{question.GetType().Name} is not a request to the leader.", nameof(question)),
     };
@@ -135,6 +137,8 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
             replyTo.Tell(new GatewayEvents.WorkersAnswered(asked.Ticket, workers.Settled, workers.Workers));
         else if (question is GatewayCommands.AskPlacement)
             replyTo.Tell(new GatewayEvents.PlacementAnswered(reply));
+        else if (question is GatewayCommands.AskLastCopies)
+            replyTo.Tell(new GatewayEvents.LastCopiesAnswered(reply));
         else if (question is GatewayCommands.AskAllocation)
             replyTo.Tell(new GatewayEvents.AllocationAnswered(reply));
         else
@@ -152,6 +156,8 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
             replyTo.Tell(new GatewayEvents.WorkersUnavailable(workers.Ticket, reason));
         else if (question is GatewayCommands.AskPlacement)
             replyTo.Tell(new GatewayEvents.PlacementAnswered(Reply.Failed(FailureCode.Unreachable, reason)));
+        else if (question is GatewayCommands.AskLastCopies)
+            replyTo.Tell(new GatewayEvents.LastCopiesAnswered(Reply.Failed(FailureCode.Unreachable, reason)));
         else
             replyTo.Tell(new GatewayEvents.AllocationAnswered(Reply: null));
     }

@@ -57,23 +57,34 @@ internal static class WorkerLists
 {
     private const string Settled = "settled";
     private const string Workers = "workers";
+    private const string Leaving = "leaving";
 
-    public static Reply Write(bool settled, IEnumerable<LivingWorker> workers) => Reply.Done(
-        new Parameter(Settled, settled ? "1" : "0"),
-        new Parameter(Workers, string.Join(',', workers.Select(worker => $"{LeadershipLists.Encode(worker.Node)}={LeadershipLists.Encode(worker.Address)}"))));
+    public static Reply Write(bool settled, IEnumerable<LivingWorker> workers)
+    {
+        var all = workers.ToList();
+        List<Parameter> values =
+        [
+            new(Settled, settled ? "1" : "0"),
+            new(Workers, string.Join(',', all.Select(worker => $"{LeadershipLists.Encode(worker.Node)}={LeadershipLists.Encode(worker.Address)}"))),
+        ];
+        if (all.Any(worker => worker.IsLeaving))
+            values.Add(new(Leaving, string.Join(',', all.Where(worker => worker.IsLeaving).Select(worker => LeadershipLists.Encode(worker.Node)))));
+        return Reply.Done(values);
+    }
 
     /// <summary>Reads a successful reply. Returns null if it is malformed.</summary>
     public static (bool Settled, ImmutableArray<LivingWorker> Workers)? Read(Reply reply)
     {
         if (reply.Find(Settled) is not ("0" or "1") || reply.Find(Workers) is not { } text)
             return null;
+        var leaving = (reply.Find(Leaving) ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries).Select(LeadershipLists.ReadName).ToHashSet();
         var workers = ImmutableArray.CreateBuilder<LivingWorker>();
         foreach (var entry in text.Split(',', StringSplitOptions.RemoveEmptyEntries))
         {
             var equals = entry.IndexOf('=', StringComparison.Ordinal);
             if (equals < 0 || LeadershipLists.ReadName(entry[..equals]) is not { } node || LeadershipLists.ReadName(entry[(equals + 1)..]) is not { } address)
                 return null;
-            workers.Add(new LivingWorker(node, address));
+            workers.Add(new LivingWorker(node, address) { IsLeaving = leaving.Contains(node) });
         }
 
         return (reply.Find(Settled) == "1", workers.ToImmutable());

@@ -8,6 +8,7 @@ using ClusterActors.Actors.Membership;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Frames;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Transport.Connections;
@@ -257,7 +258,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
             _cluster.Answer(query, _server!.Link, Connection.Output);
         else if (message is RegisterRequest register)
             Ask(register);
-        else if (message is PlacementRequest && _registers.IsSecond)
+        else if (message is PlacementRequest or InventoryRequest.Stopping && _registers.IsSecond)
             Connection.Output.WriteMessage(Reply.Failed(FailureCode.DuplicateNode, "another server already uses this name (node)") with { Seq = message.Seq });
         else if (message is ExchangeRequest exchange)
             _exchanges.Ask(exchange, Self);
@@ -455,6 +456,9 @@ internal sealed record RequestContext(
 
     /// <summary>Receives <see cref="PlacementRequest"/>; null on a standalone server.</summary>
     public IActorRef? Planner { get; init; }
+
+    /// <summary>Serves the requests about the data of the whole fleet; null on a standalone server.</summary>
+    public IActorRef? Inventory { get; init; }
 
     /// <summary>The report batches for the manager.</summary>
     public ReportOutboxes Reports { get; } = new();

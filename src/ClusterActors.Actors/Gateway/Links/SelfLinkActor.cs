@@ -6,6 +6,7 @@ using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Protocol;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 
@@ -178,6 +179,8 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
         _asker = ask.ReplyTo;
         if (ask.Request is PlacementRequest && _options.Planner is { } planner)
             Context.ActorOf(LocalRequestActor.Props(ask, _address.Host, planner, _options.Gate));
+        else if (ask.Request is InventoryRequest && _options.Inventory is { } inventory)
+            Context.ActorOf(LocalRequestActor.Props(ask, _address.Host, inventory, _options.Gate));
         else if (ask.Request is not RegisterRequest register)
             Context.ActorOf(LocalRequestActor.Props(ask, _address.Host, _manager, _options.Gate));
         else if (_registers.Ask(register, Self) is { } refusal)
@@ -212,14 +215,14 @@ internal sealed class LocalRequestActor : UntypedActor
 
     /// <param name="ask">The request and its caller.</param>
     /// <param name="from">This server's address.</param>
-    /// <param name="manager">This node's manager, or its planner for a placement request.</param>
+    /// <param name="manager">This node's manager, or its planner or inventory for their requests.</param>
     /// <param name="gate">Checks whether the reply may still be sent.</param>
     public static Props Props(LinkEvents.Ask ask, string from, IActorRef manager, LeadershipGate gate) =>
         Akka.Actor.Props.Create(() => new LocalRequestActor(ask, from, manager, gate));
 
     protected override void PreStart()
     {
-        if ((_ask.Request as PlacementRequest ?? ManagerReplies.Question(_ask.Request, _from)) is { } question)
+        if ((_ask.Request is PlacementRequest or InventoryRequest ? _ask.Request : ManagerReplies.Question(_ask.Request, _from)) is { } question)
         {
             _manager.Tell(question);
             Context.SetReceiveTimeout(QuestionsActor.RequestTimeout);

@@ -1,0 +1,219 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Backup.Custody;
+using ClusterActors.Actors.Backup.Planner;
+using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Protocol;
+using ClusterActors.Protocol.Inventory;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Actors.Inventory;
+
+/// <summary>
+/// Keeps track of all data while this node is the leader. It serves the <see cref="InventoryRequest"/>s, publishes the view for
+/// metrics, and orders the moves that <see cref="CustodyRules"/> decide. It has one behavior. Its durable state is in the
+/// registers, so a new leader continues where the last one stopped.
+/// </summary>
+internal sealed class InventoryActor : UntypedActor, IWithTimers
+{
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static Tick Instance { get; } = new();
+    }
+
+    /// <summary>A register change in flight. <c>Audit</c> is logged when it succeeds.</summary>
+    private sealed record PendingChange(IActorRef ReplyTo, string? Audit);
+
+    private sealed record StopNotice(string? Run, TimeSpan Since);
+
+    private const int MaxPendingChanges = 64;
+
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
+
+    private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly ManagerFigures _manager = ManagerFigures.Of(Context.System);
+    private readonly InventoryOptions _options;
+    private readonly Dictionary<string, PendingChange> _changes = [];
+    private readonly Dictionary<string, StopNotice> _stopping = [];
+    private CustodyState _custody = CustodyState.Empty;
+    private TimeSpan? _managerSince;
+    private long _lastSeq;
+
+    public InventoryActor(InventoryOptions options) => _options = options;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private LeadershipGate Gate => _options.Gate;
+
+    public static Props Props(InventoryOptions options) => Akka.Actor.Props.Create(() => new InventoryActor(options));
+
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TimeSpan.Zero, TickInterval);
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Tick:
+                Decide();
+                break;
+            case InventoryRequest request:
+                if (Handle(request) is { } reply)
+                    Sender.Tell(new LeadershipQueries.Answer(reply));
+                break;
+            case LeadershipQueries.RegisterAnswer answer when _changes.Remove(answer.Reply.Seq ?? "", out var change):
+                Complete(change, answer.Reply);
+                break;
+            case ManagerQueries.CommandAnswer:
+                // The manager and the worker log a refusal. The order is repeated while its reason remains.
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    private void Decide()
+    {
+        var fleet = Gather();
+        _options.Metrics.Publish(fleet is null or { LacksPlacement: true } ? null : DataViews.Of(fleet));
+        if (fleet is null)
+        {
+            _custody = CustodyState.Empty;
+            return;
+        }
+
+        (_custody, var effects) = CustodyRules.Decide(_custody, fleet, _options.Lease, Gate.Now);
+        foreach (var effect in effects)
+        {
+            if (effect is CustodyEffect.Order order)
+                _options.Manager.Current?.Tell(new ManagerQueries.Command(new CommandRequest(order.Command) { Node = order.Node, By = _options.Node }, "the leader"));
+            else if (effect is CustodyEffect.SetHome home)
+                _ = Change(fleet, FleetFacts.HomeRegisterOf(home.Origin), home.Node, new PendingChange(ActorRefs.Nobody, null));
+        }
+    }
+
+    /// <summary>Returns the reply, or null if it follows when a register has changed.</summary>
+    private Reply? Handle(InventoryRequest request)
+    {
+        if (Gate.Epoch is null)
+            return LeadershipReplies.NotAuthority(Gate);
+        if (request is InventoryRequest.Stopping notice && _manager.Servers.FirstOrDefault(server => server.Node == notice.Node) is { } worker)
+            _stopping.TryAdd(notice.Node, new StopNotice(worker.Report.Run, Gate.Now));
+        if (Gather() is not { } fleet || (fleet.LacksPlacement && request is InventoryRequest.View))
+            return Reply.Failed(FailureCode.NotAuthority, "the leader is still reading the registers; try again in a moment");
+        return request switch
+        {
+            InventoryRequest.Stopping stopping => CustodyRules.LastCopies(fleet, stopping.Node).ToReply(),
+            InventoryRequest.Retire retire => Retire(fleet, retire),
+            InventoryRequest.RecordBackup backup => Change(
+                fleet,
+                FleetFacts.BackupRegister,
+                _options.Time.GetUtcNow().ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture),
+                new PendingChange(Sender, $"backup of the fleet completed by {Wording.Name(backup.By ?? "unknown")}")),
+            _ => DataViews.Of(fleet).ToReply(),
+        };
+    }
+
+    private Reply? Retire(FleetFacts fleet, InventoryRequest.Retire request)
+    {
+        var store = fleet.LocalStores().FirstOrDefault(store => store.Name == request.Origin);
+        return CustodyRules.WhyNotRetire(fleet, store, request.Origin) ?? Change(
+            fleet,
+            OriginRegister.NameOf(request.Origin),
+            Retirement.Mark(store!.Register),
+            new PendingChange(Sender, $"backup retire {request.Origin} by {Wording.Name(request.By ?? "unknown")}: done"));
+    }
+
+    /// <summary>Starts to change a register and returns null, or returns a refusal.</summary>
+    private Reply? Change(FleetFacts fleet, string register, string value, PendingChange change)
+    {
+        if (_changes.Count >= MaxPendingChanges)
+            return Reply.Failed(FailureCode.NoCapacity, "too many register changes are pending; try again in a moment");
+        var seq = (++_lastSeq).ToString(CultureInfo.InvariantCulture);
+        _changes[seq] = change;
+        _options.Leadership.Tell(new LeadershipQueries.Register(new RegisterRequest(register) { Revision = fleet.RevisionOf(register), Value = value, Seq = seq }));
+        return null;
+    }
+
+    private void Complete(PendingChange change, Reply reply)
+    {
+        if (reply.IsDone && change.Audit is { } audit)
+            _log.Info("audit: {Command}", audit);
+        else if (!reply.IsDone && change.ReplyTo.IsNobody())
+            _log.Debug("Cannot record which worker serves a store: {Reason}", reply.Msg);
+        change.ReplyTo.Tell(new LeadershipQueries.Answer(reply switch
+        {
+            { IsDone: true } => Reply.Done(),
+            { Code: FailureCode.Conflict } => Reply.Failed(FailureCode.Conflict, "another change came first, so nothing was changed; try again"),
+            _ => reply,
+        }));
+    }
+
+    /// <summary>Returns what is known now; null unless this node is the leader and has read the registers.</summary>
+    private FleetFacts? Gather()
+    {
+        var now = Gate.Now;
+        _managerSince ??= _manager.IsManager ? now : null;
+        if (Gate.Registers is not { } registers)
+            return null;
+        var addressOf = LiveWorkers.Addresses(Gate);
+        var workers = _manager.Servers.Where(server => (server.Role & 1) != 0).ToImmutableDictionary(server => server.Node, server => new WorkerFacts(server.Node)
+        {
+            Address = addressOf(server),
+            IsLive = server.Standing < Standing.Late,
+            HasLeft = server.Presence == Presence.Left,
+            Run = server.Report.Run,
+            CanKeep = server.Report.Decommissioned is not null,
+            IsDecommissioned = server.Report.Decommissioned == true,
+            Origins = server.Report.Origins,
+        });
+        foreach (var (node, notice) in _stopping.ToList())
+        {
+            if (workers.GetValueOrDefault(node) is { HasLeft: false } worker && worker.Run == notice.Run)
+                workers = workers.SetItem(node, worker with { StoppingFor = now - notice.Since });
+            else
+                _stopping.Remove(node);
+        }
+
+        return new FleetFacts(_options.Node, registers, workers)
+        {
+            IsSettled = now - _managerSince >= LiveWorkers.SettledAfter,
+            Copies = _options.Copies,
+            Placement = _options.Board.Current,
+        };
+    }
+}
+
+/// <summary>Configures an <see cref="InventoryActor"/>.</summary>
+internal sealed record InventoryOptions
+{
+    /// <summary>Node id of this server.</summary>
+    public required string Node { get; init; }
+
+    public required LeadershipGate Gate { get; init; }
+
+    /// <summary>Changes registers.</summary>
+    public required IActorRef Leadership { get; init; }
+
+    /// <summary>Forwards orders to workers.</summary>
+    public required ManagerOnDemand Manager { get; init; }
+
+    /// <summary>The planner's view of the fleet store.</summary>
+    public required PlacementBoard Board { get; init; }
+
+    public required InventoryMetrics Metrics { get; init; }
+
+    /// <summary>The setting <c>authority.lease</c>.</summary>
+    public required TimeSpan Lease { get; init; }
+
+    /// <summary>The setting <c>backup.copies</c>.</summary>
+    public required int Copies { get; init; }
+
+    /// <summary>Wall clock, for the time of a backup.</summary>
+    public required TimeProvider Time { get; init; }
+}

@@ -1,0 +1,121 @@
+using System.Text;
+using System.Text.Json;
+using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Protocol.Inventory;
+
+/// <summary>The JSON form of a <see cref="DataView"/> (PROTOCOL.md section 4.15). Unknown members are ignored.</summary>
+internal static class DataViewJson
+{
+    private const int MaxItems = 1_000_000;
+    private const int MaxReplicas = 32;
+
+    public static void Write(Utf8JsonWriter json, DataView view)
+    {
+        json.WriteString("leader"u8, view.Leader);
+        json.WriteBoolean("settled"u8, view.IsSettled);
+        WriteText(json, "storeId"u8, view.StoreId);
+        WriteNumber(json, "lastBackup"u8, view.LastBackupAt?.ToUnixTimeMilliseconds());
+        json.WritePropertyName("partitions"u8);
+        JsonArrays.Write(json, view.Partitions, WriteStore);
+        json.WritePropertyName("localStores"u8);
+        JsonArrays.Write(json, view.LocalStores, WriteStore);
+        json.WritePropertyName("workers"u8);
+        JsonArrays.Write(json, view.Workers, WriteWorker);
+    }
+
+    public static DataView? Read(JsonObjectReader members)
+    {
+        var view = new DataView(members.Text("leader"))
+        {
+            IsSettled = members.FlagIfAny("settled") ?? false,
+            StoreId = members.TextIfAny("storeId"),
+            LastBackupAt = members.WholeIfAny("lastBackup", DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } time
+                ? DateTimeOffset.FromUnixTimeMilliseconds(time)
+                : null,
+            Partitions = members.Objects("partitions", ReadStore, FleetPartitions.MaxCount),
+            LocalStores = members.Objects("localStores", ReadStore, MaxItems),
+            Workers = members.Objects("workers", ReadWorker, MaxItems),
+        };
+        return members.Reason is null ? view : null;
+    }
+
+    public static void WriteStore(Utf8JsonWriter json, StoreView store)
+    {
+        json.WriteString("name"u8, store.Name);
+        json.WriteString("state"u8, store.State.ToWord());
+        json.WriteBoolean("served"u8, store.IsServed);
+        WriteText(json, "primary"u8, store.Primary);
+        if (store.IsInCustody)
+            json.WriteBoolean("custody"u8, true);
+        if (store.Acks is { } acks)
+            json.WriteString("acks"u8, DataWords.Of(acks));
+        json.WriteNumber("needed"u8, store.Needed);
+        json.WriteNumber("wanted"u8, store.Wanted);
+        WriteNumber(json, "sequence"u8, store.Sequence);
+        WriteNumber(json, "scrubbed"u8, store.ScrubbedMs);
+        WriteNumber(json, "repaired"u8, store.Repaired);
+        WriteNumber(json, "done"u8, store.ProgressDone);
+        json.WritePropertyName("replicas"u8);
+        JsonArrays.Write(json, store.Replicas, OriginViewJson.WriteReplica);
+        WriteText(json, "move"u8, store.Move);
+        WriteText(json, "problem"u8, store.Problem);
+        WriteText(json, "action"u8, store.Action);
+    }
+
+    private static StoreView? ReadStore(JsonObjectReader members)
+    {
+        var store = new StoreView(members.Text("name"), OriginStateWords.FromWord(members.Text("state")))
+        {
+            Primary = members.TextIfAny("primary"),
+            IsInCustody = members.FlagIfAny("custody") ?? false,
+            Acks = members.TextIfAny("acks") is { } acks ? DataWords.ToAckLevel(Encoding.UTF8.GetBytes(acks)) : null,
+            Needed = (int)members.Whole("needed", int.MaxValue, 0),
+            Wanted = (int)members.Whole("wanted", int.MaxValue, 0),
+            Sequence = members.WholeIfAny("sequence", long.MaxValue),
+            ScrubbedMs = members.WholeIfAny("scrubbed", long.MaxValue),
+            Repaired = (int?)members.WholeIfAny("repaired", int.MaxValue),
+            ProgressDone = members.WholeIfAny("done", long.MaxValue),
+            Replicas = members.Objects("replicas", OriginViewJson.ReadReplica, MaxReplicas),
+            Move = members.TextIfAny("move"),
+            Problem = members.TextIfAny("problem"),
+            Action = members.TextIfAny("action"),
+        };
+        return members.Reason is null ? store : null;
+    }
+
+    private static void WriteWorker(Utf8JsonWriter json, DataWorkerView worker)
+    {
+        json.WriteString("node"u8, worker.Node);
+        WriteText(json, "address"u8, worker.Address);
+        json.WriteBoolean("live"u8, worker.IsLive);
+        json.WriteBoolean("leaving"u8, worker.IsLeaving);
+        WriteNumber(json, "freeBytes"u8, worker.FreeBytes);
+    }
+
+    private static DataWorkerView? ReadWorker(JsonObjectReader members)
+    {
+        var worker = new DataWorkerView(members.Text("node"))
+        {
+            Address = members.TextIfAny("address"),
+            IsLive = members.FlagIfAny("live") ?? false,
+            IsLeaving = members.FlagIfAny("leaving") ?? false,
+            FreeBytes = members.WholeIfAny("freeBytes", long.MaxValue),
+        };
+        return members.Reason is null ? worker : null;
+    }
+
+    private static void WriteText(Utf8JsonWriter json, ReadOnlySpan<byte> name, string? text)
+    {
+        if (!string.IsNullOrEmpty(text))
+            json.WriteString(name, text);
+    }
+
+    private static void WriteNumber(Utf8JsonWriter json, ReadOnlySpan<byte> name, long? number)
+    {
+        if (number is >= 0 and var value)
+            json.WriteNumber(name, value);
+    }
+}
