@@ -21,13 +21,18 @@ groups:
           summary: "{{ $labels.job }} has no leader"
           description: "New clients are not allocated, and commands are refused. Connected clients are still served. A majority of the voters must be running and able to reach each other."
 
+      # A lost node counts until it returns or manager.keepGone has passed. The second term serves a leader of version 0.6.
       - alert: ClusterActorsServerLost
-        expr: sum by (job, clusteractors_state) (clusteractors_fleet_server_count{clusteractors_state=~"late|unreachable"} and on (job, instance) clusteractors_authority_held == 1) > 0
+        expr: |
+          (
+            max by (job) (clusteractors_fleet_server_lost)
+            or sum by (job) (clusteractors_fleet_server_count{clusteractors_state=~"late|unreachable"} and on (job, instance) clusteractors_authority_held == 1)
+          ) > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $value }} nodes of {{ $labels.job }} are {{ $labels.clusteractors_state }}"
-          description: "The leader receives no reports from these nodes. Run 'clusteractors status' to list them."
+          summary: "{{ $value }} nodes of {{ $labels.job }} are lost"
+          description: "These nodes stopped reporting to the leader without shutting down. Run 'clusteractors status' to list them."
 
       - alert: ClusterActorsFleetAlmostFull
         expr: sum by (job) (clusteractors_fleet_client_count / clusteractors_fleet_client_limit and on (job, instance) clusteractors_authority_held == 1) > 0.9
@@ -84,21 +89,51 @@ groups:
           summary: "Messages wait {{ $value | humanizeDuration }} for a worker thread on {{ $labels.service_instance_id }}"
           description: "The handler blocks for too long. Run 'clusteractors command NODE add-workers 2' to add threads immediately."
 
+      # The leader also counts the data of workers that are gone. The range keeps the alert alive through a change of leader.
+      # The second term serves standalone servers and a leader of version 0.6, where only a running worker reports its stores.
       - alert: ClusterActorsDataNotServed
-        expr: sum by (job, instance, service_instance_id, clusteractors_state) (clusteractors_data_origin_count{clusteractors_state=~"restoring|waiting|broken"}) > 0
+        expr: |
+          max by (job) (last_over_time(clusteractors_fleet_data_unserved[1m])) > 0
+          or (
+            sum by (job, instance, service_instance_id, clusteractors_state) (clusteractors_data_origin_count{clusteractors_state=~"restoring|waiting|broken"}) > 0
+            unless on (job) clusteractors_fleet_data_unserved
+          )
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: "A store on {{ $labels.service_instance_id }} is {{ $labels.clusteractors_state }}"
-          description: "Clients cannot write to the store, and may be unable to read it. Run 'clusteractors backup status' to see the reason."
+          summary: "{{ $value }} partitions or local stores of {{ or $labels.service_instance_id $labels.job }} are not served"
+          description: "Clients cannot write to this data, and may be unable to read it. Run 'clusteractors backup status' to see the reason and the remedy."
 
       - alert: ClusterActorsCopiesMissing
-        expr: sum by (job, instance, service_instance_id) (clusteractors_data_replica_count{clusteractors_state="in_sync"}) < sum by (job, instance, service_instance_id) (clusteractors_data_replica_desired)
+        expr: |
+          max by (job) (last_over_time(clusteractors_fleet_data_under_replicated[1m])) > 0
+          or (
+            sum by (job, instance, service_instance_id) (clusteractors_data_replica_count{clusteractors_state="in_sync"})
+              < sum by (job, instance, service_instance_id) (clusteractors_data_replica_desired)
+            unless on (job) clusteractors_fleet_data_under_replicated
+          )
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.service_instance_id }} has only {{ $value }} in-sync replicas"
-          description: "Another failure could lose data or stop writes. Run 'clusteractors backup status' to see which replicas are behind."
+          summary: "Data of {{ or $labels.service_instance_id $labels.job }} has fewer in-sync replicas than configured"
+          description: "Another failure could lose data or stop writes. Run 'clusteractors backup status' to see which replicas are missing."
+
+      - alert: ClusterActorsMoveStuck
+        expr: max by (job) (last_over_time(clusteractors_fleet_data_moves[1m])) > 0
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.job }} has been moving data for an hour"
+          description: "Run 'clusteractors backup status' to see what the move waits for."
+
+      # The metric exists after the first backup. Adjust the limit to your backup schedule.
+      - alert: ClusterActorsBackupOld
+        expr: max by (job) (last_over_time(clusteractors_fleet_backup_age_seconds[1m])) > 2 * 86400
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The last backup of {{ $labels.job }} is more than two days old"
+          description: "Check the job that backs up the fleet."
 
       - alert: ClusterActorsDiskAlmostFull
         expr: clusteractors_data_filesystem_available_bytes < 2e9

@@ -1,0 +1,93 @@
+# Tests of the alerts about lost nodes and data: promtool test rules monitoring/alerts.test.yml
+# The tests query the series ALERTS, so that they do not repeat the text of each alert.
+
+rule_files:
+  - alerts.yml
+
+evaluation_interval: 15s
+
+tests:
+
+  - name: A killed worker is unreachable for a minute and then gone, and its own metrics end
+    interval: 15s
+    input_series:
+      - { series: 'clusteractors_authority_held{job="f", instance="m1"}', values: '1x60' }
+      - { series: 'clusteractors_fleet_server_count{job="f", instance="m1", clusteractors_state="unreachable"}', values: '0x3 1x3 0x52' }
+      - { series: 'clusteractors_fleet_server_count{job="f", instance="m1", clusteractors_state="gone"}', values: '0x7 1x52' }
+      - { series: 'clusteractors_fleet_server_lost{job="f", instance="m1"}', values: '0x3 1x56' }
+      - { series: 'clusteractors_fleet_data_unserved{job="f", instance="m1"}', values: '0x3 1x56' }
+      - { series: 'clusteractors_data_origin_count{job="f", instance="w1", clusteractors_state="waiting"}', values: '0x3 stale' }
+      # The custodian reports the store too, which must not raise a second alert.
+      - { series: 'clusteractors_data_origin_count{job="f", instance="w2", clusteractors_state="waiting"}', values: '0x7 1x52' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 90s, exp_samples: [] }
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 8m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsServerLost", alertstate="firing", job="f", severity="page"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsDataNotServed", alertstate="firing", job="f", severity="page"}', value: 1 }
+    alert_rule_test:
+      - alertname: ClusterActorsDataNotServed
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { job: f, severity: page }
+            exp_annotations:
+              summary: "1 partitions or local stores of f are not served"
+              description: "Clients cannot write to this data, and may be unable to read it. Run 'clusteractors backup status' to see the reason and the remedy."
+
+  - name: A graceful restart and a short failover raise nothing
+    interval: 15s
+    input_series:
+      - { series: 'clusteractors_authority_held{job="f", instance="m1"}', values: '1x60' }
+      - { series: 'clusteractors_fleet_server_count{job="f", instance="m1", clusteractors_state="gone"}', values: '0x3 1x40 0x15' }
+      - { series: 'clusteractors_fleet_server_lost{job="f", instance="m1"}', values: '0x60' }
+      - { series: 'clusteractors_fleet_data_unserved{job="f", instance="m1"}', values: '0x3 5x3 0x52' }
+      - { series: 'clusteractors_fleet_data_under_replicated{job="f", instance="m1"}', values: '0x3 5x7 0x48' }
+      - { series: 'clusteractors_fleet_data_moves{job="f", instance="m1"}', values: '0x3 2x7 0x48' }
+      - { series: 'clusteractors_fleet_backup_age_seconds{job="f", instance="m1"}', values: '86400+15x60' }
+    promql_expr_test:
+      - { expr: 'max_over_time(ALERTS{alertstate="firing"}[15m])', eval_time: 15m, exp_samples: [] }
+
+  - name: A change of leader does not restart the wait
+    interval: 15s
+    input_series:
+      - { series: 'clusteractors_fleet_data_unserved{job="f", instance="m1"}', values: '1x11 stale' }
+      - { series: 'clusteractors_fleet_data_unserved{job="f", instance="m2"}', values: '_x14 1x20' }
+    promql_expr_test:
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 330s
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsDataNotServed", alertstate="firing", job="f", severity="page"}', value: 1 }
+
+  - name: Missing replicas, a stuck move and an old backup raise tickets
+    interval: 15s
+    input_series:
+      - { series: 'clusteractors_fleet_data_under_replicated{job="f", instance="m1"}', values: '3x260' }
+      - { series: 'clusteractors_data_replica_count{job="f", instance="w1", clusteractors_state="in_sync"}', values: '0x260' }
+      - { series: 'clusteractors_data_replica_desired{job="f", instance="w1"}', values: '1x260' }
+      - { series: 'clusteractors_fleet_data_moves{job="f", instance="m1"}', values: '1x260' }
+      - { series: 'clusteractors_fleet_backup_age_seconds{job="f", instance="m1"}', values: '172000+15x260' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 9m, exp_samples: [] }
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 61m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsCopiesMissing", alertstate="firing", job="f", severity="ticket"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsMoveStuck", alertstate="firing", job="f", severity="ticket"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsBackupOld", alertstate="firing", job="f", severity="ticket"}', value: 1 }
+
+  - name: With a leader of version 0.6, the older metrics raise the alerts
+    interval: 15s
+    input_series:
+      - { series: 'clusteractors_authority_held{job="f", instance="m1"}', values: '1x60' }
+      - { series: 'clusteractors_fleet_server_count{job="f", instance="m1", clusteractors_state="late"}', values: '1x60' }
+      - { series: 'clusteractors_data_origin_count{job="f", instance="w1", clusteractors_state="waiting"}', values: '1x60' }
+      - { series: 'clusteractors_data_replica_count{job="f", instance="w1", clusteractors_state="in_sync"}', values: '0x60' }
+      - { series: 'clusteractors_data_replica_desired{job="f", instance="w1"}', values: '1x60' }
+    promql_expr_test:
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 11m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsServerLost", alertstate="firing", job="f", severity="page"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsDataNotServed", alertstate="firing", job="f", instance="w1", clusteractors_state="waiting", severity="page"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsCopiesMissing", alertstate="firing", job="f", instance="w1", severity="ticket"}', value: 1 }
