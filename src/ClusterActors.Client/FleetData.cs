@@ -1,3 +1,4 @@
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Client;
@@ -20,6 +21,51 @@ internal static class FleetData
             .Where(origin => node is null || IsAbout(origin, node))
             .OrderBy(origin => origin.Origin, StringComparer.Ordinal),
     ];
+
+    /// <summary>
+    /// Returns the local stores in the leader's view, which includes those of workers that the manager has forgotten. Without
+    /// that view, it returns the stores in the reports.
+    /// </summary>
+    public static IReadOnlyList<OriginView> Of(ViewReply view, DataView? data, string? node)
+    {
+        if (data is null)
+            return Of(view, node);
+        var reported = Of(view).ToDictionary(origin => origin.Origin, StringComparer.Ordinal);
+        return
+        [
+            .. from store in data.LocalStores
+               let report = reported.GetValueOrDefault(store.Name) is { } known && known.Owner == store.Primary ? known : null
+               let origin = AsOrigin(store) with { Committed = report?.Committed, ProgressAll = report?.ProgressAll }
+               where node is null || IsAbout(origin, node)
+               select origin,
+        ];
+    }
+
+    /// <summary>Returns the partitions; with <paramref name="node"/>, those that have that name or are on that worker.</summary>
+    public static IReadOnlyList<StoreView> Partitions(DataView? data, string? node) =>
+        [.. data?.Partitions.Where(partition => node is null || IsAbout(AsOrigin(partition), node)) ?? []];
+
+    /// <summary>Converts a store of the leader's view to the form of a report.</summary>
+    public static OriginView AsOrigin(StoreView store) => new(store.Name, store.State)
+    {
+        Why = NoteOf(store),
+        Owner = store.Primary,
+        IsInCustody = store.IsInCustody,
+        Acks = store.Acks,
+        Wanted = store.Wanted,
+        Sequence = store.Sequence,
+        Copies = store.Replicas,
+        ScrubbedMs = store.ScrubbedMs,
+        Repaired = store.Repaired,
+        ProgressDone = store.ProgressDone,
+    };
+
+    /// <summary>Returns the problem, the move and the action of a store as one text; null if it has none of them.</summary>
+    public static string? NoteOf(StoreView store)
+    {
+        var facts = string.Join("; ", new[] { store.Problem, store.Move }.OfType<string>());
+        return facts.Length == 0 ? store.Action : store.Action is null ? facts : $"{facts}. {store.Action}";
+    }
 
     private static OriginView AsKnown(OriginView origin, ServerView server)
     {

@@ -43,10 +43,21 @@ internal static class ReplyJson
     public static string Of(string node, FleetException failure) => Serialize(new FailureJson(node, null, failure.Message));
 
     /// <summary>Writes the fields of an allocation into an open object.</summary>
-    public static void WriteAllocation(Utf8JsonWriter json, WorkerAllocation allocation)
+    public static void WriteAllocation(Utf8JsonWriter json, WorkerAllocation allocation) => WriteMembers(json, Of(allocation));
+
+    /// <summary>Writes the fields of a JSON object into an open object.</summary>
+    public static void WriteMembers(Utf8JsonWriter json, string other)
     {
-        foreach (var field in JsonElement.Parse(Of(allocation)).EnumerateObject())
+        foreach (var field in JsonElement.Parse(other).EnumerateObject())
             field.WriteTo(json);
+    }
+
+    public static void WriteTexts(Utf8JsonWriter json, string name, IEnumerable<string> texts)
+    {
+        json.WriteStartArray(name);
+        foreach (var text in texts)
+            json.WriteStringValue(text);
+        json.WriteEndArray();
     }
 
     /// <summary>Formats an object that has no record.</summary>

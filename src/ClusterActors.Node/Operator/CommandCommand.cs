@@ -235,6 +235,7 @@ internal static class CommandLines
         ServerCommand.Backup order => $"{TitleOf(order)}: started",
         ServerCommand.Exchange(var to, _) => $"{to} replied: {outcome.Answer}",
         ServerCommand.SendEntries(var to, _, _) => $"sent {Counted(outcome.Entries ?? 0, "entry")} to {to}",
+        ServerCommand.Decommission(var on) => on ? "decommission: started" : "accepts clients and data again",
         ServerCommand.Drain(false) => "accepts clients again",
         ServerCommand.Disconnect => $"{Clients(outcome.Closed ?? 0)} disconnected",
         _ when outcome.Clients is { } clients => $"draining, {Clients(clients)} left",

@@ -5,6 +5,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Client;
 using ClusterActors.Node.Dev;
 using ClusterActors.Node.Operator.Backups;
+using ClusterActors.Node.Operator.Inventory;
 using ClusterActors.Node.Run;
 
 namespace ClusterActors.Node.Operator;
@@ -91,9 +92,12 @@ internal static class CommandLine
         root.Add(CommandCommand.Create(console));
         root.Add(DrainCommand.CreateDrain(console));
         root.Add(DrainCommand.CreateUndrain(console));
+        root.Add(DecommissionCommand.Create(console));
+        root.Add(CanStopCommand.Create(console));
         root.Add(ClientsCommand.CreateList(console));
         root.Add(ClientsCommand.CreateDisconnect(console));
         root.Add(BackupCommand.Create(console));
+        root.Add(LocateCommand.Create(console));
         root.Add(ExchangeCommand.Create(console));
         root.Add(HandoverCommand.CreateHandover(console));
         root.Add(HandoverCommand.CreateTakeover(console));

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using ClusterActors.Client;
+using ClusterActors.Node.Operator.Inventory;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
 using Spectre.Console;
@@ -9,7 +10,7 @@ using Spectre.Console.Rendering;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>status [--events N] [--watch]</c>: shows the servers, their states and recent events (action 9).</summary>
+/// <summary><c>status [--events N] [--watch]</c>: shows the servers, data that is not served, and recent events (actions 9 and 75).</summary>
 internal static class StatusCommand
 {
     public static Command Create(OperatorConsole console)
@@ -28,12 +29,12 @@ internal static class StatusCommand
         command.Options.Add(watch);
         command.SetAction(async (parsed, cancellation) =>
         {
-            await using var client = options.Client(parsed, console);
+            await using var reader = new FleetReader(options, parsed, console);
             var (json, newest) = (parsed.GetValue(options.Json), parsed.GetValue(events));
             if (parsed.GetValue(watch))
-                await new StatusWatch(client, console, view => Table(view, console), ReplyJson.Of) { Events = newest }.RunAsync(json, cancellation);
+                await new StatusWatch(reader, console, status => Table(status, console), Json) { Events = newest }.RunAsync(json, cancellation);
             else
-                await ShowAsync(client, console, newest, json, cancellation);
+                await ShowAsync(reader, console, newest, json, cancellation);
             return ExitCodes.Left;
         });
         return command;
@@ -47,19 +48,34 @@ internal static class StatusCommand
         return events;
     }
 
-    private static async Task ShowAsync(ManagerClient client, OperatorConsole console, int events, bool json, CancellationToken cancellation)
+    private static async Task ShowAsync(FleetReader reader, OperatorConsole console, int events, bool json, CancellationToken cancellation)
     {
-        var view = await client.ViewAsync(events, cancellation);
+        var status = await reader.ReadAsync(events, cancellation);
         if (json)
-            console.WriteLine(ReplyJson.Of(view));
+            console.WriteLine(Json(status));
         else
-            console.Out.Write(Table(view, console));
+            console.Out.Write(Table(status, console));
     }
 
-    private static IRenderable Table(ViewReply view, OperatorConsole console)
+    private static string Json(FleetStatus status) => status.Unserved is not { Count: > 0 } unserved ? ReplyJson.Of(status.View) : ReplyJson.Write(json =>
     {
-        var table = StatusTable.Of(view, console.Out.Profile.Width, console.Out.Profile.Capabilities.Unicode);
-        return view.Events.Count == 0 ? table : new Rows([table, Text.Empty, .. EventLines.Of(view.Events, console.Time)]);
+        ReplyJson.WriteMembers(json, ReplyJson.Of(status.View));
+        ReplyJson.WriteTexts(json, "unserved", unserved.Select(store => store.Name));
+    });
+
+    private static Rows Table(FleetStatus status, OperatorConsole console)
+    {
+        var view = status.View;
+        List<IRenderable> parts = [StatusTable.Of(view, console.Out.Profile.Width, console.Out.Profile.Capabilities.Unicode)];
+        if (status.Unserved is { Count: > 0 } unserved)
+            parts.AddRange([Text.Empty, .. StoreNotes.Of(unserved, StoreNotes.WhyUnserved).Select(note => PlainText.Show($"NOT SERVED {note}", new Style(Color.Red)))]);
+
+        // The headline already says that there is no leader.
+        if (status.DataWarning is { } warning && !string.IsNullOrEmpty(view.Authority))
+            parts.AddRange([Text.Empty, PlainText.Show(warning, new Style(PlainText.Warning))]);
+        if (view.Events.Count > 0)
+            parts.AddRange([Text.Empty, .. EventLines.Of(view.Events, console.Time)]);
+        return new Rows(parts);
     }
 }
 
@@ -87,7 +103,7 @@ internal static class EventLines
 /// Shows the view repeatedly until cancelled: in place on a terminal, otherwise one after another. Retries while the manager is
 /// unreachable.
 /// </summary>
-internal sealed class StatusWatch(ManagerClient client, OperatorConsole console, Func<ViewReply, IRenderable> render, Func<ViewReply, string> toJson)
+internal sealed class StatusWatch(FleetReader reader, OperatorConsole console, Func<FleetStatus, IRenderable> render, Func<FleetStatus, string> toJson)
 {
     /// <summary>The number of recent events to request.</summary>
     public int Events { get; init; }
@@ -129,7 +145,7 @@ internal sealed class StatusWatch(ManagerClient client, OperatorConsole console,
     {
         try
         {
-            return WatchState.Seen(await client.ViewAsync(Events, cancellation), console.Time.GetLocalNow());
+            return WatchState.Seen(await reader.ReadAsync(Events, cancellation), console.Time.GetLocalNow());
         }
         catch (FleetException failure)
         {
@@ -167,7 +183,7 @@ internal sealed class StatusWatch(ManagerClient client, OperatorConsole console,
 internal sealed record WatchState
 {
     /// <summary>The latest view, or null before the first.</summary>
-    public ViewReply? View { get; private init; }
+    public FleetStatus? View { get; private init; }
 
     /// <summary>The local time at which the view arrived.</summary>
     public DateTimeOffset SeenAt { get; private init; }
@@ -178,7 +194,7 @@ internal sealed record WatchState
     /// <summary>Why the last request failed.</summary>
     public string? Reason { get; private init; }
 
-    public static WatchState Seen(ViewReply view, DateTimeOffset now) => new() { View = view, SeenAt = now };
+    public static WatchState Seen(FleetStatus view, DateTimeOffset now) => new() { View = view, SeenAt = now };
 
     public WatchState Lost(string reason, DateTimeOffset now) => this with { LostSince = LostSince ?? now, Reason = reason };
 

@@ -8,17 +8,17 @@ public class WatchStateSpecs
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.FromHours(1));
 
     [Fact]
-    public void While_views_come_there_is_no_notice() => Assert.Null(WatchState.Seen(Views.Mixed, Noon).Notice);
+    public void While_views_come_there_is_no_notice() => Assert.Null(WatchState.Seen(new FleetStatus(Views.Mixed), Noon).Notice);
 
     [Fact]
     public void The_notice_keeps_the_time_of_the_loss_and_takes_the_newest_reason()
     {
-        var state = WatchState.Seen(Views.Mixed, Noon)
+        var state = WatchState.Seen(new FleetStatus(Views.Mixed), Noon)
             .Lost("It broke.", Noon.AddSeconds(1))
             .Lost("It refuses.", Noon.AddSeconds(70));
 
         Assert.Equal("Not reachable since 12:00:01, retrying. It refuses. Last view, from 12:00:00:", state.Notice);
-        Assert.Same(Views.Mixed, state.View);
+        Assert.Same(Views.Mixed, state.View!.View);
     }
 
     [Fact]
@@ -28,7 +28,7 @@ public class WatchStateSpecs
     [Fact]
     public void A_loss_is_dated_by_the_first_look_in_vain()
     {
-        var again = WatchState.Seen(Views.Mixed, Noon.AddSeconds(2)).Lost("It broke.", Noon.AddSeconds(3));
+        var again = WatchState.Seen(new FleetStatus(Views.Mixed), Noon.AddSeconds(2)).Lost("It broke.", Noon.AddSeconds(3));
 
         Assert.Equal("Not reachable since 12:00:03, retrying. It broke. Last view, from 12:00:02:", again.Notice);
     }

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using ClusterActors.Client;
 using ClusterActors.Node.Operator.Backups.Files;
+using ClusterActors.Node.Operator.Inventory;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
 
 namespace ClusterActors.Node.Operator.Backups;
 
@@ -15,22 +17,23 @@ internal static class BackupCommand
         BackupOrderCommands.CreateScrub(console),
         BackupOrderCommands.CreateRestore(console),
         BackupOrderCommands.CreateAdopt(console),
+        RetireCommand.Create(console),
         ExportCommand.Create(console),
         ImportCommand.Create(console),
     };
 }
 
-/// <summary><c>backup status [NODE] [--watch]</c>: shows the primary and the replicas of each store (action 9).</summary>
+/// <summary><c>backup status [NODE] [--watch]</c>: shows the primary and the replicas of each store (actions 9 and 75).</summary>
 internal static class BackupStatusCommand
 {
     public static Command Create(OperatorConsole console)
     {
         var options = new OperatorOptions();
-        var node = CommandTarget.Create(ArgumentArity.ZeroOrOne, "Show only this worker's own store and the stores for which it is the primary or a replica.");
+        var node = CommandTarget.Create(ArgumentArity.ZeroOrOne, "Show only this worker's own store and the stores and partitions for which it is the primary or a replica.");
         var watch = new Option<bool>("--watch", "-w") { Description = "Refresh every second until you press Ctrl-C." };
         var command = new Command(
             "status",
-            "Show the primary and the replicas of each store. Exits with 0 if all are healthy, and with 1 if one is degraded, waiting or broken.")
+            "Show the local stores and the fleet store. Exits with 0 if all are healthy, and with 1 if one is degraded or not served.")
         {
             node,
             watch,
@@ -38,31 +41,28 @@ internal static class BackupStatusCommand
         options.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            await using var client = options.Client(parsed, console);
-            var (name, json, profile) = (parsed.GetValue(node), parsed.GetValue(options.Json), console.Out.Profile);
+            await using var reader = new FleetReader(options, parsed, console);
+            var (name, json) = (parsed.GetValue(node), parsed.GetValue(options.Json));
             if (parsed.GetValue(watch))
             {
-                await new StatusWatch(
-                    client,
-                    console,
-                    seen => BackupTable.Of(seen, FleetData.Of(seen, name), profile.Width, profile.Capabilities.Unicode),
-                    seen => ReplyJson.Of(seen, FleetData.Of(seen, name))).RunAsync(json, cancellation);
+                await new StatusWatch(reader, console, seen => new BackupReport(seen, name).Render(console), seen => new BackupReport(seen, name).ToJson())
+                    .RunAsync(json, cancellation);
                 return ExitCodes.Left;
             }
 
-            var view = await client.ViewAsync(cancellation);
-            var origins = FleetData.Of(view, name);
-            if (name is not null && origins.Count == 0)
+            var status = await reader.ReadAsync(0, cancellation);
+            var report = new BackupReport(status, name);
+            if (name is not null && report.IsEmpty && status.DataError is null)
             {
-                console.WriteError($"Manager {view.Manager} knows of no store or replica on {name}.");
+                console.WriteError($"Manager {status.View.Manager} knows of no store or replica on {name}.");
                 return ExitCodes.Failed;
             }
 
             if (json)
-                console.WriteLine(ReplyJson.Of(view, origins));
+                console.WriteLine(report.ToJson());
             else
-                console.Out.Write(BackupTable.Of(view, origins, profile.Width, profile.Capabilities.Unicode));
-            return origins.All(origin => origin.State == OriginState.Serving) ? ExitCodes.Left : ExitCodes.Failed;
+                console.Out.Write(report.Render(console));
+            return report.IsHealthy ? ExitCodes.Left : ExitCodes.Failed;
         });
         return command;
     }
@@ -75,7 +75,7 @@ internal static class BackupOrderCommands
     public static Command CreateScrub(OperatorConsole console)
     {
         var (options, noWait) = (new OperatorOptions(), NoWait());
-        var node = CommandTarget.Create(ArgumentArity.ZeroOrOne, "Name of the store: the node id of its original worker, even if it has moved.");
+        var node = CommandTarget.Create(ArgumentArity.ZeroOrOne, "Name of the store: the node id of its original worker, even if it has moved, or a partition such as fleet/7.");
         var all = new Option<bool>("--all") { Description = "Scrub every store that is being served, instead of NODE." };
         var command = new Command("scrub", "Compare the replicas of a store with its primary and repair differences. The store stays online.") { node, all, noWait };
         options.AddTo(command);
@@ -86,8 +86,9 @@ internal static class BackupOrderCommands
         });
         command.SetAction(async (parsed, cancellation) =>
         {
-            await using var client = options.Client(parsed, console);
-            var origins = FleetData.Of(await client.ViewAsync(cancellation));
+            await using var reader = new FleetReader(options, parsed, console);
+            var status = await reader.ReadAsync(0, cancellation);
+            var origins = FleetData.Of(status.View, status.Data, null).Concat(FleetData.Partitions(status.Data, null).Select(FleetData.AsOrigin));
             var targets = parsed.GetValue(node) is { } name
                 ? [BackupTarget.Scrub(name, origins.FirstOrDefault(origin => origin.Origin == name)?.Owner ?? name)]
                 : origins.Where(origin => origin.State is OriginState.Serving or OriginState.Degraded)
@@ -98,7 +99,7 @@ internal static class BackupOrderCommands
                 return ExitCodes.Failed;
             }
 
-            return await new BackupRun(client, console, parsed.GetValue(options.Json)).RunAsync(targets, !parsed.GetValue(noWait), cancellation);
+            return await new BackupRun(reader.Client, console, parsed.GetValue(options.Json)).RunAsync(targets, !parsed.GetValue(noWait), cancellation);
         });
         return command;
     }
@@ -115,7 +116,7 @@ internal static class BackupOrderCommands
     /// <summary><c>adopt ORIGIN --by NODE [--force]</c>.</summary>
     public static Command CreateAdopt(OperatorConsole console)
     {
-        var origin = CommandTarget.Create(ArgumentArity.ExactlyOne, "Name of the store: the node id of its original worker, as shown by 'backup status'.", "ORIGIN");
+        var origin = CommandTarget.Create(ArgumentArity.ExactlyOne, "Name of the store, as shown by 'backup status': the node id of its original worker, or a partition such as fleet/7.", "ORIGIN");
         var by = new Option<string?>("--by")
         {
             Description = "Node id of the new primary.",
@@ -172,6 +173,9 @@ internal sealed record BackupTarget(string Node, ServerCommand.Backup Order)
 {
     /// <summary>The name of the store.</summary>
     public string Origin => Order.Origin ?? Node;
+
+    /// <summary>Whether the store is a partition, which only the leader's view shows.</summary>
+    public bool IsPartition => FleetPartitions.NumberOf(Origin) is not null;
 
     public string Title => CommandLines.TitleOf(Order);
 

@@ -1,21 +1,61 @@
 using ClusterActors.Client;
+using ClusterActors.Node.Operator.Inventory;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
 namespace ClusterActors.Node.Operator.Backups;
 
-/// <summary>Renders the stores of a fleet: a summary, one row per store and replica, then notes.</summary>
+/// <summary>The content of <c>backup status</c>.</summary>
+/// <param name="status">The views.</param>
+/// <param name="node">Selects the stores of one worker; null for all.</param>
+internal sealed class BackupReport(FleetStatus status, string? node)
+{
+    private readonly IReadOnlyList<OriginView> _origins = FleetData.Of(status.View, status.Data, node);
+    private readonly IReadOnlyList<StoreView> _partitions = FleetData.Partitions(status.Data, node);
+
+    public bool IsEmpty => _origins.Count + _partitions.Count == 0;
+
+    /// <summary>Whether every store is known to be served with all its replicas.</summary>
+    public bool IsHealthy =>
+        status.DataError is null && _origins.Select(origin => origin.State).Concat(_partitions.Select(partition => partition.State)).All(state => state == OriginState.Serving);
+
+    public IRenderable Render(OperatorConsole console)
+    {
+        List<IRenderable> parts = [BackupTable.Of(status, _origins, console.Out.Profile.Width, console.Out.Profile.Capabilities.Unicode)];
+        if (_partitions.Count > 0)
+            parts.AddRange([Text.Empty, PartitionTable.Of(status.Data!, _partitions, console.Time.GetUtcNow())]);
+        if (status.DataWarning is { } warning)
+            parts.AddRange([Text.Empty, PlainText.Show(warning, new Style(Color.Red))]);
+        return new Rows(parts);
+    }
+
+    /// <summary>Returns the local stores as <c>origins</c>, and the leader's whole view as <c>data</c>.</summary>
+    public string ToJson() => ReplyJson.Write(json =>
+    {
+        ReplyJson.WriteMembers(json, ReplyJson.Of(status.View, _origins));
+        if (status.DataError is { } error)
+            json.WriteString("dataError", error);
+        if (status.Data is not { } data)
+            return;
+        json.WritePropertyName("data");
+        json.WriteRawValue(data.ToJson());
+    });
+}
+
+/// <summary>Renders the local stores of a fleet: a summary, one row per store and replica, then notes.</summary>
 internal static class BackupTable
 {
     private const int MinNameWidth = 16;
 
-    public static IRenderable Of(ViewReply view, IReadOnlyList<OriginView> origins, int width, bool unicode)
+    public static IRenderable Of(FleetStatus status, IReadOnlyList<OriginView> origins, int width, bool unicode)
     {
-        var parts = new List<IRenderable> { PlainText.Show($"manager {view.Manager}  {Summary(origins)}", new Style(decoration: Decoration.Bold)) };
+        var summary = origins.Count > 0 ? Summary(origins) : status.Data is { PartitionCount: > 0 } ? "no local stores" : "no worker has a store";
+        var parts = new List<IRenderable> { PlainText.Show($"manager {status.View.Manager}  {summary}", new Style(decoration: Decoration.Bold)) };
         if (origins.Count > 0)
             parts.Add(Table(origins.SelectMany(BackupRow.Of), Math.Max(MinNameWidth, width / 5), unicode));
-        var notes = origins.SelectMany(origin => BackupNotes.Of(origin, unicode).Select(note => PlainText.Show($"{origin.Origin}: {note}"))).ToList();
+        var notes = origins.SelectMany(origin => BackupNotes.Of(origin, status.Data, unicode).Select(note => PlainText.Show($"{origin.Origin}: {note}"))).ToList();
         if (notes.Count > 0)
             parts.AddRange([Text.Empty, .. notes]);
         return new Rows(parts);
@@ -23,8 +63,6 @@ internal static class BackupTable
 
     private static string Summary(IReadOnlyList<OriginView> origins)
     {
-        if (origins.Count == 0)
-            return "no worker has a store";
         var states = origins.GroupBy(origin => origin.State).OrderBy(group => group.Key).Select(group => $"{group.Count()} {group.Key.ToWord()}");
         return $"{CommandLines.Counted(origins.Count, "origin")}: {string.Join(", ", states)}";
     }
@@ -64,7 +102,7 @@ internal static class BackupTable
 internal static class BackupNotes
 {
     /// <summary>Returns a store's problems, running operations and suggested actions.</summary>
-    public static IEnumerable<string> Of(OriginView origin, bool unicode)
+    public static IEnumerable<string> Of(OriginView origin, DataView? data, bool unicode)
     {
         if ((origin.Why ?? DefaultWhy(origin)) is { } why)
             yield return why;
@@ -72,7 +110,10 @@ internal static class BackupNotes
             yield return progress;
         if (origin.Repaired is > 0 and var repaired)
             yield return $"the last scrub {DescribeRepairs(repaired)}";
-        if (origin.State is OriginState.Serving or OriginState.Degraded && origin.Owner is { } owner && owner != origin.Origin)
+
+        // A store stays where it is if its worker is gone or decommissioned.
+        var mayReturn = data?.Workers.Any(worker => worker.Node == origin.Origin && worker is { IsLive: true, IsLeaving: false }) ?? true;
+        if (mayReturn && origin.State is OriginState.Serving or OriginState.Degraded && origin.Owner is { } owner && owner != origin.Origin)
             yield return $"{owner} is its primary now; 'backup restore {origin.Origin}' moves it back";
     }
 
@@ -114,7 +155,7 @@ internal sealed record BackupRow(string Name, string At, string State, string Ac
     public static IEnumerable<BackupRow> Of(OriginView origin) => origin.Copies.Select(Of).Prepend(new BackupRow(
         PlainText.Of(origin.Origin),
         PlainText.Of(origin.Owner ?? HumanUnits.Unknown),
-        origin.State.ToWord(),
+        origin is { IsInCustody: true, State: OriginState.Waiting } ? "in custody" : origin.State.ToWord(),
         origin.Acks?.ToString().ToLowerInvariant() ?? HumanUnits.Unknown,
         HumanUnits.Count(origin.Sequence),
         "",

@@ -1,5 +1,6 @@
 using ClusterActors.Client;
 using ClusterActors.Node.Run;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using Spectre.Console;
 using Spectre.Console.Rendering;
@@ -44,8 +45,9 @@ internal sealed class BackupWatch(ManagerClient client, OperatorConsole console,
             string? notice = null;
             try
             {
+                var data = orders.Any(order => order.Target.IsPartition) ? await client.DataAsync(cancellation) : null;
                 var view = await client.ViewAsync(cancellation);
-                orders = [.. orders.Select(order => order.Update(view, Now(console)))];
+                orders = [.. orders.Select(order => order.Target.IsPartition ? order.Update(data!, Now(console)) : order.Update(view, Now(console)))];
             }
             catch (FleetException failure)
             {
@@ -112,7 +114,28 @@ internal sealed record BackupProgress(BackupTarget Target, TimeSpan SentAt, Time
     /// <summary>Since when the operation has been missing from the worker's reports.</summary>
     private TimeSpan? IdleSince { get; init; }
 
-    /// <summary>Applies a newer view.</summary>
+    /// <summary>Whether the partition was seen without service. The planner may move it on as soon as it is served again.</summary>
+    private bool WasUnserved { get; init; }
+
+    /// <summary>Applies a newer view of the leader to an operation on a partition.</summary>
+    public BackupProgress Update(DataView data, TimeSpan now)
+    {
+        if (HasEnded)
+            return this;
+        if (data.Partitions.FirstOrDefault(partition => partition.Name == Target.Origin) is not { } store)
+            return this with { Failure = "the fleet store has no such partition" };
+        var (seen, isScrub) = (FleetData.AsOrigin(store), Target.Order.What == BackupOrder.Scrub);
+        var next = this with
+        {
+            Seen = seen,
+            WasUnserved = WasUnserved || !store.IsServed,
+            IsDone = isScrub ? IsScrubbed(seen, TimeSpan.Zero, now) : store.IsServed && (store.Primary == Target.Node || WasUnserved),
+        };
+        var isRunning = isScrub ? store.ProgressDone is not null : store.State == OriginState.Restoring || store.Move is not null;
+        return next.IsDone || isRunning ? next with { IdleSince = null } : next.Idle(now);
+    }
+
+    /// <summary>Applies a newer view to an operation on a local store.</summary>
     public BackupProgress Update(ViewReply view, TimeSpan now)
     {
         if (HasEnded)

@@ -1,0 +1,69 @@
+using System.CommandLine;
+using ClusterActors.Client;
+using ClusterActors.Protocol.Inventory;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Node.Operator;
+
+/// <summary>A manager's view of the servers, and the leader's view of the data.</summary>
+/// <param name="View">The servers.</param>
+internal sealed record FleetStatus(ViewReply View)
+{
+    /// <summary>The data; null if the manager or the leader runs version 0.6, or if <see cref="DataError"/> is set.</summary>
+    public DataView? Data { get; init; }
+
+    /// <summary>Why the leader's view is missing although the manager supports it; otherwise null.</summary>
+    public string? DataError { get; init; }
+
+    /// <summary>The partitions and local stores that accept no writes.</summary>
+    public IReadOnlyList<StoreView> Unserved => [.. Data?.Stores.Where(store => !store.IsServed) ?? []];
+
+    /// <summary>The warning for <see cref="DataError"/>, or null.</summary>
+    public string? DataWarning => DataError is { } error ? $"The fleet store and the stores of lost workers are not shown: {error.TrimEnd('.')}" : null;
+}
+
+/// <summary>Reads a <see cref="FleetStatus"/>.</summary>
+/// <remarks>The data has its own client, because that client follows redirects, and the view must stay with its manager.</remarks>
+internal sealed class FleetReader : IAsyncDisposable
+{
+    private readonly ManagerClient _leader;
+
+    public FleetReader(OperatorOptions options, ParseResult parsed, OperatorConsole console)
+    {
+        Client = options.Client(parsed, console);
+        var settings = options.Settings(parsed);
+        _leader = new ManagerClient(Client.Managers, settings with { AuthorityWait = settings.Timeout }, console.Time);
+    }
+
+    /// <summary>The client for views and commands.</summary>
+    public ManagerClient Client { get; }
+
+    /// <exception cref="FleetException">No manager returned its view.</exception>
+    public async Task<FleetStatus> ReadAsync(int events, CancellationToken cancellation)
+    {
+        var status = new FleetStatus(await Client.ViewAsync(events, cancellation));
+        if (!status.View.HasDataView)
+            return status;
+        if (string.IsNullOrEmpty(status.View.Authority))
+            return status with { DataError = "there is no leader" };
+        try
+        {
+            return status with { Data = await _leader.DataAsync(cancellation) };
+        }
+        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
+        {
+            return status;
+        }
+        catch (FleetException failure)
+        {
+            return status with { DataError = failure.Message };
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _leader.DisposeAsync();
+        await Client.DisposeAsync();
+    }
+}
