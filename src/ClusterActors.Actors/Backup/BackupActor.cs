@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Backup.Custody;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
@@ -16,15 +16,32 @@ using ClusterActors.Store.Files;
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// Supervises the stores on this worker: its local store, adopted stores, and replicas. It tracks the other workers and
-/// routes incoming links to their store. An unexpected failure of the local store stops the node, because acknowledged
-/// writes are no longer guaranteed. It stashes messages until the gateway is available, then becomes <see cref="Running"/>.
+/// Supervises the stores on this worker: its local store, adopted stores, stores in custody, and replicas. It tracks the other
+/// workers and routes incoming links to their store. An unexpected failure of the local store stops the node, because
+/// acknowledged writes are no longer guaranteed. It stashes messages until the gateway is available, then becomes
+/// <see cref="Running"/>.
 /// </summary>
 internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedStash
 {
     private sealed record PrimaryEnded(string Origin) : INoSerializationVerificationNeeded;
 
     private sealed record ReplicaEnded(string Origin) : INoSerializationVerificationNeeded;
+
+    private sealed record FeedEnded(string Origin, IActorRef Link) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>A store has been in custody until <c>backup.adoptAfter</c> has passed.</summary>
+    private sealed record AdoptionDue(string Origin) : INoSerializationVerificationNeeded;
+
+    private sealed record PublishCustody : INoSerializationVerificationNeeded
+    {
+        public static PublishCustody Instance { get; } = new();
+    }
+
+    /// <summary>The link on which a primary replicates to this worker. <c>EndedAt</c> is null while it is open.</summary>
+    private sealed record Feed(IActorRef Link, string Node, TimeSpan? EndedAt);
+
+    /// <summary>What follows when an adopted store has been stopped on purpose. By default, nothing.</summary>
+    private sealed record Ending(PrimaryCommands.TakeOver? Restart = null, bool Deletes = false);
 
     private sealed record RefreshPeers : INoSerializationVerificationNeeded
     {
@@ -40,6 +57,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private const long MinMemory = 8 << 20;
 
     private static readonly TimeSpan PeerRefreshInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CustodyInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly BackupActorOptions _options;
@@ -56,7 +74,16 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     // Links from the next primary that wait until the fenced primary has seeded the replica.
     private readonly Dictionary<string, PeerLinkEvents.Offered> _seeding = [];
-    private BackupEvents.BackupPeersKnown _known = new([], IsSettled: false);
+
+    // Origins whose primary here has opened its store, but is not known to be named by the register.
+    private readonly HashSet<string> _unconfirmed = [];
+
+    // Origins whose takeover was ordered, until the register names their primary here.
+    private readonly HashSet<string> _takingOver = [];
+    private readonly Dictionary<string, Ending> _endings = [];
+    private readonly Dictionary<string, Feed> _feeds = [];
+    private readonly CustodyStores _custody;
+    private KnownPeers _known = KnownPeers.None;
     private bool _isReady;
     private IActorRef _gateway = ActorRefs.Nobody;
     private IActorRef? _watchdog;
@@ -67,11 +94,14 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         _options = options;
         _isReady = options.Loop is null;
         _file = new BackupPeersFile(options.Directory);
+        _custody = new CustodyStores(options.Directory);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     public IStash Stash { get; set; } = null!;
+
+    private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
     public static Props Props(BackupActorOptions options) => Akka.Actor.Props.Create(() => new BackupActor(options));
 
@@ -142,19 +172,23 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 HandleWorkers(answered);
                 break;
             case PrimaryEvents.Promoted owned:
-                // A primary does not also keep a replica of the same origin.
                 _demoted.Remove(owned.Origin);
                 _openPrimaries.Add(owned.Origin);
-                Release(owned.Origin);
+                _unconfirmed.Add(owned.Origin);
 
                 // The primary cannot serve before it has replicas, so do not let it wait for the next peer list.
-                _primaries[owned.Origin].Tell(_known);
+                SendPeers(owned.Origin);
+                break;
+            case PrimaryEvents.Status status:
+                if (status.Serves && _unconfirmed.FirstOrDefault(origin => Sender.Equals(_primaries[origin])) is { } confirmed)
+                    Confirm(confirmed);
                 break;
             case PrimaryEvents.Fenced fenced:
                 _demoted.Add(fenced.Origin);
                 break;
             case PrimaryEvents.Closed closed:
                 _openPrimaries.Remove(closed.Origin);
+                _unconfirmed.Remove(closed.Origin);
                 break;
             case PrimaryEvents.SeedingEnded seeded:
                 EndSeeding(seeded.Origin);
@@ -163,8 +197,22 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 _demoted.Add(lost.Origin);
                 break;
             case PrimaryEvents.Lost lost:
-                _options.Stores.Remove(lost.Origin);
-                Context.Stop(_primaries[lost.Origin]);
+                StopAdopted(lost.Origin, new Ending());
+                break;
+            case BackupCommands.Hurry hurry:
+                PublishPeers(_known with { Leaving = hurry.Leaving });
+                break;
+            case PublishCustody:
+                _custody.Publish(_options.Origins);
+                if (_custody.IsEmpty)
+                    Timers.Cancel(nameof(PublishCustody));
+                break;
+            case AdoptionDue due when _custody.Contains(due.Origin):
+                _log.Warning("The worker of {Origin} has been gone for {Time}. Serving its data (backup.adoptAfter)", due.Origin, _options.AdoptAfter);
+                _ = Execute(new ServerCommand.Backup(BackupOrder.Adopt, due.Origin, Force: false));
+                break;
+            case FeedEnded ended when _feeds.TryGetValue(ended.Origin, out var feed) && feed.Link.Equals(ended.Link):
+                _feeds[ended.Origin] = feed with { EndedAt = Now };
                 break;
             case ReplicaEvents.Released released:
                 Release(released.Origin);
@@ -181,11 +229,9 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 CoordinatedShutdown.Get(Context.System).Run(new StoreBrokenReason(Failed));
                 break;
             case PrimaryEnded ended:
-                _primaries.Remove(ended.Origin);
-                _demoted.Remove(ended.Origin);
-                EndSeeding(ended.Origin);
+                HandleAdoptedEnded(ended.Origin);
                 break;
-            case GatewayEvents.WorkersAnswered or GatewayEvents.WorkersUnavailable:
+            case GatewayEvents.WorkersAnswered or GatewayEvents.WorkersUnavailable or AdoptionDue or FeedEnded:
                 break;
             default:
                 Unhandled(message);
@@ -212,8 +258,10 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         StartPrimary(_options.Node, "origin", _options.Stores.Own, _options.Startup);
         if (_options.Rules.IsStandalone)
             return;
-        _known = new BackupEvents.BackupPeersKnown([.. _file.Load()], IsSettled: false);
-        foreach (var origin in NamesIn(AdoptedFolder))
+        _known = _known.With([.. _file.Load()], isSettled: false, TimeSpan.Zero, Now);
+        var adopted = NamesIn(AdoptedFolder).ToList();
+        _custody.Load(adopted);
+        foreach (var origin in adopted)
             Adopt(origin, null);
         foreach (var origin in NamesIn(ReplicasFolder))
             StartReplica(origin);
@@ -235,7 +283,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     private StoreDiskOptions ReplicaDisk(string origin) => Disk(Path.Combine(ReplicasFolder, NodeFolder.NameOf(origin)), _options.MemoryBytes / ReplicaMemoryShare);
 
-    private IActorRef StartPrimary(string origin, string folder, OriginStore store, Startup? startup, PrimaryCommands.TakeOver? order = null)
+    private void StartPrimary(string origin, string folder, OriginStore store, Startup? startup, PrimaryCommands.TakeOver? order = null)
     {
         var syncs = NodeMetrics.Of(Context.System).SyncDuration;
         var loop = store == _options.Stores.Own ? _options.Loop : null;
@@ -249,11 +297,11 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 ReserveBytes = _options.ReserveBytes,
                 KeepBytes = _options.KeepBytes,
                 ScrubInterval = _options.ScrubInterval,
-                Rules = _options.Rules,
+                Rules = _custody.Contains(origin) ? CustodyStores.RulesOf(_options.Rules) : _options.Rules,
                 Gateway = _gateway,
                 Store = store,
                 Startup = startup,
-                Origins = _options.Origins,
+                Origins = _custody.Contains(origin) ? _custody.Status : _options.Origins,
                 Order = order,
                 Loop = loop,
                 FreeBytes = _options.FreeBytes,
@@ -264,11 +312,72 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             "origin-" + NodeFolder.NameOf(origin));
         store.Bind(primary);
         _primaries[origin] = Context.WatchWith(primary, new PrimaryEnded(origin));
-        return primary;
+        primary.Tell(PrimaryCommands.Subscribe.Instance);
     }
 
-    private IActorRef Adopt(string origin, PrimaryCommands.TakeOver? order) =>
-        StartPrimary(origin, Path.Combine(AdoptedFolder, NodeFolder.NameOf(origin)), _options.Stores.Adopt(origin), null, order);
+    /// <summary>Opens or takes over another worker's store. Handlers cannot reach one that is in custody.</summary>
+    private void Adopt(string origin, PrimaryCommands.TakeOver? order)
+    {
+        var isInCustody = _custody.Contains(origin);
+        StartPrimary(origin, AdoptedPath(origin), isInCustody ? new OriginStore(_options.Clock) : _options.Stores.Adopt(origin), null, order);
+        if (order is not null)
+            _takingOver.Add(origin);
+        SendPeers(origin);
+        if (!isInCustody)
+            return;
+        Timers.StartPeriodicTimer(nameof(PublishCustody), PublishCustody.Instance, CustodyInterval);
+        if (_options.AdoptAfter - (Now - (_feeds.GetValueOrDefault(origin)?.EndedAt ?? Now)) is { } left)
+            Timers.StartSingleTimer(new AdoptionDue(origin), new AdoptionDue(origin), left > CustodyInterval ? left : CustodyInterval);
+    }
+
+    private static string AdoptedPath(string origin) => Path.Combine(AdoptedFolder, NodeFolder.NameOf(origin));
+
+    /// <summary>The register names the primary here. Until then, a failed takeover would still have needed the replica.</summary>
+    private void Confirm(string origin)
+    {
+        _unconfirmed.Remove(origin);
+        Release(origin);
+        if (_takingOver.Remove(origin))
+            SendPeers(origin);
+    }
+
+    private void StopAdopted(string origin, Ending ending)
+    {
+        _endings.TryAdd(origin, ending);
+        _options.Stores.Remove(origin);
+        Context.Stop(_primaries[origin]);
+    }
+
+    private void HandleAdoptedEnded(string origin)
+    {
+        _primaries.Remove(origin);
+        foreach (var set in (HashSet<string>[])[_demoted, _openPrimaries, _unconfirmed, _takingOver])
+            set.Remove(origin);
+        _options.Stores.Remove(origin);
+        _options.Origins.Remove(origin);
+        EndSeeding(origin);
+        if (!_endings.Remove(origin, out var ending))
+        {
+            _log.Error("The store of {Origin} has failed and is not served. Run 'backup adopt {Origin} --by NODE' to open it again", origin, origin);
+            _options.Origins.Publish(new OriginView(origin, OriginState.Broken) { Why = $"the store has failed; see the log of {_options.Node}", IsInCustody = _custody.Contains(origin) });
+            return;
+        }
+
+        if (ending.Deletes)
+            DeleteRetired(origin);
+        _custody.Remove(origin);
+        if (ending.Restart is { } order)
+            Adopt(origin, order);
+    }
+
+    private void DeleteRetired(string origin)
+    {
+        _log.Warning("Deleting the data of {Origin}, which was retired", origin);
+        DirectoryMove.Remove(Path.Combine(_options.Directory, AdoptedPath(origin)));
+        _options.Origins.Remove(origin);
+        _custody.Remove(origin);
+        Release(origin);
+    }
 
     private IActorRef StartReplica(string origin)
     {
@@ -298,7 +407,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             Refuse(FailureCode.BadRequest, $"origin must be a node id: {NodeFolder.Allowed}");
         else if (_released.Contains(offered.Origin))
             Refuse(FailureCode.Unreachable, "the previous replica is being deleted; try again in a moment");
-        else if (offered.Use == StreamUse.Read && (_openPrimaries.Contains(offered.Origin) ? primary : replica) is { } store)
+        else if (offered.Use == StreamUse.Read && (IsReadAtPrimary() ? primary : replica) is { } store)
             offered.Link.Tell(new PeerLinkCommands.Accept(store, _options.Node));
         else if (offered.Use == StreamUse.Read)
             Refuse(FailureCode.UnknownNode, $"{_options.Node} has no data of {offered.Origin}");
@@ -311,8 +420,12 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         else
             Follow(replica ?? StartReplica(offered.Origin));
 
+        // A takeover needs the store that the register names.
+        bool IsReadAtPrimary() => _openPrimaries.Contains(offered.Origin) && (replica is null || !_unconfirmed.Contains(offered.Origin));
+
         void Follow(IActorRef held)
         {
+            _feeds[offered.Origin] = new Feed(Context.WatchWith(offered.Link, new FeedEnded(offered.Origin, offered.Link)), offered.Node, null);
             _options.Stores.Follow(offered.Origin, offered.Node);
             offered.Link.Tell(new PeerLinkCommands.Accept(held, _options.Node));
         }
@@ -332,27 +445,76 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             HandleOffer(offered, maySeed: false);
     }
 
-    /// <summary>Starts an operator's command. Its progress appears in the reports.</summary>
+    /// <summary>Starts a command of an operator or the leader. Its progress appears in the reports.</summary>
     private CommandOutcome Execute(ServerCommand.Backup order)
     {
         var origin = order.Origin ?? _options.Node;
-        var primary = _primaries.GetValueOrDefault(origin);
-        var isServed = _options.Origins.IsPrimary(_options.Node, origin);
         if (_options.Rules.IsStandalone)
             return new CommandOutcome.Refused(FailureCode.UnknownAction, "this server is standalone and has no replica to scrub, restore or adopt");
-        if (!NodeFolder.IsNode(origin))
-            return new CommandOutcome.Refused(FailureCode.BadRequest, $"origin must be a node id: {NodeFolder.Allowed}");
-        if (order.What == BackupOrder.Scrub && !isServed)
-            return new CommandOutcome.Refused(FailureCode.BadRequest, $"{_options.Node} is not the primary of {origin}; 'backup status' shows which worker is");
-        if (order.What != BackupOrder.Scrub && isServed)
-            return new CommandOutcome.Refused(FailureCode.BadRequest, $"{_options.Node} is already the primary of {origin}");
-        if (order.What == BackupOrder.Scrub)
-            primary.Tell(PrimaryCommands.Scrub.Instance);
-        else if (primary is not null)
-            primary.Tell(new PrimaryCommands.TakeOver(order.Force));
-        else
-            Adopt(origin, new PrimaryCommands.TakeOver(order.Force)).Tell(_known);
-        return new CommandOutcome.Done("", "begun");
+        if (WhyNot(order, origin) is { } reason)
+            return new CommandOutcome.Refused(FailureCode.BadRequest, reason);
+        try
+        {
+            Begin(order, origin);
+            return new CommandOutcome.Done("", "begun");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return new CommandOutcome.Refused(FailureCode.Internal, $"the data directory cannot be changed: {failure.Message}");
+        }
+    }
+
+    private string? WhyNot(ServerCommand.Backup order, string origin)
+    {
+        var (node, isServed) = (_options.Node, _options.Origins.IsPrimary(_options.Node, origin));
+        return order.What switch
+        {
+            _ when !NodeFolder.IsNode(origin) => $"origin must be a node id: {NodeFolder.Allowed}",
+            _ when _endings.ContainsKey(origin) => $"{node} is closing the store of {origin}; try again in a moment",
+            BackupOrder.Scrub when !isServed && !_custody.Status.IsPrimary(node, origin) => $"{node} is not the primary of {origin}; 'backup status' shows which worker is",
+            BackupOrder.Restore or BackupOrder.Adopt when isServed => $"{node} is already the primary of {origin}",
+            BackupOrder.Keep when _primaries.ContainsKey(origin) => $"{node} already has the store of {origin}",
+
+            // Only the leader has lost that primary. Custody would take the store away from its clients.
+            BackupOrder.Keep when _feeds.GetValueOrDefault(origin) is { EndedAt: null } feed && !_known.Live.Any(peer => peer.Node == feed.Node) =>
+                $"{feed.Node} still replicates {origin} to {node}",
+            BackupOrder.Discard when !_custody.Contains(origin) => $"{node} is not the custodian of {origin}",
+            _ => null,
+        };
+    }
+
+    private void Begin(ServerCommand.Backup order, string origin)
+    {
+        var (primary, takeOver) = (_primaries.GetValueOrDefault(origin), new PrimaryCommands.TakeOver(order.Force));
+        switch (order.What)
+        {
+            case BackupOrder.Scrub:
+                primary.Tell(PrimaryCommands.Scrub.Instance);
+                break;
+            case BackupOrder.Keep:
+                _custody.Add(origin);
+                _log.Warning("Taking the data of {Origin} into custody: this worker replicates it, but serves no clients", origin);
+                Adopt(origin, new PrimaryCommands.TakeOver(IsForced: false));
+                break;
+            case BackupOrder.Discard when primary is null:
+                DeleteRetired(origin);
+                break;
+            case BackupOrder.Discard:
+                StopAdopted(origin, new Ending(Deletes: true));
+                break;
+            case var _ when primary is null:
+                _custody.Remove(origin);
+                Adopt(origin, takeOver);
+                break;
+            case var _ when _custody.Contains(origin):
+                // The store reopens for handlers, with the configured rules.
+                StopAdopted(origin, new Ending(takeOver));
+                break;
+            default:
+                _takingOver.Add(origin);
+                primary.Tell(takeOver);
+                break;
+        }
     }
 
     /// <summary>
@@ -361,10 +523,11 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     /// </summary>
     private void HandleOrphan(ReplicaEvents.Orphaned lost)
     {
-        if (!_known.IsSettled || _primaries.ContainsKey(lost.Origin) || _known.Peers.Any(peer => peer.Node == lost.PrimaryNode))
+        if (!_known.IsSettled || _primaries.ContainsKey(lost.Origin) || _known.Live.Any(peer => peer.Node == lost.PrimaryNode))
             return;
         _log.Warning("{Owner} has been unreachable for {Time}. Adopting the data of {Origin} (backup.adoptAfter)", lost.PrimaryNode, _options.AdoptAfter, lost.Origin);
-        Adopt(lost.Origin, new PrimaryCommands.TakeOver(IsForced: false)).Tell(_known);
+        _custody.Remove(lost.Origin);
+        Adopt(lost.Origin, new PrimaryCommands.TakeOver(IsForced: false));
     }
 
     private void HandleWorkers(GatewayEvents.WorkersAnswered answered)
@@ -373,11 +536,11 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         [
             .. from worker in answered.Workers
                where HostAndPort.TryParse(worker.Address, out _)
-               select new BackupPeer(worker.Node, HostAndPort.TryParse(worker.Address, out var address) ? address : default!),
+               select new BackupPeer(worker.Node, HostAndPort.TryParse(worker.Address, out var address) ? address : default!) { IsLeaving = worker.IsLeaving },
         ];
-        if (peers.Except(_known.Peers).Any())
+        if (peers.Except(_known.Live).Any())
             Save(peers);
-        PublishPeers(new BackupEvents.BackupPeersKnown(peers, answered.Settled));
+        PublishPeers(_known.With(peers, answered.Settled, _options.Rules.ReplaceAfter + PeerRefreshInterval, Now));
     }
 
     private void Save(ImmutableArray<BackupPeer> peers)
@@ -392,13 +555,14 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         }
     }
 
-    private void PublishPeers(BackupEvents.BackupPeersKnown known)
+    private void PublishPeers(KnownPeers known)
     {
         _known = known;
-        foreach (var origin in _primaries.Values)
-            origin.Tell(known);
+        foreach (var origin in _primaries.Keys)
+            SendPeers(origin);
     }
 
+    private void SendPeers(string origin) => _primaries[origin].Tell(_known.For(_takingOver.Contains(origin)));
 
     private void Release(string origin)
     {
@@ -412,68 +576,12 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private void Forget(string origin)
     {
         _replicas.Remove(origin);
+        _feeds.Remove(origin);
         _options.Stores.Forget(origin);
         if (!_released.Remove(origin))
             return;
         DirectoryMove.Remove(Path.Combine(_options.Directory, ReplicasFolder, NodeFolder.NameOf(origin)));
     }
-}
-
-/// <summary>Configures a <see cref="BackupActor"/>.</summary>
-internal sealed record BackupActorOptions
-{
-    /// <summary>Node id of this worker.</summary>
-    public required string Node { get; init; }
-
-    /// <summary>The host that this worker advertises.</summary>
-    public required string Host { get; init; }
-
-    /// <summary>The data directory of this worker.</summary>
-    public required string Directory { get; init; }
-
-    /// <summary>Size of each log segment.</summary>
-    public required long SegmentBytes { get; init; }
-
-    /// <summary>Memory for the entries of the local store.</summary>
-    public required long MemoryBytes { get; init; }
-
-    /// <summary>Puts are rejected when fewer bytes are free on the disk.</summary>
-    public required long ReserveBytes { get; init; }
-
-    /// <summary>How long a disk operation may take before the disk counts as stalled; null turns the watchdog off.</summary>
-    public TimeSpan? StallTimeout { get; init; }
-
-    /// <summary>Maximum bytes of log to retain for an unreachable replica.</summary>
-    public required long KeepBytes { get; init; }
-
-    /// <summary>Interval between scrubs; null to scrub only on command.</summary>
-    public required TimeSpan? ScrubInterval { get; init; }
-
-    public required BackupRules Rules { get; init; }
-
-    /// <summary>How long a primary may be away before its store is adopted; null to adopt only on command.</summary>
-    public required TimeSpan? AdoptAfter { get; init; }
-
-    /// <summary>The stores that handlers read and write.</summary>
-    public required OriginStores Stores { get; init; }
-
-    /// <summary>Receives the status of each origin.</summary>
-    public required OriginStatusTable Origins { get; init; }
-
-    /// <summary>The event loop that runs the local store; null for a dedicated thread.</summary>
-    public IStoreLoop? Loop { get; init; }
-
-    /// <summary>Notified when the store prevents the server from starting.</summary>
-    public required Startup Startup { get; init; }
-
-    /// <summary>Returns the free bytes on the disk of a directory.</summary>
-    public required Func<string, long> FreeBytes { get; init; }
-
-    /// <summary>Wall clock, for the expiry of entries that an earlier primary wrote.</summary>
-    public required TimeProvider Time { get; init; }
-
-    /// <summary>Monotonic clock for leases and lifetimes. It counts through suspend.</summary>
-    public required TimeProvider Clock { get; init; }
 }
 
 /// <summary>Commands for the <see cref="BackupActor"/>.</summary>
@@ -482,6 +590,10 @@ internal static class BackupCommands
     /// <summary>Starts the stores once the gateway is available.</summary>
     /// <param name="Gateway">Opens links and sends requests to the leader.</param>
     public sealed record Begin(IActorRef Gateway) : INoSerializationVerificationNeeded;
+
+    /// <summary>This worker waits to stop, so its primaries must have a replica on a worker that stays.</summary>
+    /// <param name="Leaving">The workers that are leaving too.</param>
+    public sealed record Hurry(IReadOnlyList<string> Leaving) : INoSerializationVerificationNeeded;
 
     /// <summary>The <see cref="IStoreLoop"/> is ready to run actors.</summary>
     public sealed record StoreLoopReady : INoSerializationVerificationNeeded
@@ -496,5 +608,9 @@ internal static class BackupEvents
     /// <summary>The other workers that are currently known.</summary>
     /// <param name="Peers">The live workers.</param>
     /// <param name="IsSettled">Whether all workers have had time to register.</param>
-    public sealed record BackupPeersKnown(ImmutableArray<BackupPeer> Peers, bool IsSettled) : INoSerializationVerificationNeeded;
+    public sealed record BackupPeersKnown(ImmutableArray<BackupPeer> Peers, bool IsSettled) : INoSerializationVerificationNeeded
+    {
+        /// <summary>Whether a replica must confirm writes even with <c>acks = local</c>, so that a takeover needs no force.</summary>
+        public bool MustConfirm { get; init; }
+    }
 }

@@ -48,14 +48,18 @@ internal sealed class BackupPeersFile(string directory)
 /// <summary>Another worker that could hold a replica.</summary>
 /// <param name="Node">Its node id.</param>
 /// <param name="Address">Its cluster address.</param>
-internal sealed record BackupPeer(string Node, HostAndPort Address);
+internal sealed record BackupPeer(string Node, HostAndPort Address)
+{
+    /// <summary>Whether it is leaving, so that it holds a replica only if no other worker can.</summary>
+    public bool IsLeaving { get; init; }
+}
 
 /// <summary>Ranks workers as replicas of an origin.</summary>
 internal static class BackupPeerOrder
 {
     /// <summary>
     /// Uses rendezvous hashing, so that replicas spread over the fleet and few move when a worker joins or leaves. Workers
-    /// on other machines come first, because processes on one machine fail together.
+    /// on other machines come first, because processes on one machine fail together. Leaving workers come last.
     /// </summary>
     /// <param name="origin">The origin.</param>
     /// <param name="host">The host of its primary.</param>
@@ -68,7 +72,7 @@ internal static class BackupPeerOrder
         [
             .. from peer in peers
                let preferredRank = preferred.IndexOf(peer.Node)
-               orderby peer.Address.Host == host, preferredRank < 0, preferredRank, Rendezvous.Score(key, Rendezvous.Hash(peer.Node)) descending
+               orderby peer.IsLeaving, peer.Address.Host == host, preferredRank < 0, preferredRank, Rendezvous.Score(key, Rendezvous.Hash(peer.Node)) descending
                select peer.Node,
         ];
     }

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Backup.Custody;
 using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;
@@ -35,10 +37,14 @@ internal sealed class SilentReplica(ReplicaOptions plan, IActorRef self)
     /// <summary>Handles the register's reply. Returns the event for the replica's supervisor, or null.</summary>
     public object? Judge(object answer, ReplicaState state, TimeSpan now)
     {
-        if (_register.ParseReply(answer) is not RegisterAnswer.Found { Value.Active: { } active })
+        if (_register.ParseReply(answer) is not RegisterAnswer.Found { Value.Active: var active })
+            return null;
+
+        // A register without a primary may have been lost, and the replica may then be the last copy.
+        if (active is null && !(answer is GatewayEvents.RegisterAnswered { Outcome: RegisterOutcome.Value value } && Retirement.IsMarked(value.Text)))
             return null;
         var silence = SilenceOf(state, now);
-        if (active.Set.Has(new ReplicaId(plan.Node, state.Store)))
+        if (active is not null && active.Set.Has(new ReplicaId(plan.Node, state.Store)))
             return silence >= plan.AdoptAfter ? new ReplicaEvents.Orphaned(plan.Origin, active.Primary.Node) : null;
         return silence >= ForgottenAfter ? new ReplicaEvents.Released(plan.Origin) : null;
     }

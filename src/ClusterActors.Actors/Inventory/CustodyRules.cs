@@ -86,14 +86,17 @@ internal static class CustodyRules
 
     private static bool Stays(WorkerFacts worker) => worker is { IsLive: true, StoppingFor: null };
 
+    private static bool CanFailOver(StoreView view, FleetFacts fleet) => view.IsSafeWith(node => node != view.Primary && fleet.Worker(node).IsLive);
+
     private static bool IsMovable(LocalStoreFacts store, StoreView view, FleetFacts fleet)
     {
         if (store.IsOpen)
             return view.Wanted > 0 && fleet.Workers.Values.Any(worker => worker.TakesData);
-        if (!view.IsSafeWith(node => node != store.Primary && fleet.Worker(node).IsLive))
+        if (store.AtPrimary is { State: OriginState.Broken } || !CanFailOver(view, fleet))
             return false;
-        return store.Reports.Any(report => report.View.State == OriginState.Restoring && Stays(fleet.Worker(report.Node)))
-            || (store.IsOrphaned(fleet) && Rescue(store, fleet) is not null);
+
+        // A takeover is running or will be ordered. The register may name its worker before that worker reports the store.
+        return fleet.Workers.Values.Any(worker => worker.TakesData && (worker.CanKeep || worker.Node == store.Home));
     }
 
     private static CustodyEffect? Next(LocalStoreFacts store, FleetFacts fleet, TimeSpan? orphanedFor, TimeSpan lease)
@@ -119,10 +122,11 @@ internal static class CustodyRules
     // A takeover that cannot fence enough replicas would wait for ever, and would delay the primary when it returns.
     private static bool IsDue(LocalStoreFacts store, FleetFacts fleet, TimeSpan absence, TimeSpan lease)
     {
-        var view = LocalStoreViews.Of(store, fleet)!;
-        if (!fleet.IsSettled || !view.IsSafeWith(node => node != store.Primary && fleet.Worker(node).IsLive))
+        var (view, primary) = (LocalStoreViews.Of(store, fleet)!, fleet.Worker(store.Primary!));
+        var mayReportSoon = primary.IsLive ? absence < OrderInterval : !fleet.IsSettled && !fleet.Workers.ContainsKey(primary.Node);
+        if (mayReportSoon || !CanFailOver(view, fleet))
             return false;
-        return absence >= lease * (fleet.Worker(store.Primary!).HasLeft ? LeasesAfterLeave : LeasesAfterLoss)
+        return absence >= lease * (primary.HasLeft ? LeasesAfterLeave : LeasesAfterLoss)
             || !view.IsSafeWith(node => node != store.Primary && fleet.Worker(node) is { IsLive: true } worker && !(worker.StoppingFor >= StopGrace));
     }
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Backup;
+using ClusterActors.Actors.Backup.Custody;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
@@ -24,6 +25,7 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
     private const string ProtocolVersion = "1";
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly Departure _departure = Departure.Of(Context.System);
     private readonly ReporterSettings _settings;
     private readonly IMachineSampler _sampler;
     private readonly IActorRef _worker;
@@ -118,6 +120,7 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
             Urls = _settings.UrlsOf(worker.Ports),
             Leases = worker.Leases,
             Origins = _origins.Current,
+            Decommissioned = _departure.IsDecommissioned,
             Events = events,
         };
     }

@@ -6,6 +6,7 @@ using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
 
 namespace ClusterActors.Actors.Worker.Commands;
 
@@ -24,6 +25,8 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
     private readonly IActorRef _worker;
     private readonly IActorRef _readerWriters;
     private readonly IActorRef? _backup;
+    private readonly IActorRef? _partitions;
+    private readonly IActorRef? _departure;
     private readonly IActorRef _exchange;
     private readonly IActorRef _clients;
     private readonly WorkerChangesFile? _file;
@@ -44,8 +47,12 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
         WorkerChangesFile? file,
         WorkerChanges changes,
         TimeProvider time,
-        LeadershipGate gate)
+        LeadershipGate gate,
+        IActorRef? partitions,
+        IActorRef? departure)
     {
+        _partitions = partitions;
+        _departure = departure;
         _backup = backup;
         _exchange = exchange;
         _clients = clients;
@@ -73,6 +80,8 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
     /// <param name="changes">The file's content at startup.</param>
     /// <param name="time">The clock.</param>
     /// <param name="gate">Decides whether a queued command may still run.</param>
+    /// <param name="partitions">Executes the commands for partitions of the fleet store.</param>
+    /// <param name="departure">Executes <c>decommission</c>.</param>
     public static Props Props(
         CommandSettings settings,
         IActorRef worker,
@@ -83,8 +92,10 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
         WorkerChangesFile? file,
         WorkerChanges changes,
         TimeProvider time,
-        LeadershipGate gate) =>
-        Akka.Actor.Props.Create(() => new CommandActor(settings, worker, readerWriters, backup, exchange, clients, file, changes, time, gate));
+        LeadershipGate gate,
+        IActorRef? partitions = null,
+        IActorRef? departure = null) =>
+        Akka.Actor.Props.Create(() => new CommandActor(settings, worker, readerWriters, backup, exchange, clients, file, changes, time, gate, partitions, departure));
 
     protected override void OnReceive(object message)
     {
@@ -155,7 +166,9 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
         var executor = begin.Request.Command switch
         {
             ServerCommand.AddReaderWriters or ServerCommand.RemoveReaderWriters => _readerWriters,
+            ServerCommand.Backup order when FleetPartitions.NumberOf(order.Origin) is not null => _partitions,
             ServerCommand.Backup => _backup,
+            ServerCommand.Decommission => _departure,
             ServerCommand.Exchange or ServerCommand.SendEntries => _exchange,
             ServerCommand.ListClients or ServerCommand.Disconnect => _clients,
             _ => _worker,

@@ -1,0 +1,248 @@
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Backup.Partitions;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Protocol.Inventory;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Actors.Backup.Custody;
+
+/// <summary>
+/// Prepares a worker for leaving its fleet. It executes <c>decommission</c>, after which the leader moves the data. When the
+/// worker stops, it becomes HandingOver, and delays the shutdown until no local store depends on this worker alone, until
+/// waiting is pointless, or until the time is up.
+/// </summary>
+internal sealed class DepartureActor : UntypedActor, IWithTimers
+{
+    private sealed record Ask : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static Ask Instance { get; } = new();
+    }
+
+    private sealed record TimeIsUp : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static TimeIsUp Instance { get; } = new();
+    }
+
+    private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(250);
+
+    // Enough to bridge a change of leader, without delaying every worker of a fleet whose managers have stopped.
+    private const int MaxFailuresAtFirst = 4;
+
+    private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly Departure _departure = Departure.Of(Context.System);
+    private readonly DepartureOptions _options;
+    private readonly MarkerFile _marker;
+    private IActorRef _gateway = ActorRefs.Nobody;
+    private Action _done = () => { };
+    private LastCopiesReply? _last;
+    private int _failures;
+
+    public DepartureActor(DepartureOptions options)
+    {
+        _options = options;
+        _marker = new MarkerFile(Path.Combine(options.Directory, "decommissioned"));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(DepartureOptions options) => Akka.Actor.Props.Create(() => new DepartureActor(options));
+
+    protected override void PreStart()
+    {
+        _departure.IsDecommissioned = _marker.IsSet;
+        if (!_marker.IsSet)
+            return;
+        _log.Warning("This worker is decommissioned, so it accepts no clients and no data. Run 'decommission {Node} --undo' to use it again", _options.Node);
+        Evacuate(true);
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case BackupCommands.Begin begin:
+                _gateway = begin.Gateway;
+                break;
+            case WorkerCommands.Execute { Command: ServerCommand.Decommission(var on) } execute:
+                Sender.Tell(new WorkerEvents.Executed(execute.Run, Decommission(on)));
+                break;
+            case DepartureCommands.HandOver order when _options.Backup is null:
+                order.Done();
+                break;
+            case DepartureCommands.HandOver order:
+                _done = order.Done;
+                Timers.StartSingleTimer(nameof(TimeIsUp), TimeIsUp.Instance, order.Limit);
+                Self.Tell(Ask.Instance);
+                Become(HandingOver);
+                break;
+            case WorkerEvents.Executed or GatewayEvents.LastCopiesAnswered:
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    private void HandingOver(object message)
+    {
+        switch (message)
+        {
+            case Ask:
+                _gateway.Tell(new GatewayCommands.AskLastCopies(_options.Node));
+                break;
+            case GatewayEvents.LastCopiesAnswered answered when LastCopiesReply.Read(answered.Reply) is { } last:
+                HandleLastCopies(last);
+                break;
+            case GatewayEvents.LastCopiesAnswered answered when _last is null && (answered.Reply.Code == FailureCode.UnknownAction || ++_failures > MaxFailuresAtFirst):
+                FinishWithoutLeader(answered.Reply.Code == FailureCode.UnknownAction ? "it runs an older version" : answered.Reply.Msg);
+                break;
+            case GatewayEvents.LastCopiesAnswered:
+                Timers.StartSingleTimer(nameof(Ask), Ask.Instance, AskInterval);
+                break;
+            case TimeIsUp when _last is null:
+                FinishWithoutLeader("it did not reply");
+                break;
+            case TimeIsUp:
+                FinishWithLastCopies(LogLevel.ErrorLevel, "the hand-over did not finish in time. Use 'decommission' before you remove a worker with much data");
+                break;
+            default:
+                OnReceive(message);
+                break;
+        }
+    }
+
+    private void HandleLastCopies(LastCopiesReply last)
+    {
+        var hasWaited = _last is not null;
+        _last = last;
+        if (last.Stores.Count == 0)
+        {
+            if (hasWaited)
+                _log.Info("All local stores on this worker are now safe on other workers");
+            Finish();
+        }
+        else if (!last.CanHandOver)
+        {
+            // This is normal for the last workers of a fleet that is being shut down.
+            FinishWithLastCopies(hasWaited ? LogLevel.ErrorLevel : LogLevel.WarningLevel, "no other worker can take a copy");
+        }
+        else
+        {
+            if (!hasWaited)
+                _log.Info("This worker has the last complete copy of {Origins}, so it stops when another worker has one", string.Join(", ", last.Stores));
+            _options.Backup!.Tell(new BackupCommands.Hurry(last.Leaving));
+            Timers.StartSingleTimer(nameof(Ask), Ask.Instance, AskInterval);
+        }
+    }
+
+    private void FinishWithLastCopies(LogLevel level, string reason)
+    {
+        const string line = "This worker stops with the last complete copy of {Origins}. Keep {Directory}: {Reason}";
+        if (level == LogLevel.ErrorLevel)
+            _log.Error(line, string.Join(", ", _last!.Stores), _options.Directory, reason);
+        else
+            _log.Warning(line, string.Join(", ", _last!.Stores), _options.Directory, reason);
+        Finish();
+    }
+
+    private void FinishWithoutLeader(string? reason)
+    {
+        _log.Warning("This worker may have the last copy of a local store, so keep {Directory}. The leader cannot confirm other copies: {Reason}", _options.Directory, reason);
+        Finish();
+    }
+
+    private void Finish()
+    {
+        Timers.CancelAll();
+        Become(OnReceive);
+        _done();
+    }
+
+    private CommandOutcome Decommission(bool on)
+    {
+        var before = _departure.IsDecommissioned == true;
+        try
+        {
+            _marker.Set(on);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return new CommandOutcome.Refused(FailureCode.Internal, $"{_marker.Path} cannot be changed: {failure.Message}");
+        }
+
+        _departure.IsDecommissioned = on;
+        if (on || before)
+            Evacuate(on);
+
+        // A worker accepts no clients while its own store is elsewhere. The order is refused if the store has not moved.
+        if (before && !on)
+            _options.Backup?.Tell(new WorkerCommands.Execute(0, new ServerCommand.Backup(BackupOrder.Restore, null, Force: false)));
+        return new CommandOutcome.Done(before ? "1" : "0", on ? "1" : "0");
+    }
+
+    private void Evacuate(bool on)
+    {
+        _options.Worker.Tell(new WorkerCommands.Execute(0, new ServerCommand.Drain(on)));
+        _options.Partitions?.Tell(new PartitionCommands.Evacuate(on));
+    }
+}
+
+/// <summary>Configures a <see cref="DepartureActor"/>.</summary>
+/// <param name="Node">Node id of this worker.</param>
+/// <param name="Directory">Its data directory.</param>
+/// <param name="Worker">Executes the drain.</param>
+/// <param name="Backup">Has the local stores; null if the handler uses none.</param>
+/// <param name="Partitions">Has the partitions of the fleet store, if any.</param>
+internal sealed record DepartureOptions(string Node, string Directory, IActorRef Worker, IActorRef? Backup, IActorRef? Partitions);
+
+/// <summary>Commands for the <see cref="DepartureActor"/>.</summary>
+internal static class DepartureCommands
+{
+    /// <summary>The worker is about to stop.</summary>
+    /// <param name="Limit">The longest wait.</param>
+    /// <param name="Done">Called when the shutdown may continue.</param>
+    public sealed record HandOver(TimeSpan Limit, Action Done) : INoSerializationVerificationNeeded;
+}
+
+/// <summary>Whether the worker of an actor system is being decommissioned, for its reports. Thread-safe.</summary>
+internal sealed class Departure : IExtension
+{
+    private sealed class Id : ExtensionIdProvider<Departure>
+    {
+        public override Departure CreateExtension(ExtendedActorSystem system) => new();
+    }
+
+    // The time that the task leaves to log its result before the phase ends.
+    private static readonly TimeSpan Reserve = TimeSpan.FromMilliseconds(500);
+
+    private volatile object? _isDecommissioned;
+
+    /// <summary>Null until the <see cref="DepartureActor"/> has started.</summary>
+    public bool? IsDecommissioned
+    {
+        get => (bool?)_isDecommissioned;
+        set => _isDecommissioned = value;
+    }
+
+    public static Departure Of(ActorSystem system) => new Id().Apply(system);
+
+    /// <summary>Makes a phase of the coordinated shutdown wait for the hand-over of local stores, unless a store is broken.</summary>
+    public static void DelayShutdown(ActorSystem system, string phase, IActorRef departure)
+    {
+        var shutdown = CoordinatedShutdown.Get(system);
+        shutdown.AddTask(phase, "hand-over-local-stores", () =>
+        {
+            var done = new TaskCompletionSource<Akka.Done>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var limit = shutdown.Timeout(phase) - Reserve;
+            if (shutdown.ShutdownReason is StoreBrokenReason || limit <= TimeSpan.Zero)
+                done.SetResult(Akka.Done.Instance);
+            else
+                departure.Tell(new DepartureCommands.HandOver(limit, () => done.TrySetResult(Akka.Done.Instance)));
+            return done.Task;
+        });
+    }
+}

@@ -1,0 +1,37 @@
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Node.Tests.Processes.Backup;
+
+[Trait("Category", "Slow")]
+public sealed class DecommissionSpecs
+{
+    [Fact]
+    public async Task A_decommissioned_worker_gives_up_all_data_and_can_be_used_again_or_deleted()
+    {
+        await using var fleet = new DataFleet(workers: 3, seed: 23, null, "backup.whenShort=refuse");
+        var leaving = fleet.Owner;
+        await fleet.StartAsync(workers: 2);
+        await fleet.FillAsync();
+        await fleet.ExpectAsync(1, "quorum: 0 of 1 voters", "can-stop", fleet.Manager.Node);
+        await fleet.ExpectAsync(0, "worker-1 can stop.", "can-stop", leaving.Node);
+
+        // In a fleet of two, the replicas have nowhere to go.
+        await fleet.ExpectAsync(0, "started", "decommission", leaving.Node, "--no-wait");
+        await fleet.ShowsAsync(leaving, store => store is { IsServed: true, Primary: "worker-2", Action: "Start another worker" }, "the replica waits");
+        await leaving.KillAsync();
+        await Task.WhenAll(leaving.StartAsync(), fleet.Workers[2].StartAsync());
+        await fleet.ShowsAsync(data => !data.Stores.Any(store => store.Holders.Contains(leaving.Node)), "the move continues after a restart");
+        await Fleet.SeesAsync(fleet.Manager.Address, leaving.Node, ServerState.Draining);
+
+        await fleet.ExpectAsync(0, "accepts clients and data again", "decommission", leaving.Node, "--undo");
+        await fleet.ShowsAsync(leaving, store => store is { State: OriginState.Serving, Primary: "worker-1" }, "the worker serves its store");
+        await Fleet.SeesAsync(fleet.Manager.Address, leaving.Node, ServerState.Up);
+
+        await fleet.ExpectAsync(0, "delete its disk", "decommission", leaving.Node);
+        await leaving.RemoveAsync();
+        var moved = await fleet.ShowsAsync(leaving, store => store.State == OriginState.Serving, "the store is served");
+        await fleet.ReadBackAtAsync(fleet.Workers.Single(worker => worker.Node == moved.Primary));
+        var (code, output) = await fleet.RunAsync("backup", "status");
+        Assert.True(code == 0 && !output.Contains("moves it back", StringComparison.Ordinal), output);
+    }
+}
