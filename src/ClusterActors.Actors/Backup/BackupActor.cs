@@ -496,5 +496,9 @@ internal static class BackupEvents
     /// <summary>The other workers that are currently known.</summary>
     /// <param name="Peers">The live workers.</param>
     /// <param name="IsSettled">Whether all workers have had time to register.</param>
-    public sealed record BackupPeersKnown(ImmutableArray<BackupPeer> Peers, bool IsSettled) : INoSerializationVerificationNeeded;
+    public sealed record BackupPeersKnown(ImmutableArray<BackupPeer> Peers, bool IsSettled) : INoSerializationVerificationNeeded
+    {
+        /// <summary>The workers that the planner has chosen for a partition, best first; null for a local store.</summary>
+        public ImmutableArray<string>? Holders { get; init; }
+    }
 }

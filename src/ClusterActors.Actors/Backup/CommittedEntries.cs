@@ -222,7 +222,11 @@ internal sealed class NewestWrites(int expected = 0)
 /// <summary>The part of an entry that a condition is checked against.</summary>
 /// <param name="Version">The write that stored it.</param>
 /// <param name="Expiry">Expiry time in Unix milliseconds; 0 for none.</param>
-internal readonly record struct PresentEntry(EntryVersion Version, long Expiry);
+internal readonly record struct PresentEntry(EntryVersion Version, long Expiry)
+{
+    /// <summary>The value, which an increment needs.</summary>
+    public ReadOnlyMemory<byte> Value { get; init; }
+}
 
 /// <summary>The result of a write that is not committed yet.</summary>
 /// <param name="Sequence">The sequence of the write.</param>

@@ -6,6 +6,7 @@ using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Protocol.Backup;
+using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup;
@@ -38,6 +39,10 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private IncomingStore? _incoming;
     private long _entries;
     private TimeSpan _requestedAt;
+
+    // The request to the replica on this worker, while it is pending.
+    private ReplicaCommands.Checkpoint? _checkpoint;
+    private bool _mayUseCheckpoint = true;
 
     public FailoverActor(PrimaryOptions options, FailoverState state, ImmutableDictionary<string, BackupPeer> peers)
     {
@@ -95,6 +100,13 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             case PeerLinkEvents.Came received when NodeOf(received.Link) is { } node:
                 HandleMessage(node, received);
                 received.Taken();
+                break;
+            case ReplicaEvents.Checkpointed done:
+                if (ReferenceEquals(done.Request, _checkpoint))
+                    HandleCheckpoint(done.Failure);
+                break;
+            case PrimaryCommands.TakeOver { IsForced: true }:
+                Step(FailoverInput.Forced.Instance);
                 break;
             case RetryFence ask:
                 Fence(ask.Link);
@@ -154,7 +166,10 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             case FailoverEffect.BecomePrimary own:
                 var fetched = _incoming;
                 _incoming = null;
-                End(new FailoverEvents.Succeeded(own.Ownership, own.Source, fetched, own.MayLack, FailoverRules.PreferredReplicas(_state)));
+                End(new FailoverEvents.Succeeded(own.Ownership, own.Source, fetched, own.MayLack, FailoverRules.PreferredReplicas(_state))
+                {
+                    FollowsLoss = _state is { Succession.IsPlanned: false, Register.Active: { } active } && !_state.Accepted.ContainsKey(active.Primary),
+                });
                 break;
             case FailoverEffect.GiveUp given:
                 End(new FailoverEvents.Failed(given.Reason, given.Primary));
@@ -192,7 +207,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private void Drop()
     {
         _incoming?.Dispose();
-        (_incoming, _from, _entries) = (null, default, 0);
+        (_incoming, _from, _entries, _checkpoint) = (null, default, 0, null);
     }
 
     private void Fence(IActorRef link)
@@ -244,11 +259,48 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         FetchEntries();
     }
 
+    /// <summary>Starts from the replica on this worker if there is one, so that the time does not depend on the amount of data.</summary>
     private void FetchEntries()
     {
+        if (_mayUseCheckpoint && _options.LocalReplicas is { } replicas && FailoverRules.LocalBase(_state) is { } local)
+        {
+            _requestedAt = Now;
+            replicas.Tell(_checkpoint = new ReplicaCommands.Checkpoint(_options.Origin, local.Store, _options.Disk));
+            return;
+        }
+
+        _mayUseCheckpoint = false;
         _incoming = new IncomingStore(_options.Disk);
         _log.Info("Fetching the data of {Origin} from {Node}", _options.Origin, _from.Node);
         SendRequest(new BackupMessage.FetchEntries(default, FetchBytes));
+    }
+
+    private void HandleCheckpoint(string? failure)
+    {
+        _checkpoint = null;
+        try
+        {
+            if (failure is null)
+            {
+                _incoming = IncomingStore.FromCheckpoint(_options.Disk);
+                FetchLog(_incoming.Last!.Value);
+                return;
+            }
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or EntriesDamagedException)
+        {
+            failure = error.Message;
+        }
+
+        FetchWithoutCheckpoint(failure);
+    }
+
+    private void FetchWithoutCheckpoint(string reason)
+    {
+        _log.Info("Cannot start from the replica of {Origin} on this worker: {Reason}", _options.Origin, reason);
+        _incoming?.Dispose();
+        (_incoming, _mayUseCheckpoint) = (null, false);
+        FetchEntries();
     }
 
     private void FetchLog(LogPoint last) => SendRequest(new BackupMessage.FetchLog(last.Sequence, FetchBytes));
@@ -291,6 +343,8 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             FetchLog(last);
         else if (fetched.Point.ToLog() == last)
             Step(FailoverInput.Fetched.Instance);
+        else if (_mayUseCheckpoint)
+            FetchWithoutCheckpoint($"the log of {_from.Node} does not continue after {last}");
         else
             Reject($"the records from {_from.Node} end at {last} instead of {fetched.Point}");
     }
@@ -329,7 +383,11 @@ internal static class FailoverEvents
     /// <param name="MayLack">Whether acknowledged writes may be missing.</param>
     /// <param name="PreferredReplicas">Workers that already have the data, best first.</param>
     public sealed record Succeeded(long Ownership, FailoverSource Source, IncomingStore? Fetched, bool MayLack, ImmutableArray<string> PreferredReplicas)
-        : INoSerializationVerificationNeeded;
+        : INoSerializationVerificationNeeded
+    {
+        /// <summary>See <see cref="BackupRules.FollowsLoss"/>.</summary>
+        public bool FollowsLoss { get; init; }
+    }
 
     /// <summary>The takeover is not possible.</summary>
     /// <param name="Reason">A human-readable reason and remedy.</param>

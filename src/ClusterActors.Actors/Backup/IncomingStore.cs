@@ -19,6 +19,7 @@ internal sealed class IncomingStore : IDisposable
     private readonly StoreDiskOptions _options;
     private readonly string _unfinished;
     private readonly EntryStore _entries;
+    private readonly bool _isCheckpoint;
     private OriginLog? _log;
 
     /// <summary>Starts an empty store and deletes leftovers of an earlier attempt.</summary>
@@ -32,8 +33,33 @@ internal sealed class IncomingStore : IDisposable
         _entries = EntryStore.Create(StoreDiskOptions.EntriesIn(_unfinished), options.Entries);
     }
 
+    private IncomingStore(StoreDiskOptions options, EntryStore checkpoint)
+    {
+        (_options, _entries, _isCheckpoint) = (options, checkpoint, true);
+        _unfinished = DirectoryMove.UnfinishedOf(options.Directory);
+    }
+
     /// <summary>The last record received; null until the entries are complete.</summary>
     public LogPoint? Last => _log?.Index.Last;
+
+    /// <summary>Continues from the entries that <see cref="StoreDisk.Checkpoint"/> has linked. Only log records can follow.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    /// <exception cref="EntriesDamagedException">The checkpoint is incomplete.</exception>
+    public static IncomingStore FromCheckpoint(StoreDiskOptions options)
+    {
+        var unfinished = DirectoryMove.UnfinishedOf(options.Directory);
+        var store = new IncomingStore(options, EntryStore.Open(StoreDiskOptions.EntriesIn(unfinished), (options with { Verifies = false }).Entries));
+        try
+        {
+            store._log = OriginLog.Create(StoreDiskOptions.LogIn(unfinished), options.Log, store._entries.Applied);
+            return store;
+        }
+        catch
+        {
+            store.Dispose();
+            throw;
+        }
+    }
 
     /// <summary>Loads one chunk of entries.</summary>
     /// <param name="records">Put records.</param>
@@ -80,7 +106,7 @@ internal sealed class IncomingStore : IDisposable
         Dispose();
         StoreFile.Save(StoreFile.In(_unfinished), file);
         DirectoryMove.Finish(_options.Directory);
-        return StoreDisk.Reopen(_options, file);
+        return StoreDisk.Reopen(_options with { Verifies = !_isCheckpoint }, file);
     }
 
     /// <inheritdoc/>
@@ -217,8 +243,11 @@ internal sealed class StoreReader(StoreDisk disk) : IDisposable
 {
     private readonly Dictionary<IActorRef, EntriesView> _views = [];
 
+    // The record after which each link last read the log.
+    private readonly Dictionary<IActorRef, long> _positions = [];
+
     /// <summary>The first log record that a reader may still request.</summary>
-    public long NeededFrom => _views.Count == 0 ? long.MaxValue : _views.Values.Min(view => view.Applied.Sequence) + 1;
+    public long NeededFrom => _views.Values.Select(view => view.Applied.Sequence).Concat(_positions.Values).DefaultIfEmpty(long.MaxValue - 1).Min() + 1;
 
     /// <summary>Handles a fetch request.</summary>
     /// <returns>The reply; <see langword="null"/> if the message is not a fetch request.</returns>
@@ -228,7 +257,7 @@ internal sealed class StoreReader(StoreDisk disk) : IDisposable
     public BackupMessage.Fetched? Answer(IActorRef link, BackupMessage request) => request switch
     {
         BackupMessage.FetchEntries entries => Read(link, entries),
-        BackupMessage.FetchLog log => Read(log),
+        BackupMessage.FetchLog log => Read(link, log),
         _ => null,
     };
 
@@ -245,6 +274,7 @@ internal sealed class StoreReader(StoreDisk disk) : IDisposable
     /// <summary>Releases the snapshot of a link.</summary>
     public void End(IActorRef link)
     {
+        _positions.Remove(link);
         if (_views.Remove(link, out var view))
             view.Dispose();
     }
@@ -252,13 +282,11 @@ internal sealed class StoreReader(StoreDisk disk) : IDisposable
     /// <summary>Closes the readers' links, so that none continues a partial read on another store.</summary>
     public void Dispose()
     {
-        foreach (var (link, view) in _views)
+        foreach (var link in _views.Keys.Union(_positions.Keys).ToArray())
         {
             link.Tell(new PeerLinkCommands.Close("the store was closed during the read"));
-            view.Dispose();
+            End(link);
         }
-
-        _views.Clear();
     }
 
     private BackupMessage.Fetched Read(IActorRef link, BackupMessage.FetchEntries request)
@@ -269,9 +297,10 @@ internal sealed class StoreReader(StoreDisk disk) : IDisposable
         return new BackupMessage.Fetched(FetchKind.Entries, view.Applied.ToPeer(), chunk.Count > 0, chunk.Records);
     }
 
-    private BackupMessage.Fetched Read(BackupMessage.FetchLog request)
+    private BackupMessage.Fetched Read(IActorRef link, BackupMessage.FetchLog request)
     {
         var index = disk.Log.Index;
+        _positions[link] = Math.Min(request.After, index.Last.Sequence);
         var maxBytes = Math.Clamp(request.Most, 1, BackupMessage.MaxBodyBytes - RecordLimits.MaxRecordBytes);
         var batch = request.After >= index.Base.Sequence && request.After < index.Last.Sequence ? disk.Log.ReadFrom(request.After + 1, maxBytes) : null;
         return new BackupMessage.Fetched(FetchKind.Log, index.Last.ToPeer(), batch is not null && batch.Last.Sequence < index.Last.Sequence, batch?.Bytes ?? default);

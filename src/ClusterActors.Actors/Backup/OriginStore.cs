@@ -36,6 +36,13 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     /// <inheritdoc/>
     public DataRefusal? ReadRefusal => WhyNot(Volatile.Read(ref _view));
 
+    /// <summary>Why puts are rejected until the disk has space again; null otherwise. Only the primary sets it.</summary>
+    public string? FullReason
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public ImmutableList<IDataListener> Listeners => Volatile.Read(ref _listeners);
 
     /// <inheritdoc/>
@@ -108,6 +115,9 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
 
     /// <inheritdoc/>
     public void Listen(IDataListener listener) => ImmutableInterlocked.Update(ref _listeners, listeners => listeners.Add(listener));
+
+    /// <summary>Removes a listener. It may still receive the changes of the batch that is being reported.</summary>
+    public void StopListening(IDataListener listener) => ImmutableInterlocked.Update(ref _listeners, listeners => listeners.Remove(listener));
 
     /// <summary>Sets the actor that handles writes. Call it before <see cref="Serve"/>.</summary>
     public void Bind(IActorRef origin) => _primary = origin;
@@ -245,7 +255,7 @@ internal sealed class OpenOrigin : IDisposable
 
     /// <summary>Returns the committed entry of a key, even if it has expired.</summary>
     public PresentEntry? Find(ReadOnlySpan<byte> key) =>
-        Entries.Get(key) is { } entry ? new PresentEntry(entry.Version, entry.ExpiresAt) : null;
+        Entries.Get(key) is { } entry ? new PresentEntry(entry.Version, entry.ExpiresAt) { Value = entry.Value } : null;
 
     /// <summary>Creates the next write batch, sized like the previous one.</summary>
     public WriteBatch NextBatch() => new(_term, Disk.Log.Index.Last.Sequence + 1, Math.Min(_last.Count, MaxExpectedWrites), _last.Bytes);
@@ -324,6 +334,7 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
         IsTorn = Disk is { IsTorn: true },
         IsOrdered = order is not null,
         IsForced = order is { IsForced: true },
+        Succession = order?.Succession,
         YieldsUntil = order is null && Disk?.File is { } file && file.Promised > file.Term.Ownership ? options.Clock.GetElapsedTime(0) + options.Rules.TakeoverTimeout : default,
     };
 
@@ -363,7 +374,10 @@ internal sealed record StoreDiskOptions(string Directory, long SegmentBytes, lon
 
     public LogOptions Log => new() { SegmentBytes = SegmentBytes };
 
-    public EntriesOptions Entries => new() { BlockCacheBytes = MemoryBytes / 2, WriteBufferBytes = MemoryBytes / 4 };
+    /// <summary>Whether opening reads all entry files. Off for files that were just linked from an open store.</summary>
+    public bool Verifies { get; init; } = true;
+
+    public EntriesOptions Entries => new() { BlockCacheBytes = MemoryBytes / 2, WriteBufferBytes = MemoryBytes / 4, VerifyAtOpen = Verifies };
 
     public static string LogIn(string directory) => Path.Combine(directory, LogFolder);
 

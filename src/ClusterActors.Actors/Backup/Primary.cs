@@ -19,6 +19,11 @@ namespace ClusterActors.Actors.Backup;
 [SuppressMessage("Design", "CA1001", Justification = "End disposes of them.")]
 internal sealed class Primary
 {
+    /// <summary>A fence that waits for the writes in flight, so that a planned move leaves no outcome unknown.</summary>
+    private sealed record DelayedFence(IActorRef Link, long Ownership, TimeSpan Until);
+
+    private static readonly TimeSpan MaxFenceDelay = TimeSpan.FromMilliseconds(250);
+
     private readonly PrimaryOptions _options;
     private readonly OpenOrigin _origin;
     private readonly PrimaryReplicas _replicas;
@@ -27,6 +32,7 @@ internal sealed class Primary
     private readonly ILoggingAdapter _log;
     private readonly HashSet<IActorRef> _readers = [];
     private TimeSpan? _noQuorumSince;
+    private DelayedFence? _fence;
     private ScrubRound? _scrub;
     private TimeSpan _scrubAt;
 
@@ -47,9 +53,10 @@ internal sealed class Primary
         _log = log;
         _scrubAt = options.ScrubInterval is { } every ? Now + every : TimeSpan.MaxValue;
         _origin = OpenOrigin.Begin(disk, failover?.Ownership, options.Time, options.Clock);
-        _replicas = new PrimaryReplicas(options, disk, peers, self, log, failover is { MayLack: true }) { PreferredReplicas = failover?.PreferredReplicas ?? [] };
+        _replicas = new PrimaryReplicas(options, disk, peers, self, log, failover);
         _writer = new PrimaryWriter(options, _origin, _replicas, log);
         _storeReader = new StoreReader(disk);
+        options.Store.FullReason = null;
         _writer.CheckSpace();
         AdvanceCommit();
     }
@@ -91,7 +98,7 @@ internal sealed class Primary
                 _readers.Add(opened.Link);
                 return true;
             case PeerLinkEvents.Came { Message: BackupMessage.Fence fence } received:
-                Fence(received.Link, fence.Ownership);
+                FenceWhenSettled(received.Link, fence.Ownership);
                 received.Taken();
                 return true;
             case PeerLinkEvents.Came { Message: BackupMessage.Scrubbed scrubbed } received:
@@ -203,6 +210,8 @@ internal sealed class Primary
         _origin.Disk.ApplyThrough(Math.Min(State.Committed, State.TermSequence));
         _writer.CompleteCommitted();
         _options.Store.ServeUntil(State.ServesUntil);
+        if (_fence is { } fence && (!_writer.HasUncommitted || Now >= fence.Until))
+            Fence(fence.Link, fence.Ownership);
     }
 
     /// <summary>
@@ -241,15 +250,30 @@ internal sealed class Primary
         return _storeReader.Answer(request.Link, request.Message);
     }
 
+    private void FenceWhenSettled(IActorRef link, long ownership)
+    {
+        if (_fence is { } earlier)
+            Fence(earlier.Link, earlier.Ownership);
+        if (!_writer.HasUncommitted || !Serves || ownership <= State.Term.Ownership)
+        {
+            Fence(link, ownership);
+            return;
+        }
+
+        _fence = new DelayedFence(link, ownership, Now + MaxFenceDelay);
+        _writer.QuorumRefusal = WhyNoQuorum();
+    }
+
     private void Fence(IActorRef link, long ownership)
     {
+        _fence = null;
         _replicas.Fence(ownership);
         var isIn = State.Promised == ownership;
         if (isIn)
         {
             _options.Store.ServeUntil(TimeSpan.MinValue);
             _writer.QuorumRefusal = WhyNoQuorum();
-            _writer.End(PrimaryWriter.Unknown);
+            _writer.End(PrimaryWriter.NotWritten);
             _replicas.ForwardFence();
         }
 
@@ -264,7 +288,7 @@ internal sealed class Primary
 
     private string? WhyNoQuorum()
     {
-        if (State.IsFenced)
+        if (State.IsFenced || _fence is not null)
             return "another server is taking over this data";
         foreach (var set in new[] { State.Set, State.Next })
         {

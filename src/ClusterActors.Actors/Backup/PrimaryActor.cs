@@ -50,7 +50,9 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     private readonly List<IActorRef> _subscribers = [];
     private StoreDirectory _directory;
     private ImmutableDictionary<string, BackupPeer> _peers = ImmutableDictionary<string, BackupPeer>.Empty;
+    private BackupEvents.BackupPeersKnown? _placement;
     private Primary? _primary;
+    private ReplicaSet? _reportedSet;
     private bool _hasReportedFence;
     private IActorRef _failover = ActorRefs.Nobody;
     private PrimaryEvents.Status _status = new(false, "this server is opening its store");
@@ -74,8 +76,9 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         _options.Origins.Remove(_options.Origin);
+        EndWatches();
         _options.Store.Close();
-        _primary?.End(PrimaryWriter.Unknown);
+        _primary?.End(PrimaryWriter.NotWritten);
         _directory.Close();
     }
 
@@ -91,10 +94,16 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
+            case PrimaryCommands.TakeOver { IsForced: true } order:
+                _failover.Tell(order);
+                break;
             case FailoverEvents.Progress progress:
                 Refuse(
                     DataRefusal.NotReady($"this server is loading the data of {_options.Origin}: {progress.What}"),
                     new OriginView(_options.Origin, OriginState.Restoring) { Why = progress.What, Wanted = _options.Rules.Replicas, ProgressDone = progress.Entries });
+                break;
+            case LogSlowStart when _options.Rules.IsPlaced:
+                _log.Info("The takeover is still running: {Reason}", _status.Refusal);
                 break;
             case LogSlowStart:
                 _log.Warning("{Reason}; it accepts no clients until then", _status.Refusal);
@@ -181,6 +190,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
                 break;
             case BackupEvents.BackupPeersKnown known:
                 _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
+                _placement = known.Holders is null ? null : known;
                 break;
             case PeerLinkEvents.ServeAlone or FailoverEvents.Succeeded or FailoverEvents.Failed:
                 // Already serving, broken, or switched to standalone mode.
@@ -239,7 +249,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         _log.Info("The managers of this server are CshBBrain (Java) servers, so it serves its local store without replicas. Restart it once ClusterActors managers are available");
         Context.Stop(_failover);
         _failover = ActorRefs.Nobody;
-        _primary?.End(PrimaryWriter.Unknown);
+        _primary?.End(PrimaryWriter.NotWritten);
         _primary = null;
         _directory.Close();
         _options = _options with { Rules = _options.Rules with { IsStandalone = true } };
@@ -266,7 +276,9 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     private void BecomePrimary(StoreDisk disk, FailoverEvents.Succeeded? succeeded)
     {
         _primary = new Primary(_options, disk, succeeded, _peers, Self, _log);
-        _hasReportedFence = false;
+        (_hasReportedFence, _reportedSet) = (false, null);
+        if (_placement is not null)
+            _primary.TryHandle(_placement);
         _options.Store.Serve(_primary.Entries);
         Context.Parent.Tell(new PrimaryEvents.Promoted(_options.Origin));
         Become(Serving);
@@ -281,6 +293,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         if (primary.State.IsFenced && !_hasReportedFence)
         {
             _hasReportedFence = true;
+            EndWatches();
             Context.Parent.Tell(new PrimaryEvents.Fenced(_options.Origin));
         }
 
@@ -288,23 +301,44 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         {
             if (PublishStatus(new PrimaryEvents.Status(primary.Serves, primary.Refusal)))
                 _options.Origins.Publish(_views.Of(primary));
+            ReportSet(primary);
             return;
         }
 
-        primary.End(PrimaryWriter.Unknown);
+        EndWatches();
+        primary.End(PrimaryWriter.NotWritten);
         _primary = null;
         Context.Parent.Tell(new PrimaryEvents.Closed(_options.Origin));
         if (primary.EndReason is PrimaryEffect.End ended)
             StepDown(ended.Primary);
         else
-            HandleTakeOver(new PrimaryCommands.TakeOver(IsForced: false));
+            HandleTakeOver(_options.Rules.IsPlaced ? null : new PrimaryCommands.TakeOver(IsForced: false));
+    }
+
+    private void ReportSet(Primary primary)
+    {
+        if (!_options.Rules.IsPlaced || primary.State is not { Set: { } set } state || ReferenceEquals(set, _reportedSet))
+            return;
+        _reportedSet = set;
+        _options.Origins.Publish(_views.Of(primary));
+        Context.Parent.Tell(new PrimaryEvents.Registered(_options.Origin, new Ownership(state.Term.Ownership, state.Self, set)));
+    }
+
+    /// <summary>The watchers of a partition must learn of every end of a term, because the next one may commit records unseen.</summary>
+    private void EndWatches()
+    {
+        if (_options.Rules.IsPlaced)
+            _options.Store.Refuse(DataRefusal.NotOwner($"{_options.Node} is no longer the primary of {_options.Origin}"));
     }
 
     /// <summary>Another worker is the primary. Sets aside records that may be unacknowledged, and deletes the rest.</summary>
     private void StepDown(Ownership ownership)
     {
         _directory.Clear();
-        _log.Warning("The primary of {Origin} is now {Node}. Run 'backup restore {Origin}' to move the data back", _options.Origin, ownership.Primary.Node, _options.Origin);
+        if (_options.Rules.IsPlaced)
+            _log.Info("The primary of {Origin} is now {Node}", _options.Origin, ownership.Primary.Node);
+        else
+            _log.Warning("The primary of {Origin} is now {Node}. Run 'backup restore {Origin}' to move the data back", _options.Origin, ownership.Primary.Node, _options.Origin);
         Refuse(
             DataRefusal.NotOwner($"the primary of {_options.Origin} is now {ownership.Primary.Node}"),
             new OriginView(_options.Origin, OriginState.Elsewhere) { Owner = ownership.Primary.Node, Wanted = _options.Rules.Replicas },
@@ -414,6 +448,9 @@ internal sealed record PrimaryOptions
     /// <summary>The event loop that runs the primary and its replica links; null for a dedicated thread.</summary>
     public IStoreLoop? Loop { get; init; }
 
+    /// <summary>Passes <see cref="ReplicaCommands.Checkpoint"/> to the replica on this worker; null to fetch all entries instead.</summary>
+    public IActorRef? LocalReplicas { get; init; }
+
     /// <summary>The command that started an adoption; null for the local store or one that was adopted earlier.</summary>
     public PrimaryCommands.TakeOver? Order { get; init; }
 
@@ -453,7 +490,11 @@ internal static class PrimaryCommands
 
     /// <summary>An operator's command to take over the origin from its replicas or its current primary.</summary>
     /// <param name="IsForced">Whether to proceed even if acknowledged writes may be lost.</param>
-    public sealed record TakeOver(bool IsForced) : INoSerializationVerificationNeeded;
+    public sealed record TakeOver(bool IsForced) : INoSerializationVerificationNeeded
+    {
+        /// <summary>Set if the planner gave the order, and not an operator.</summary>
+        public Succession? Succession { get; init; }
+    }
 
     /// <summary>Creates a replica from the store of a fenced primary. Always answered with <see cref="PrimaryEvents.SeedingEnded"/>.</summary>
     /// <param name="Disk">Where the replica is stored.</param>
@@ -464,6 +505,12 @@ internal static class PrimaryCommands
     {
         public static Subscribe Instance { get; } = new();
     }
+}
+
+/// <summary>A message to the supervisor of several stores, about one of them.</summary>
+internal interface IOriginMessage
+{
+    string Origin { get; }
 }
 
 /// <summary>Events from a <see cref="PrimaryActor"/>.</summary>
@@ -477,17 +524,20 @@ internal static class PrimaryEvents
     public sealed record Status(bool Serves, string? Refusal, bool IsSettled = false) : INoSerializationVerificationNeeded;
 
     /// <summary>This worker has become the primary of an origin.</summary>
-    public sealed record Promoted(string Origin) : INoSerializationVerificationNeeded;
+    public sealed record Promoted(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
+
+    /// <summary>The register of a partition names this primary, with these replicas.</summary>
+    public sealed record Registered(string Origin, Ownership Ownership) : IOriginMessage, INoSerializationVerificationNeeded;
 
     /// <summary>Another worker is taking over. This primary commits nothing more in its term.</summary>
-    public sealed record Fenced(string Origin) : INoSerializationVerificationNeeded;
+    public sealed record Fenced(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
 
     /// <summary>The primary's term has ended, and other workers can no longer read its store.</summary>
-    public sealed record Closed(string Origin) : INoSerializationVerificationNeeded;
+    public sealed record Closed(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
 
     /// <summary>The replica can be opened. It starts empty if it could not be seeded.</summary>
-    public sealed record SeedingEnded(string Origin) : INoSerializationVerificationNeeded;
+    public sealed record SeedingEnded(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
 
     /// <summary>This worker is no longer the primary of an origin, and has deleted its store.</summary>
-    public sealed record Lost(string Origin) : INoSerializationVerificationNeeded;
+    public sealed record Lost(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
 }

@@ -25,11 +25,14 @@ internal sealed class PrimaryReplicas : IDisposable
     private readonly ILoggingAdapter _log;
     private readonly RegisterClient _register;
     private readonly Dictionary<string, ReplicaConnection> _connections = [];
+
+    // Workers that had the data when this primary took over.
+    private readonly ImmutableArray<string> _preferred;
     private ImmutableDictionary<string, BackupPeer> _peers;
     private RecordGroup? _newest;
 
     /// <summary>Starts replication in the store's current term. The term's first record must already be synced.</summary>
-    public PrimaryReplicas(PrimaryOptions options, StoreDisk disk, ImmutableDictionary<string, BackupPeer> peers, IActorRef self, ILoggingAdapter log, bool mayLack)
+    public PrimaryReplicas(PrimaryOptions options, StoreDisk disk, ImmutableDictionary<string, BackupPeer> peers, IActorRef self, ILoggingAdapter log, FailoverEvents.Succeeded? failover)
     {
         _peers = peers;
         _register = new RegisterClient(options.Gateway, options.Origin, self);
@@ -37,13 +40,12 @@ internal sealed class PrimaryReplicas : IDisposable
         _disk = disk;
         _self = self;
         _log = log;
-        Execute(PrimaryRules.Start(options.Rules, options.Node, disk.File, disk.Log.Index, Now, mayLack));
+        _preferred = failover?.PreferredReplicas ?? [];
+        var rules = options.Rules with { FollowsLoss = failover is { FollowsLoss: true } };
+        Execute(PrimaryRules.Start(rules, options.Node, disk.File, disk.Log.Index, Now, failover is { MayLack: true }));
     }
 
     public PrimaryState State { get; private set; } = null!;
-
-    /// <summary>Workers that had the data when this primary took over. They are preferred as replicas.</summary>
-    public ImmutableArray<string> PreferredReplicas { get; init; } = [];
 
     /// <summary>Why the term ended; null until then.</summary>
     public PrimaryEffect? End { get; private set; }
@@ -159,7 +161,7 @@ internal sealed class PrimaryReplicas : IDisposable
         // A worker that is no longer listed may still be connected, so keep its address.
         _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
         var others = known.Peers.Where(peer => peer.Node != _options.Node);
-        Step(new PrimaryInput.WorkersKnown(BackupPeerOrder.Of(_options.Origin, _options.Host, others, PreferredReplicas), known.IsSettled));
+        Step(new PrimaryInput.WorkersKnown(known.Holders?.Remove(_options.Node) ?? BackupPeerOrder.Of(_options.Origin, _options.Host, others, _preferred), known.IsSettled));
     }
 
     private void HandleAck(string node, BackupMessage.Ack ack)
@@ -185,6 +187,10 @@ internal sealed class PrimaryReplicas : IDisposable
 
         Step(new PrimaryInput.Answered(node, new ReplicaAnswer(
             ack.Term.ToLog(), ack.Store, sentAt, verdict, ack.Through, ack.Last?.ToLog() ?? default, ack.Promised?.ToLog() ?? default)));
+
+        // Clients are waiting for the first replica set, so do not leave it to the next tick.
+        if (State.Set is null)
+            Step(PrimaryInput.Tick.Instance);
     }
 
     private void Step(PrimaryInput input)

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Data;
@@ -21,6 +23,12 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
     /// <summary>The refusal for writes whose outcome is unknown.</summary>
     public static readonly DataRefusal Unknown = DataRefusal.Timeout(
         "the outcome of the write is unknown; read the key when the store is available again");
+
+    /// <summary>The refusal for writes that had not reached the log when the term ended.</summary>
+    public static readonly DataRefusal NotWritten = DataRefusal.Unavailable("this server has stopped being the primary; nothing was written");
+
+    private static readonly DataRefusal NoLease = DataRefusal.NotReady(
+        "this server cannot check the entry until it has confirmed that it is the primary; try again in a moment");
 
     private readonly InFlightBatches _inFlight = new(origin.Entries.Commit, () => options.Store.Listeners);
     private BatchBuilder? _next;
@@ -46,6 +54,9 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
 
     /// <summary>Why writes are rejected although the disk has space; null otherwise.</summary>
     public string? QuorumRefusal { get; set; }
+
+    /// <summary>Whether writes are in the log but not committed.</summary>
+    public bool HasUncommitted => _inFlight.Count > 0;
 
     private string? RemovalRefusal => WhyNoSpaceForRemovals(needsFile: false) ?? QuorumRefusal;
 
@@ -142,7 +153,7 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
             log.Info("The disk of {Directory} has space again: {Free} bytes are free; writes are accepted", options.Disk.Directory, free);
         if (refusal is null)
             _neededBytes = options.ReserveBytes;
-        _full = refusal;
+        options.Store.FullReason = _full = refusal;
         return true;
     }
 
@@ -172,6 +183,8 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
         {
             if ((write.Request.Kind == DataWriteKind.Remove ? RemovalRefusal : Refusal) is { } reason)
                 write.Waiter.Told(DataOutcome.Refused(DataRefusal.Unavailable(reason)));
+            else if (write.Reads && LeaseNow >= replicas.State.ServesUntil)
+                write.Waiter.Told(DataOutcome.Refused(NoLease));
             else
                 Append(write, now);
             if (Next.Length >= MaxBatchBytes)
@@ -276,6 +289,9 @@ internal readonly record struct PrimaryWrite(DataWrite Request, IDataWaiter Wait
 {
     /// <summary>A write that changes nothing and completes after all earlier writes.</summary>
     public static DataWrite Barrier { get; } = new(DataWriteKind.Remove, default, default, default, null);
+
+    /// <summary>Whether its outcome depends on the current entry. Like any read, that needs the lease (rule B5).</summary>
+    public bool Reads => Request is not { Kind: DataWriteKind.Put, Condition.IsAny: true, Increment: null } && !ReferenceEquals(Request, Barrier);
 }
 
 /// <summary>Whether a write may proceed.</summary>
@@ -340,19 +356,38 @@ internal sealed class BatchBuilder(InFlightBatches inFlight, Func<WriteBatch> be
     {
         if (ReferenceEquals(write, PrimaryWrite.Barrier))
             return new WriteVerdict(DataOutcome.NotFound, _batch is not null || inFlight.Count > 0 ? long.MaxValue : 0);
-        if (write.Kind == DataWriteKind.Put && write.Condition.IsAny)
+        if (write is { Kind: DataWriteKind.Put, Condition.IsAny: true, Increment: null })
             return WriteVerdict.Do;
         var (sequence, entry) = Find(write.Key);
-        var present = entry is { } there && !now.IsExpired(there.Version, there.Expiry) ? there.Version : (EntryVersion?)null;
+        if (entry is { } found && now.IsExpired(found.Version, found.Expiry))
+            entry = null;
+        if (write.Increment is { } increment)
+            return TryCount(increment, entry) is { } wrong ? new WriteVerdict(DataOutcome.Refused(new DataRefusal(DataCode.BadRequest, wrong)), sequence) : WriteVerdict.Do;
+        var present = entry?.Version;
         if (write.Kind == DataWriteKind.Remove && present is null && write.Condition.IsAny)
             return new WriteVerdict(DataOutcome.NotFound, sequence);
         return write.Condition.Holds(present) ? WriteVerdict.Do : new WriteVerdict(DataOutcome.Conflict(present), sequence);
     }
 
+    /// <summary>Sets the sum and expiry of an increment. Returns why it cannot be added, or null.</summary>
+    private static string? TryCount(Increment increment, PresentEntry? entry)
+    {
+        var before = 0L;
+        if (entry is { } counter && !long.TryParse(counter.Value.Span, NumberStyles.Integer, CultureInfo.InvariantCulture, out before))
+            return "its value is not a 64-bit integer";
+        var sum = (Int128)before + increment.Amount;
+        if (sum > long.MaxValue || sum < long.MinValue)
+            return string.Create(CultureInfo.InvariantCulture, $"the sum of {before} and {increment.Amount} is not a 64-bit integer");
+        (increment.Sum, increment.Expiry) = ((long)sum, entry?.Expiry);
+        return null;
+    }
+
     private void Add(DataWrite write, IDataWaiter waiter, in ExpiryMoment now)
     {
         var batch = CurrentBatch();
-        var version = write.Kind == DataWriteKind.Put ? batch.Put(write, now.ExpiryOf(write.Lifetime)) : batch.Remove(write.Key, DataChangeKind.Remove);
+        if (write.Increment is { } increment)
+            write = write with { Value = Encoding.UTF8.GetBytes(increment.Sum.ToString(CultureInfo.InvariantCulture)) };
+        var version = write.Kind == DataWriteKind.Put ? batch.Put(write, write.Increment?.Expiry ?? now.ExpiryOf(write.Lifetime)) : batch.Remove(write.Key, DataChangeKind.Remove);
         batch.Wait(waiter, DataOutcome.Written(version, AckLevel.Local));
     }
 

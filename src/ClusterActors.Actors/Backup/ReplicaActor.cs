@@ -88,6 +88,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 TryHandle(received);
                 received.Taken();
                 break;
+            case ReplicaCommands.Checkpoint request:
+                Sender.Tell(new ReplicaEvents.Checkpointed(request, TryCheckpoint(request)));
+                break;
             case SyncNow:
                 Sync();
                 break;
@@ -155,6 +158,24 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _disk = disk;
         _storeReader = new StoreReader(disk);
         _state = ReplicaState.Start(disk.File.Store, disk.File.Term, disk.Entries.Applied.Sequence, _options.Rules.Lease, Now);
+        _options.Pulse?.Beat(disk.File.Store, Now);
+    }
+
+    /// <returns>Why the checkpoint could not be made; null on success.</returns>
+    private string? TryCheckpoint(ReplicaCommands.Checkpoint request)
+    {
+        if (request.Store != _state.Store)
+            return "it is not the replica that the register names";
+        try
+        {
+            _disk.ApplyThrough(_state.Committed);
+            _disk.Checkpoint(request.Target);
+            return null;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or LogDamagedException or EntriesDamagedException)
+        {
+            return failure.Message;
+        }
     }
 
     private void TryHandle(PeerLinkEvents.Came received)
@@ -232,6 +253,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (verdict == ReplicaVerdict.Accepted)
         {
             Promise(state);
+            _options.Pulse?.Beat(state.Store, state.LeaseUntil - _options.Rules.Lease);
             return true;
         }
 
@@ -387,13 +409,48 @@ internal sealed record ReplicaOptions
 
     /// <summary>The lease clock. It counts through suspend.</summary>
     public required TimeProvider Clock { get; init; }
+
+    /// <summary>Receives the time of each message from the primary; null if that is not needed.</summary>
+    public ReplicaPulse? Pulse { get; init; }
+}
+
+/// <summary>When a replica last heard from a primary. The replica writes it, and any thread reads it.</summary>
+internal sealed class ReplicaPulse
+{
+    private volatile string? _store;
+    private long _ticks;
+
+    /// <summary>The id of the replica's store; null until it is open.</summary>
+    public string? Store => _store;
+
+    /// <summary>The time on the lease clock.</summary>
+    public TimeSpan At => TimeSpan.FromTicks(Volatile.Read(ref _ticks));
+
+    public void Beat(string store, TimeSpan now)
+    {
+        Volatile.Write(ref _ticks, now.Ticks);
+        _store = store;
+    }
+}
+
+/// <summary>Commands for a <see cref="ReplicaActor"/>.</summary>
+internal static class ReplicaCommands
+{
+    /// <summary>Links the committed entries into a new store on this worker. The reply is <see cref="ReplicaEvents.Checkpointed"/>.</summary>
+    /// <param name="Origin">The origin.</param>
+    /// <param name="Store">The id that the replica must have.</param>
+    /// <param name="Target">The new store.</param>
+    public sealed record Checkpoint(string Origin, string Store, StoreDiskOptions Target) : IOriginMessage, INoSerializationVerificationNeeded;
 }
 
 /// <summary>Events from a <see cref="ReplicaActor"/>.</summary>
 internal static class ReplicaEvents
 {
     /// <summary>The replica is no longer needed and can be deleted.</summary>
-    public sealed record Released(string Origin) : INoSerializationVerificationNeeded;
+    public sealed record Released(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
+
+    /// <summary>The reply to a checkpoint request. <c>Failure</c> is null on success.</summary>
+    public sealed record Checkpointed(ReplicaCommands.Checkpoint Request, string? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The primary of an in-sync replica has been silent for <see cref="ReplicaOptions.AdoptAfter"/>.</summary>
     public sealed record Orphaned(string Origin, string PrimaryNode) : INoSerializationVerificationNeeded;

@@ -108,12 +108,22 @@ internal sealed class StoreDisk : IDisposable
         DirectoryMove.Discard(target.Directory);
         if (EntryStore.Exists(target.Directory))
             return;
-        Applier.Wait();
+        Checkpoint(target);
         var unfinished = DirectoryMove.UnfinishedOf(target.Directory);
         OriginLog.Create(StoreDiskOptions.LogIn(unfinished), target.Log, Entries.Applied).Dispose();
-        Entries.Checkpoint(StoreDiskOptions.EntriesIn(unfinished));
         StoreFile.Save(StoreFile.In(unfinished), StoreFile.New());
         DirectoryMove.Finish(target.Directory);
+    }
+
+    /// <summary>Links the applied entries into the unfinished directory of another store.</summary>
+    /// <inheritdoc cref="Seed"/>
+    public void Checkpoint(StoreDiskOptions target)
+    {
+        Applier.Wait();
+        DirectoryMove.Discard(target.Directory);
+        var unfinished = DirectoryMove.UnfinishedOf(target.Directory);
+        DirectorySync.Create(unfinished);
+        Entries.Checkpoint(StoreDiskOptions.EntriesIn(unfinished));
     }
 
     /// <summary>Replaces the metadata durably.</summary>

@@ -57,7 +57,7 @@ internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int
             return null;
         var change = _changes[at];
         return new UncommittedEntry(
-            change.Version.Sequence, change.Kind == DataChangeKind.Put ? new PresentEntry(change.Version, change.Expiry) : null);
+            change.Version.Sequence, change.Kind == DataChangeKind.Put ? new PresentEntry(change.Version, change.Expiry) { Value = change.Value } : null);
     }
 
     /// <summary>Adds a waiter that receives an outcome once the batch is committed.</summary>

@@ -154,7 +154,22 @@ public sealed class DataUnavailableException(DataRefusal refusal) : Exception($"
 /// <param name="Lifetime">Time to live from when the store sequences the write, 1 s to 10 years; null for no expiry.</param>
 [EditorBrowsable(Never)]
 public sealed record DataWrite(
-    DataWriteKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, EntryCondition Condition, TimeSpan? Lifetime);
+    DataWriteKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, EntryCondition Condition, TimeSpan? Lifetime)
+{
+    /// <summary>Makes a put add to a counter instead of storing <see cref="Value"/>.</summary>
+    internal Increment? Increment { get; init; }
+}
+
+/// <summary>An addition to a counter. The primary fills in the result before it notifies the waiter.</summary>
+internal sealed class Increment(long amount)
+{
+    public long Amount => amount;
+
+    public long Sum { get; set; }
+
+    /// <summary>The expiry that the counter keeps; null if the counter is new.</summary>
+    public long? Expiry { get; set; }
+}
 
 /// <summary>What a write does.</summary>
 [EditorBrowsable(Never)]

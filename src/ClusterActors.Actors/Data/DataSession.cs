@@ -140,8 +140,7 @@ internal sealed class DataSession(IClient client, ServedData data)
         }
         else
         {
-            DataReplyWriter.WriteFailed(
-                reply, request.Mark, DataCode.TooMany, $"this client has {ClientWatches.MaxWatches} watches, which is the maximum; remove one, or watch a prefix instead of many keys");
+            DataReplyWriter.WriteFailed(reply, request.Mark, DataCode.TooMany, ClientWatches.TooMany);
         }
 
         // The store may have moved meanwhile, and closed its watchers before this one was added.

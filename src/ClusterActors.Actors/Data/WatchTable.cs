@@ -14,8 +14,8 @@ namespace ClusterActors.Actors.Data;
 /// <param name="origin">The origin to name in pushes; null for the local store.</param>
 internal sealed class WatchTable(string? origin = null) : IDataListener
 {
-    private const byte KeyMark = (byte)'=';
-    private const byte PrefixMark = (byte)'*';
+    public const byte KeyMark = (byte)'=';
+    public const byte PrefixMark = (byte)'*';
 
     private readonly ConcurrentDictionary<byte[], ImmutableDictionary<IClient, MessageKind>> _watchers = new(BytesComparer.Instance);
 
@@ -134,6 +134,8 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
 internal sealed class ClientWatches(IClient client, WatchTable table)
 {
     public const int MaxWatches = 100;
+
+    public static readonly string TooMany = $"this client has {MaxWatches} watches, which is the maximum; remove one, or watch a prefix instead of many keys";
 
     private HashSet<byte[]>? _names;
 

@@ -27,6 +27,12 @@ internal sealed record BackupRules
     /// <summary>Whether the server is standalone, so that there are no replicas and no other primary.</summary>
     public bool IsStandalone { get; init; }
 
+    /// <summary>Whether the origin is a partition, whose replicas and takeovers the leader's planner chooses (rule B12).</summary>
+    public bool IsPlaced { get; init; }
+
+    /// <summary>Whether this primary replaces one that is lost, so that its new replicas must first receive all entries.</summary>
+    public bool FollowsLoss { get; init; }
+
     /// <summary>
     /// f: how long after sending an acknowledged append the primary may serve reads. Rule A2 covers clock drift.
     /// </summary>
@@ -57,13 +63,13 @@ internal sealed record BackupRules
     public TimeSpan NothingAfter => Lease * 4;
 
     /// <summary>How long a fenced primary waits for the takeover to complete.</summary>
-    public TimeSpan TakeoverTimeout => Lease * 6;
+    public TimeSpan TakeoverTimeout => Lease * (IsPlaced ? 2 : 6);
 
     /// <summary>
     /// How long a new primary waits for all replicas to catch up before it starts with those that have. A replica may refuse
-    /// it for up to L after the old primary's last append.
+    /// it for up to L after the old primary's last append. After a loss, a partition waits only for replicas that fill quickly.
     /// </summary>
-    public TimeSpan CatchUpTimeout => Lease * 1.5;
+    public TimeSpan CatchUpTimeout => Lease * (FollowsLoss ? 0.2 : 1.5);
 
     /// <summary>How long a takeover waits for data from the old primary before it turns to the replicas.</summary>
     public TimeSpan PrepareTimeout => Lease * 2;
@@ -100,6 +106,8 @@ internal static class Placement
         if (state is { MayLack: true, Set: null })
             return state;
         var rules = state.Rules;
+        if (rules.IsPlaced)
+            return state with { Wanted = [.. known.Nodes.Take(rules.Replicas)] };
         var missing = state.Wanted.Where(node => !known.Nodes.Contains(node)).ToImmutableDictionary(node => node, node => state.Missing.GetValueOrDefault(node, now));
         var kept = state.Wanted.Where(node => !known.IsSettled || (missing.TryGetValue(node, out var since) && now < since + rules.ReplaceAfter));
         var wanted = kept.Concat(known.Nodes.Where(node => !IsLost(state, node, now))).Distinct().Take(rules.Replicas).ToImmutableArray();

@@ -17,9 +17,12 @@ internal static class FailoverRules
     {
         (FailoverPhase.Finished, _) => FailoverStep.Of(state),
         (_, FailoverInput.RegisterAnswered answered) => HandleRegisterAnswer(state, answered.Answer, now),
+        (FailoverPhase.Reading or FailoverPhase.Fencing, FailoverInput.Forced) when !state.IsForced => Force(state, now),
         (FailoverPhase.Fencing, FailoverInput.Accepted accepted) when accepted.Ownership == state.Ownership =>
             Choose(state with { Accepted = state.Accepted.SetItem(accepted.Replica, accepted.Last) }, now),
         (FailoverPhase.Fencing, FailoverInput.Outbid outbid) when outbid.Promised > state.Ownership => Yield(state, now),
+        (FailoverPhase.Preparing, FailoverInput.NotFetched failed) when state is { Succession.IsPlanned: true, Store: null } =>
+            GiveUp(state, $"the move was abandoned: {failed.Reason}", state.Register.Active),
         (FailoverPhase.Preparing, FailoverInput.Fetched or FailoverInput.NotFetched) => Pass(FailoverStep.Of(state with { Phase = FailoverPhase.Reading, DueAt = now }), now),
         (FailoverPhase.Fetching, FailoverInput.Fetched) => BecomePrimary(FailoverStep.Of(state), FailoverSource.Fetched),
         (FailoverPhase.Fetching, FailoverInput.NotFetched) => Retry(state, now),
@@ -35,10 +38,24 @@ internal static class FailoverRules
         ? [.. active.Set.Replicas.Concat(state.Accepted.Keys.Where(store => store == active.Primary)).Select(store => store.Node)]
         : [];
 
+    /// <summary>
+    /// Returns the replica on this worker if a fetch can start from its committed entries. They are a prefix of every log that
+    /// a takeover may choose, unless it is forced (rule B7).
+    /// </summary>
+    public static ReplicaId? LocalBase(FailoverState state) =>
+        state is { IsForced: false, Register.Active.Set: var set } && set.Has(state.Node) ? set.Replicas.First(replica => replica.Node == state.Node) : null;
+
     private static FailoverStep Pass(FailoverStep step, TimeSpan now) =>
         step.State is { Phase: FailoverPhase.Reading, IsQueryInFlight: false } state && now >= state.DueAt
             ? new FailoverStep(state with { IsQueryInFlight = true }, step.Effects).Then(FailoverEffect.Read.Instance)
             : step;
+
+    // A takeover that waits for stores keeps its number, and now asks all workers.
+    private static FailoverStep Force(FailoverState state, TimeSpan now)
+    {
+        state = state with { IsOrdered = true, IsForced = true, Succession = null, YieldsUntil = default };
+        return state.Phase == FailoverPhase.Fencing ? Fence(state, now) : Pass(FailoverStep.Of(state), now);
+    }
 
     // Do not disturb a later takeover by issuing yet another number.
     private static FailoverStep Yield(FailoverState state, TimeSpan now) => state.IsOrdered
@@ -92,7 +109,9 @@ internal static class FailoverRules
                 : FailoverStep.Of(state with { Phase = FailoverPhase.Leaving, IsQueryInFlight = true }).Then(new FailoverEffect.Change(found.Revision, found.Value));
         }
 
-        if (!state.IsPrepared && found.Value.Active is { Primary: var owner } && owner.Node != state.Node)
+        if (state is { Succession: not null, Register.Active: null })
+            return GiveUp(state, "its register names no primary to take over from", null);
+        if (!state.IsPrepared && state.Succession is not { IsPlanned: false } && found.Value.Active is { Primary: var owner } && owner.Node != state.Node)
             return FailoverStep.Of(state with { Phase = FailoverPhase.Preparing, IsPrepared = true }).Then(new FailoverEffect.Prepare(owner));
         return now < state.YieldsUntil
             ? Retry(state, now)
@@ -146,11 +165,17 @@ internal static class FailoverRules
     private static FailoverStep BecomePrimary(FailoverStep step, FailoverSource source) =>
         step.With(step.State with { Phase = FailoverPhase.Finished }).Then(new FailoverEffect.BecomePrimary(step.State.Ownership, source, step.State.MayLack));
 
-    private static FailoverStep GiveUp(FailoverState state, string reason, Ownership owner) =>
+    private static FailoverStep GiveUp(FailoverState state, string reason, Ownership? owner) =>
         FailoverStep.Of(state with { Phase = FailoverPhase.Finished }).Then(new FailoverEffect.GiveUp(reason, owner));
 
     private static string? WhyNot(FailoverState state, Ownership active)
     {
+        if (active.Primary.Node != state.Node && state.Succession is { } order)
+        {
+            var isDue = active.Primary.Node == order.Primary && (order.IsPlanned || (active.Set.Needed > 0 && active.Set.Has(state.Node)));
+            return isDue ? null : "the primary or its replicas have changed since the takeover was ordered";
+        }
+
         if (active.Primary.Node != state.Node)
             return state.IsOrdered ? null : $"{active.Primary.Node} is the primary for the data of this server";
         return active.Set.Needed > 0 || state.HasAll || state.IsForced

@@ -25,6 +25,9 @@ internal sealed record FailoverState
     /// <summary>Whether the operator accepts the loss of acknowledged writes.</summary>
     public required bool IsForced { get; init; }
 
+    /// <summary>The planner's order, if it started the takeover.</summary>
+    public Succession? Succession { get; init; }
+
     /// <summary>
     /// Until when this worker yields to a takeover that has fenced its store: <see cref="BackupRules.TakeoverTimeout"/> after a
     /// start with <see cref="StoreMetadata.Promised"/> above its own number. Otherwise a server in a crash loop could never be
@@ -68,6 +71,11 @@ internal sealed record FailoverState
     /// <summary>Whether the store on this worker has every acknowledged write.</summary>
     public bool HasAll => HasPrimaryStore && !(IsTorn && Register.Active is { Set.Needed: > 0 });
 }
+
+/// <summary>The planner's order to take over a partition. It lapses if the register shows that its reason is gone (rule B12).</summary>
+/// <param name="Primary">The worker to take over from.</param>
+/// <param name="IsPlanned">Whether that worker is alive and hands over. Otherwise it is lost, and an in-sync replica succeeds it.</param>
+internal sealed record Succession(string Primary, bool IsPlanned);
 
 /// <summary>An action of a failover. Effects are executed in order.</summary>
 internal abstract record FailoverEffect
@@ -128,6 +136,12 @@ internal abstract record FailoverInput
 
     /// <summary>A store has accepted a newer ownership, so another worker is taking over.</summary>
     public sealed record Outbid(long Promised) : FailoverInput;
+
+    /// <summary>An operator accepts the loss of acknowledged writes, after the takeover has started.</summary>
+    public sealed record Forced : FailoverInput
+    {
+        public static readonly Forced Instance = new();
+    }
 
     /// <summary>The fetch or prefetch is complete and on disk.</summary>
     public sealed record Fetched : FailoverInput

@@ -160,9 +160,9 @@ internal static class SetChange
         if (state.Set is { } set)
             return rules.Suffice(replicas.Length) && !set.IsEquivalentTo(new ReplicaSet(0, rules.Needed(replicas.Length), replicas)) ? replicas : null;
 
-        // The first primary of an origin has nothing to lose. A later one waits briefly for its replicas.
-        var isFirst = state.Register!.Value.Active is null;
-        var isEnough = replicas.Length >= Math.Min(rules.Replicas, state.Wanted.Length) && !state.Wanted.IsEmpty;
+        // The first primary of a local store may not know the other workers yet. Any other waits briefly for its replicas.
+        var isFirst = state.Register!.Value.Active is null && !rules.IsPlaced;
+        var isEnough = replicas.Length >= Math.Min(rules.Replicas, state.Wanted.Length) && (rules.IsPlaced || !state.Wanted.IsEmpty);
         return rules.Suffice(replicas.Length) && (isFirst || isEnough || now >= state.StartedAt + rules.CatchUpTimeout) ? replicas : null;
     }
 
