@@ -58,8 +58,8 @@ public static class NodeRegistration
     /// from the <c>ClusterActors</c> section. See <see cref="ConfigurationLoader.Load(IConfiguration)"/>.
     /// </summary>
     /// <remarks>
-    /// This also registers <see cref="IBusinessHost"/> and <see cref="IDataOrigins"/>. If the application calls <c>AddAkka</c> too, before
-    /// or after, the node runs in a separate actor system.
+    /// This also registers <see cref="IBusinessHost"/>, <see cref="IFleetStore"/> and <see cref="IDataOrigins"/>. If the application
+    /// calls <c>AddAkka</c> too, before or after, the node runs in a separate actor system.
     /// </remarks>
     /// <typeparam name="THandler">The handler type. Its constructor can take any service of the host.</typeparam>
     /// <param name="services">The services of the host.</param>
@@ -79,10 +79,13 @@ public static class NodeRegistration
     }
 
     /// <summary>
-    /// Registers <see cref="IBusinessHost"/> and <see cref="IDataOrigins"/> for a node that you add inside <c>AddAkka</c>, so that any
-    /// service can depend on them. <c>services.AddClusterActors</c> does this itself.
+    /// Registers <see cref="IBusinessHost"/>, <see cref="IFleetStore"/> and <see cref="IDataOrigins"/> for a node that you add inside
+    /// <c>AddAkka</c>, so that any service can depend on them. <c>services.AddClusterActors</c> does this itself.
     /// </summary>
-    /// <remarks>Both can be injected before the node has started. Until then, sends return false and the store rejects requests.</remarks>
+    /// <remarks>
+    /// They can be injected before the node has started. Until then, sends return false, the local store rejects requests, and calls
+    /// to the fleet store wait.
+    /// </remarks>
     /// <param name="services">The host's services.</param>
     public static IServiceCollection AddClusterActorsServices(this IServiceCollection services)
     {
@@ -90,6 +93,7 @@ public static class NodeRegistration
         services.TryAddSingleton(new ServiceCatalog(services));
         services.TryAddSingleton<IBusinessHost>(provider => PartsOf(provider).Host);
         services.TryAddSingleton<IDataOrigins>(provider => PartsOf(provider).Stores);
+        services.TryAddSingleton(provider => PartsOf(provider).UseFleetStore());
         return services;
 
         static NodeParts PartsOf(IServiceProvider provider) =>

@@ -78,6 +78,13 @@ public sealed record NodeSettings
     /// <summary>Section <c>backup</c>.</summary>
     public required BackupSettings Backup { get; init; }
 
+    /// <summary>Section <c>fleetStore</c>.</summary>
+    internal FleetStoreSettings FleetStore
+    {
+        get => field ?? FleetStoreSettings.Default;
+        init;
+    }
+
     /// <summary>Section <c>allocation</c>.</summary>
     public required AllocationSettings Allocation { get; init; }
 

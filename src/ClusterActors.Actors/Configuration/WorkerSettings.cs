@@ -4,7 +4,7 @@ namespace ClusterActors.Actors.Configuration;
 [EditorBrowsable(Never)]
 public sealed record WorkerSettings
 {
-    private static readonly string[] BuiltInHandlers = ["data", "chat", "echo", "broadcast"];
+    private static readonly string[] BuiltInHandlers = ["data", "store", "chat", "echo", "broadcast"];
 
     /// <summary>
     /// The initial number of worker threads, 0 - <see cref="MaxThreads"/>; 0 derives it from the cores. Key <c>threads</c>.
@@ -35,7 +35,7 @@ public sealed record WorkerSettings
     /// <summary>The maximum number of client connections, 1-1,000,000. Key <c>maxClientCount</c>.</summary>
     public required int MaxClientCount { get; init; }
 
-    /// <summary><c>data</c>, <c>chat</c>, <c>echo</c>, <c>broadcast</c>, or the name of a type: <c>Shop.Orders, Shop</c> or <c>Shop.Orders, path/to/Shop.dll</c>. Key <c>handler</c>.</summary>
+    /// <summary><c>data</c>, <c>store</c>, <c>chat</c>, <c>echo</c>, <c>broadcast</c>, or the name of a type: <c>Shop.Orders, Shop</c> or <c>Shop.Orders, path/to/Shop.dll</c>. Key <c>handler</c>.</summary>
     public required string Handler { get; init; }
 
     /// <summary>Whether the client ports serve a page for plain HTTP requests.</summary>
@@ -85,7 +85,7 @@ public sealed record WorkerSettings
         KeepChanges = reader.OnOff("keepChanges"),
         MaxClientCount = reader.Integer("maxClientCount", 1, 1_000_000),
         Handler = BuiltInOr(reader.Text(
-            "handler", "data, chat, echo, broadcast or an assembly-qualified type name such as \"Shop.Orders, Shop\"", IsHandler)),
+            "handler", "data, store, chat, echo, broadcast or an assembly-qualified type name such as \"Shop.Orders, Shop\"", IsHandler)),
         PageFile = reader.Page("page"),
         PageManagers = reader.List<HostAndPort>("pageManagers", "a list of host:port, IPv6 as [::1]:9090", SettingParsers.Address),
         Execution = reader.Choice("execution", ("auto", HandlerExecution.Auto), ("threads", HandlerExecution.Threads)),

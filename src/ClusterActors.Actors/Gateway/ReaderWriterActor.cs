@@ -95,14 +95,22 @@ internal sealed class Readiness : IExtension
 
     private readonly CoordinatedShutdown _shutdown;
     private volatile string? _refusal;
+    private volatile string? _storeProblem;
 
     private Readiness(CoordinatedShutdown shutdown) => _shutdown = shutdown;
 
     /// <summary>Why new clients should go elsewhere; <see langword="null"/> if the node is ready.</summary>
     public string? WhyNot
     {
-        get => _shutdown.ShutdownReason is null ? _refusal : "this server is leaving";
+        get => _shutdown.ShutdownReason is null ? _refusal ?? _storeProblem : "this server is leaving";
         set => _refusal = value;
+    }
+
+    /// <summary>Why the fleet store keeps this node from being ready; <see langword="null"/> if it does not.</summary>
+    public string? StoreProblem
+    {
+        get => _storeProblem;
+        set => _storeProblem = value;
     }
 
     public static Readiness Of(ActorSystem system) => Id.Instance.Apply(system);

@@ -93,6 +93,7 @@ internal sealed class HandlerHost
             .AddSingleton(time)
             .AddSingleton<IBusinessHost>(parts.Host)
             .AddSingleton<IDataOrigins>(parts.Stores)
+            .AddSingleton(_ => parts.UseFleetStore())
             .AddSingleton(new ServiceCatalog(builder.Services));
         Register(handler.Assembly, builder);
         configure?.Invoke(builder.Services);

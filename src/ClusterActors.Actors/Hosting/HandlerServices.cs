@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Event;
 using ClusterActors.Actors.Data;
+using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Worker;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -36,6 +37,8 @@ internal static class HandlerServices
     /// <exception cref="ArgumentException">There is no such handler.</exception>
     public static HandlerSource Named(string name, IDataOrigins origins)
     {
+        if (name == "store")
+            return new(typeof(StoreHandler), system => Task.FromResult(CreateStoreHandler(NodeParts.Of(system))));
         var subject = $"worker.handler = \"{name}\": it";
         if (BusinessHandlers.FindWithServices(name) is { } type)
             return new(type, system => CreateWithOwnHostAsync(system, type, TimeProvider.System, configure: null, subject, RegisterInAssembly(type)));
@@ -72,6 +75,12 @@ internal static class HandlerServices
             configure,
             $"the handler {typeof(THandler).FullName}",
             $"Register the service in the test: TestWorker.StartAsync<{typeof(THandler).Name}>(services => services.Add...)."));
+
+    private static IBusinessHandler CreateStoreHandler(NodeParts parts)
+    {
+        parts.UseFleetStore();
+        return new StoreHandler(parts.Router);
+    }
 
     private static IServiceProvider ServicesOf(ActorSystem system) => DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
 
@@ -147,10 +156,10 @@ internal static class HandlerServices
         if (services.GetService(type) is IBusinessHandler registered)
             return registered;
 
-        // AddAkka runs its callback after the container is built, too late to register these two.
-        (Type Service, object Instance)[] ofNode = [(typeof(IBusinessHost), parts.Host), (typeof(IDataOrigins), parts.Stores)];
+        // AddAkka runs its callback after the container is built, too late to register these.
+        (Type Service, Func<object> Get)[] ofNode = [(typeof(IBusinessHost), () => parts.Host), (typeof(IDataOrigins), () => parts.Stores), (typeof(IFleetStore), parts.UseFleetStore)];
         var wanted = type.GetConstructors().SelectMany(constructor => constructor.GetParameters()).Select(parameter => parameter.ParameterType).ToHashSet();
-        object[] arguments = [.. ofNode.Where(each => wanted.Contains(each.Service) && services.GetService(each.Service) is null).Select(each => each.Instance)];
+        object[] arguments = [.. ofNode.Where(each => wanted.Contains(each.Service) && services.GetService(each.Service) is null).Select(each => each.Get())];
         return DisposeAtEnd(system, (IBusinessHandler)ActivatorUtilities.CreateInstance(services, type, arguments));
     }
 
@@ -162,7 +171,7 @@ internal static class HandlerServices
         {
             _ when Mentions("scoped service") => ScopedAdvice,
             _ when !Mentions("Unable to resolve service") && !Mentions("No service for type") => host?.Locate(cause),
-            _ when Mentions($"'{typeof(IBusinessHost).FullName}'") || Mentions($"'{typeof(IDataOrigins).FullName}'") =>
+            _ when Mentions($"'{typeof(IBusinessHost).FullName}'") || Mentions($"'{typeof(IDataOrigins).FullName}'") || Mentions($"'{typeof(IFleetStore).FullName}'") =>
                 $"Call builder.Services.{nameof(NodeRegistration.AddClusterActorsServices)}() to register it.",
             _ => registerAdvice,
         };

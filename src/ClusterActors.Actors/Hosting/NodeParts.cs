@@ -2,9 +2,12 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Event;
 using ClusterActors.Actors.Backup;
+using ClusterActors.Actors.Backup.Partitions;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Leadership;
 using ClusterActors.Transport.Loops;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -37,6 +40,8 @@ internal sealed class NodeParts : IExtension
         public override NodeParts CreateExtension(ExtendedActorSystem system) => new(system, system.Settings.Setup.Get<NodeSetup>().Value);
     }
 
+    private readonly FleetStoreService _fleetStore;
+
     private NodeParts(ActorSystem system, NodeSetup setup)
     {
         var (settings, time) = (setup.Settings, setup.Time);
@@ -58,6 +63,12 @@ internal sealed class NodeParts : IExtension
             // The store rejects requests until it is open. The worker removes it if the handler turns out not to use data.
             Store = Stores.Own,
         };
+        Router = new StoreRouter(new PartitionStores(settings.Node, BootClock.Instance), settings.FleetStore.Timeout, BootClock.Instance);
+        _fleetStore = new FleetStoreService(Router);
+        if (setup.Handler is null)
+            Router.Close("this node runs no worker, and only workers can use the fleet store");
+        else
+            Router.Actor = system.ActorOf(StoreRouterActor.Props(Router), "fleet-store");
     }
 
     /// <summary>The event loops.</summary>
@@ -78,8 +89,18 @@ internal sealed class NodeParts : IExtension
     /// <summary>The stores that the worker serves.</summary>
     public OriginStores Stores { get; }
 
+    /// <summary>Sends this worker's calls to the partitions of the fleet store.</summary>
+    public StoreRouter Router { get; }
+
     /// <summary>Creates scopes in the handler's container. It is set when the handler is created.</summary>
     public IServiceScopeFactory? Scopes { get; set; }
+
+    /// <summary>Returns the fleet store for code that is going to use it.</summary>
+    public IFleetStore UseFleetStore()
+    {
+        Router.Partitions.IsUsed = true;
+        return _fleetStore;
+    }
 
     /// <summary>Returns the parts of the node in an actor system, and creates them on first use.</summary>
     /// <exception cref="InvalidOperationException">No node was added to the system.</exception>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using ClusterActors.Actors.Backup;
+using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway;
@@ -29,6 +30,8 @@ internal sealed record StartContext(ActorSystem System, NodeSettings Settings, G
     public LeadershipGate Gate { get; } = new(BootClock.Instance);
 
     public OriginStatusTable Origins { get; } = new();
+
+    public PlacementBoard Board { get; } = new();
 
     public LoopGroup Loops => Parts.Loops;
 }
@@ -158,11 +161,17 @@ internal sealed class NodeStart
         var portalClients = new ConnectionLimit(Settings.Worker.MaxClientCount) { RollCall = new RollCall(_node.Loops, _node.Time) };
         var options = new GatewayOptions(
             _node.Gateway, _node.Io, _node.Loops, links, portalClients, _manager, _node.Startup, _node.Time, Random.Shared,
-            _node.Gate, _leadership, _cluster, _worker?.Backup, _worker?.Exchange);
+            _node.Gate, _leadership, _cluster, _worker?.Backup, _worker?.Exchange)
+        {
+            Partitions = _worker?.Partitions,
+            Planner = _leadership is null ? null : FleetStoreStart.StartPlanner(_node, _leadership),
+        };
         var gateway = System.ActorOf(GatewayActor.Props(options), "gateway");
         _registry.Register<GatewayActor>(gateway);
         _worker?.Backup?.Tell(new BackupCommands.Begin(gateway));
         _worker?.Exchange.Tell(new ExchangeCommands.Begin(gateway));
+        if (_worker is not null)
+            FleetStoreStart.Begin(_node, _worker.Partitions, gateway);
         return gateway;
     }
 

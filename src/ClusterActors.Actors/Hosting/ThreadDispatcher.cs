@@ -18,6 +18,16 @@ internal sealed class ThreadDispatcher : MessageDispatcher
     public ThreadDispatcher(MessageDispatcherConfigurator configurator)
         : base(configurator) => new Thread(Run) { Name = "disk", IsBackground = true }.Start();
 
+    /// <summary>Whether the thread outlives its actors, and runs until <see cref="End"/>.</summary>
+    public bool IsShared { get; init; }
+
+    /// <summary>Ends the thread after its queued work.</summary>
+    public void End()
+    {
+        _leaving = true;
+        _wakeUp.Signal();
+    }
+
     /// <inheritdoc/>
     protected override void ExecuteTask(IRunnable run)
     {
@@ -32,8 +42,8 @@ internal sealed class ThreadDispatcher : MessageDispatcher
     /// <inheritdoc/>
     protected override void Shutdown()
     {
-        _leaving = true;
-        _wakeUp.Signal();
+        if (!IsShared)
+            End();
     }
 
     private void Run()

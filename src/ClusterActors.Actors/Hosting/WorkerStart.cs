@@ -22,7 +22,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Hosting;
 
 /// <summary>The actors of a worker that the rest of the node needs.</summary>
-internal sealed record StartedWorker(LeavingWorker Leaving, IActorRef Exchange, IActorRef ClientSearch, IActorRef? Backup)
+internal sealed record StartedWorker(LeavingWorker Leaving, IActorRef Exchange, IActorRef ClientSearch, IActorRef? Backup, IActorRef Partitions)
 {
     public IActorRef Actor => Leaving.Actor;
 }
@@ -60,6 +60,7 @@ internal sealed class WorkerStart
         NodeInstruments.RegisterWorker(_node.Metrics.Meter, new WorkerFigures(Parts.Clients, Parts.Broadcaster.Total, _threads, _failures, Readiness.Of(System)));
         NodeInstruments.RegisterDelivery(_node.Metrics.Meter, _delivery);
         var backup = _handler.UsesData ? StartBackup() : null;
+        var partitions = FleetStoreStart.StartPartitions(_node, isLocked: Settings.ClustersSwitch || backup is not null);
         var store = Parts.Host.Store = backup is null ? null : Parts.Stores.Own;
         var exchange = StartExchange(store);
         var groups = Parts.Host.GroupService = StartGroups(exchange);
@@ -71,10 +72,10 @@ internal sealed class WorkerStart
         var calls = new HandlerWork(_log, LogThrottle.Of(System), _node.Metrics.Meter);
         var worker = StartWorkerActor(PortFactory(groups, calls), backup);
 
-        List<(string, Func<Task>)> outputs = [("messages to other workers", groups.FlushAsync)];
+        List<(string, Func<Task>)> outputs = [("messages to other workers", groups.FlushAsync), ("calls to the fleet store", Parts.Router.FlushAsync)];
         if (store is not null)
             outputs.Add(("writes", () => DataExtensions.WriteAsync(store, PrimaryWrite.Barrier)));
-        return new StartedWorker(new LeavingWorker(worker, calls, groups.RefreshWorkersAsync, outputs), exchange, search, backup);
+        return new StartedWorker(new LeavingWorker(worker, calls, groups.RefreshWorkersAsync, outputs), exchange, search, backup, partitions);
     }
 
     /// <summary>Starts the actor that executes the commands of managers.</summary>

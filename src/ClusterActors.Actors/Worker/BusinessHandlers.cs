@@ -20,6 +20,7 @@ public static class BusinessHandlers
     public static IBusinessHandler Create(string name, IDataOrigins origins) => name switch
     {
         "data" => new DataHandler(origins),
+        "store" => throw InvalidHandler(name, "it needs a running node; set worker.handler instead of creating it"),
         "chat" => new ChatHandler(TimeProvider.System),
         "echo" => new EchoHandler(),
         "broadcast" => new BroadcastHandler(),
@@ -27,7 +28,7 @@ public static class BusinessHandlers
     };
 
     /// <summary>Whether a name is that of a built-in handler.</summary>
-    internal static bool IsBuiltIn(string name) => name is "data" or "chat" or "echo" or "broadcast";
+    internal static bool IsBuiltIn(string name) => name is "data" or "store" or "chat" or "echo" or "broadcast";
 
     /// <summary>Returns the handler's type if all its constructors need services; otherwise null.</summary>
     /// <param name="name">As for <see cref="Create"/>.</param>
@@ -99,7 +100,7 @@ public static class BusinessHandlers
     }
 
     private static ArgumentException InvalidHandler(string name, string why) =>
-        new($"worker.handler = \"{name}\": {why}; use data, chat, echo, broadcast, or the name of a class that implements IAsyncBusinessHandler or IBusinessHandler, such as \"Shop.Orders, Shop\" or \"Shop.Orders, path/to/Shop.dll\"");
+        new($"worker.handler = \"{name}\": {why}; use data, store, chat, echo, broadcast, or the name of a class that implements IAsyncBusinessHandler or IBusinessHandler, such as \"Shop.Orders, Shop\" or \"Shop.Orders, path/to/Shop.dll\"");
 }
 
 /// <summary>Sends every message to all clients of the worker, the sender included (PROTOCOL.md section 8): handler <c>broadcast</c>.</summary>

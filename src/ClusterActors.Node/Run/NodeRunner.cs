@@ -8,8 +8,8 @@ namespace ClusterActors.Node.Run;
 internal static class NodeRunner
 {
     /// <summary>
-    /// The maximum time from the signal to process exit. The manual and the container files state the same value. The coordinated
-    /// shutdown takes at most 18 s (reference-akka.hocon).
+    /// The maximum time from the signal to process exit, besides <c>fleetStore.handOverTimeout</c>. The manual and the container files
+    /// state the same value. The coordinated shutdown takes at most 18 s after the hand-over (reference-akka.hocon).
     /// </summary>
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(20);
 
@@ -20,9 +20,10 @@ internal static class NodeRunner
         {
             var configuration = ConfigurationLoader.Load(options.ConfigFile, options.Sets);
             var run = RunAsync(configuration, TimeProvider.System, cancellation);
-            if (await Task.WhenAny(run, TakesTooLongAsync(cancellation)).ConfigureAwait(false) == run)
+            var limit = ShutdownTimeout + (configuration.Settings.RunsWorker ? configuration.Settings.FleetStore.HandOverTimeout : default);
+            if (await Task.WhenAny(run, TakesTooLongAsync(limit, cancellation)).ConfigureAwait(false) == run)
                 return await run.ConfigureAwait(false);
-            await Console.Error.WriteLineAsync($"The node did not shut down within {ShutdownTimeout.TotalSeconds:0} s. Exiting now.").ConfigureAwait(false);
+            await Console.Error.WriteLineAsync($"The node did not shut down within {limit.TotalSeconds:0} s. Exiting now.").ConfigureAwait(false);
             return ExitCodes.Failed;
         }
         catch (Exception failure) when (failure is ConfigurationException or ArgumentException)
@@ -32,10 +33,10 @@ internal static class NodeRunner
         }
     }
 
-    private static async Task TakesTooLongAsync(CancellationToken stop)
+    private static async Task TakesTooLongAsync(TimeSpan limit, CancellationToken stop)
     {
         await Task.Delay(Timeout.InfiniteTimeSpan, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Task.Delay(ShutdownTimeout, CancellationToken.None).ConfigureAwait(false);
+        await Task.Delay(limit, CancellationToken.None).ConfigureAwait(false);
     }
 
     private static async Task<int> RunAsync(LoadedConfiguration configuration, TimeProvider time, CancellationToken stop)

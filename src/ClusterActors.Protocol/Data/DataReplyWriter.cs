@@ -112,6 +112,18 @@ public static class DataReplyWriter
             WriteValue(writer, ref parameters, value, isText);
     }
 
+    /// <summary>Writes the notification that a watch of handler <c>store</c> may have missed changes.</summary>
+    /// <param name="writer">The destination.</param>
+    /// <param name="name">The watched key or prefix.</param>
+    /// <param name="isPrefix">Whether it is a prefix.</param>
+    public static void WriteReset(IBufferWriter<byte> writer, ReadOnlySpan<byte> name, bool isPrefix)
+    {
+        ArgumentNullException.ThrowIfNull(writer);
+        var parameters = new ParameterWriter(writer);
+        parameters.AddUtf8("event"u8, "reset"u8);
+        parameters.AddUtf8(isPrefix ? "prefix"u8 : "key"u8, name);
+    }
+
     private static ParameterWriter Begin(IBufferWriter<byte> writer, bool ok, DataMark mark)
     {
         ArgumentNullException.ThrowIfNull(writer);

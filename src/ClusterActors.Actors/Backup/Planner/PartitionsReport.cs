@@ -48,6 +48,15 @@ internal sealed record PrimaryReport(int Partition, OriginState State)
     /// <summary>Sequence of the last record.</summary>
     public long? Sequence { get; init; }
 
+    /// <summary>Milliseconds since the last scrub ended; null before the first.</summary>
+    public long? ScrubbedMs { get; init; }
+
+    /// <summary>The number of damaged replicas that the last scrub had rebuilt.</summary>
+    public int? Repaired { get; init; }
+
+    /// <summary>Entries compared so far; null unless a scrub is running.</summary>
+    public long? Scrubbing { get; init; }
+
     /// <summary>Its replicas, including those that are not in sync yet.</summary>
     public ImmutableArray<CopyView> Copies { get; init; } = [];
 

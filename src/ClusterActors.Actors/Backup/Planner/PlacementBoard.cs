@@ -44,6 +44,15 @@ internal sealed record PartitionStatus(int Number, OriginState State)
     /// <summary>Sequence of the last record.</summary>
     public long? Sequence { get; init; }
 
+    /// <summary>Milliseconds since the last scrub ended; null before the first.</summary>
+    public long? ScrubbedMs { get; init; }
+
+    /// <summary>The number of damaged replicas that the last scrub had rebuilt.</summary>
+    public int? Repaired { get; init; }
+
+    /// <summary>Entries compared so far; null unless a scrub is running.</summary>
+    public long? Scrubbing { get; init; }
+
     /// <summary>The change in progress, such as "moving the primary from worker-1 to worker-2"; null if there is none.</summary>
     public string? Move { get; init; }
 

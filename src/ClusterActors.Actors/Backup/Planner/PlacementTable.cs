@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Security.Cryptography;
 
 namespace ClusterActors.Actors.Backup.Planner;
 
@@ -18,7 +19,7 @@ internal sealed record PlacementTable
     public ImmutableArray<PartitionRow> Rows { get; init; } = [];
 
     /// <summary>The cluster address of each worker that the rows name.</summary>
-    public ImmutableSortedDictionary<string, string> Addresses { get; init; } = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
+    public IReadOnlyDictionary<string, string> Addresses { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>Whether missing replicas are being rebuilt.</summary>
     public bool IsRepairing { get; init; }
@@ -27,7 +28,10 @@ internal sealed record PlacementTable
 /// <summary>Identifies a fleet store, so that partitions of different stores are never mixed.</summary>
 /// <param name="Id">A random id.</param>
 /// <param name="Partitions">The number of partitions, which never changes.</param>
-internal sealed record StoreIdentity(string Id, int Partitions);
+internal sealed record StoreIdentity(string Id, int Partitions)
+{
+    public static StoreIdentity New(int partitions) => new(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)), partitions);
+}
 
 /// <summary>The placement of one partition.</summary>
 internal sealed record PartitionRow

@@ -1,0 +1,58 @@
+using Akka.Event;
+using ClusterActors.Actors.Backup.Planner;
+
+namespace ClusterActors.Actors.Backup.Partitions;
+
+/// <summary>
+/// Decides how long a stopping worker waits for its partitions to move, and logs what it leaves behind. It waits while the
+/// planner is relieving it, for at most <see cref="PartitionsOptions.HandOverTimeout"/>.
+/// </summary>
+internal sealed class PartitionHandOver(PartitionsOptions options, Action done, TimeSpan startedAt, ILoggingAdapter log)
+{
+    private readonly TimeSpan _deadline = startedAt + options.HandOverTimeout;
+    private TimeSpan _answeredAt = startedAt;
+    private bool _isDone;
+
+    /// <summary>Handles the leader's reply to a report. Returns whether the hand-over continues.</summary>
+    /// <param name="table">The table, if the leader knew from that report that this worker is leaving.</param>
+    /// <param name="problem">Why the leader has not replied; null if it has.</param>
+    /// <param name="slots">The partitions.</param>
+    /// <param name="now">The lease clock.</param>
+    public bool Continue(PlacementTable? table, string? problem, PartitionSlot[] slots, TimeSpan now)
+    {
+        if (_isDone)
+            return false;
+        if (problem is null)
+            _answeredAt = now;
+        var node = options.Stores.Node;
+        var reason = table is not null && !table.Rows.Any(row => row.Relieves.Contains(node) || row.Successor == node) ? "no other worker can take them"
+            : now >= _deadline ? FormattableString.Invariant($"they did not move within {options.HandOverTimeout.TotalSeconds:0.#} s (fleetStore.handOverTimeout)")
+            : now - _answeredAt > options.Planner.LiveFor ? problem
+            : null;
+        if (reason is null)
+            return true;
+        _isDone = true;
+        LogRest(slots, reason);
+        done();
+        return false;
+    }
+
+    private void LogRest(PartitionSlot[] slots, string reason)
+    {
+        var (node, rows) = (options.Stores.Node, options.Partitions.Table.Rows);
+        int[] held = [.. Enumerable.Range(0, slots.Length).Where(number => slots[number].IsHeld)];
+        int[] only = [.. held.Where(number => slots[number].IsOnlyCopy || (rows[number].Primary != node && slots[number].IsWithoutPrimary))];
+        int[] served = [.. held.Except(only).Where(number => rows[number].Primary == node)];
+        if (only.Length > 0)
+        {
+            log.Warning(
+                "This worker stops with the only complete copy of the partitions {Partitions} of the fleet store: {Reason}. Keep {Directory}, and start the worker again to serve them",
+                string.Join(", ", only), reason, options.Stores.Directory);
+        }
+
+        if (served.Length > 0)
+            log.Warning("This worker stops as the primary of the partitions {Partitions}: {Reason}. They are unavailable until a replica takes over", string.Join(", ", served), reason);
+        if (only.Length + served.Length == 0)
+            log.Info("This worker has handed over its partitions of the fleet store");
+    }
+}

@@ -1,0 +1,308 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Backup.Planner;
+using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Telemetry;
+using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
+using ClusterActors.Store.Files;
+
+namespace ClusterActors.Actors.Backup.Partitions;
+
+/// <summary>
+/// One partition on this worker: its primary, its replica, and the changes between the two. It has both only during a takeover.
+/// Used by the <see cref="PartitionsActor"/>, whose children the two actors are.
+/// </summary>
+internal sealed class PartitionSlot(int number, PartitionsOptions options, PartitionFiles files, IActorRef gateway, IActorContext context, ILoggingAdapter log)
+{
+    /// <summary>A child has stopped.</summary>
+    public sealed record Stopped(int Partition, bool IsPrimary) : INoSerializationVerificationNeeded;
+
+    private enum Role
+    {
+        /// <summary>The actor is opening its store or taking over.</summary>
+        Starting,
+
+        /// <summary>It has begun a term, but the register does not name it yet.</summary>
+        Promoted,
+
+        /// <summary>The register names it.</summary>
+        Registered,
+
+        /// <summary>Another worker is taking over.</summary>
+        Fenced,
+
+        /// <summary>It has been told to stop.</summary>
+        Stopping,
+    }
+
+    // Small segments keep an empty partition at 8 MiB of disk.
+    private const long MaxSegmentBytes = 4 << 20;
+    private const long MinMemoryBytes = 1 << 20;
+
+    private readonly string _origin = FleetPartitions.NameOf(number);
+    private IActorRef? _primary;
+    private Role _role;
+    private Ownership? _ownership;
+    private IActorRef? _replica;
+    private ReplicaPulse _pulse = new();
+    private bool _isReleased;
+    private PeerLinkEvents.Offered? _seeding;
+    private BackupEvents.BackupPeersKnown _known = new([], IsSettled: true) { Holders = [] };
+    private TimeSpan _startAt;
+
+    /// <summary>Whether this worker has the partition in any role.</summary>
+    public bool IsHeld => _primary is not null || _replica is not null;
+
+    /// <summary>Whether the register names this worker as the primary, and no replica is sure to have every write.</summary>
+    public bool IsOnlyCopy => _primary is not null && _role == Role.Registered && _ownership is { Set.Needed: 0 };
+
+    /// <summary>Whether this worker has a replica whose primary has fallen silent.</summary>
+    public bool IsWithoutPrimary => ReportReplica()?.SilentMs > options.Rules.DeadAfter.TotalMilliseconds;
+
+    private TimeSpan Now => options.Stores.Clock.GetElapsedTime(0);
+
+    private int Count => options.Partitions.Table.Rows.Length;
+
+    /// <summary>Opens what is on the disk.</summary>
+    public void Open()
+    {
+        if (options.Stores.Rules.IsStandalone || PartitionFiles.HasStore(files.PrimaryOf(number)))
+            StartPrimary(null);
+        if (PartitionFiles.HasStore(files.ReplicaOf(number)))
+            StartReplica();
+    }
+
+    /// <summary>Passes the planner's choice of replicas to the primary, and starts a takeover if it is ordered.</summary>
+    public void Follow(PartitionRow row, ImmutableArray<BackupPeer> peers, OriginView? status)
+    {
+        if (!row.Holders.SequenceEqual(_known.Holders!.Value) || !peers.SequenceEqual(_known.Peers))
+        {
+            _known = _known with { Peers = peers, Holders = row.Holders };
+            _primary?.Tell(_known);
+        }
+
+        var isOrdered = row.Successor == options.Stores.Node;
+        if (_primary is not null && status is { State: OriginState.Broken } && row.Primary != options.Stores.Node)
+            StopPrimary();
+        else if (_primary is null && isOrdered && Now >= _startAt)
+            StartPrimary(row.Primary is { } from ? new PrimaryCommands.TakeOver(IsForced: false) { Succession = new Succession(from, row.IsPlanned) } : null);
+    }
+
+    /// <summary>Starts an operator's command. Returns why it cannot run, or null.</summary>
+    public string? Execute(ServerCommand.Backup order)
+    {
+        var (node, isServed) = (options.Stores.Node, _primary is not null && _role == Role.Registered);
+        if (order.What == BackupOrder.Scrub != isServed)
+            return isServed ? $"{node} is already the primary of {_origin}" : $"{node} is not the primary of {_origin}; 'backup status' shows which worker is";
+        if (isServed)
+            _primary!.Tell(PrimaryCommands.Scrub.Instance);
+        else if (_primary is null)
+            StartPrimary(new PrimaryCommands.TakeOver(order.Force));
+        else if (_role == Role.Starting)
+            _primary.Tell(new PrimaryCommands.TakeOver(order.Force));
+        else
+            return $"{_origin} is moving; try again in a moment";
+        return null;
+    }
+
+    /// <summary>Routes a link to the primary or the replica. A replication link creates the replica if there is none.</summary>
+    public void HandleOffer(PeerLinkEvents.Offered offered, bool maySeed = true)
+    {
+        var replica = _isReleased ? null : _replica;
+
+        // Until the register names a new primary, a takeover may need the replica that it came from.
+        var readable = _primary is not null && (_role is Role.Registered or Role.Fenced || (_role == Role.Promoted && replica is null)) ? _primary : replica;
+        if (offered.Use == StreamUse.Read && readable is not null)
+            Accept(readable);
+        else if (offered.Use == StreamUse.Read)
+            Refuse(FailureCode.UnknownNode, $"{options.Stores.Node} has no data of {_origin}");
+        else if (_isReleased || _seeding is not null)
+            Refuse(FailureCode.Unreachable, "the replica is being replaced; try again in a moment");
+        else if (_primary is not null && _role is Role.Promoted or Role.Registered && replica is null)
+            Refuse(FailureCode.Unreachable, $"{options.Stores.Node} is the primary of {_origin}, or was until now");
+        else if (maySeed && replica is null && _primary is not null && _role == Role.Fenced)
+            BeginSeeding(offered);
+        else
+            Accept(replica ?? StartReplica());
+
+        void Accept(IActorRef store) => offered.Link.Tell(new PeerLinkCommands.Accept(store, options.Stores.Node));
+
+        void Refuse(string code, string msg) => offered.Link.Tell(new PeerLinkCommands.Refuse(code, msg));
+    }
+
+    /// <summary>Handles a message from or about one of the two actors.</summary>
+    public void Handle(object message)
+    {
+        switch (message)
+        {
+            case PrimaryEvents.Promoted or PrimaryEvents.Registered or PrimaryEvents.Fenced or PrimaryEvents.Closed when _role == Role.Stopping:
+                break;
+            case PrimaryEvents.Promoted:
+                _role = Role.Promoted;
+                break;
+            case PrimaryEvents.Registered registered:
+                (_role, _ownership) = (_role == Role.Fenced ? _role : Role.Registered, registered.Ownership);
+                Release();
+                break;
+            case PrimaryEvents.Fenced:
+                _role = Role.Fenced;
+                break;
+            case PrimaryEvents.Closed:
+                _role = Role.Starting;
+                break;
+            case PrimaryEvents.SeedingEnded:
+                EndSeeding();
+                break;
+            case PrimaryEvents.Lost:
+                StopPrimary();
+                break;
+            case ReplicaEvents.Released:
+                Release();
+                break;
+            case ReplicaCommands.Checkpoint request when _replica is null || _isReleased:
+                context.Sender.Tell(new ReplicaEvents.Checkpointed(request, "this worker has no replica"));
+                break;
+            case ReplicaCommands.Checkpoint request:
+                _replica.Forward(request);
+                break;
+            case Stopped { IsPrimary: true }:
+                HandlePrimaryStopped();
+                break;
+            case Stopped:
+                HandleReplicaStopped();
+                break;
+        }
+    }
+
+    public PrimaryReport? ReportPrimary(OriginView? status, bool isRegisterLost) => _primary is null || _role == Role.Stopping
+        ? null
+        : new PrimaryReport(number, status?.State ?? OriginState.Restoring)
+        {
+            Why = status?.Why,
+            Acks = status?.Acks,
+            Sequence = status?.Sequence,
+            Copies = [.. status?.Copies ?? []],
+            ScrubbedMs = status?.ScrubbedMs,
+            Repaired = status?.Repaired,
+            Scrubbing = _role == Role.Registered ? status?.ProgressDone : null,
+            Register = isRegisterLost && _role == Role.Registered ? new OriginRegister(_ownership!.Number, _ownership).Write() : null,
+        };
+
+    public ReplicaReport? ReportReplica() => _replica is not null && !_isReleased && _pulse is { Store: { } store, At: var at }
+        ? new ReplicaReport(number, store, Math.Max(0, (long)(Now - at).TotalMilliseconds))
+        : null;
+
+    private StoreDiskOptions Disk(string directory) =>
+        new(directory, Math.Min(options.Stores.SegmentBytes, MaxSegmentBytes), Math.Max(MinMemoryBytes, options.MemoryBytes / Count));
+
+    private void StartPrimary(PrimaryCommands.TakeOver? order)
+    {
+        var (stores, syncs) = (options.Stores, NodeMetrics.Of(context.System).SyncDuration);
+        var props = PrimaryActor.Props(new PrimaryOptions
+        {
+            Origin = _origin,
+            Node = stores.Node,
+            Host = stores.Host,
+            Disk = Disk(files.PrimaryOf(number)),
+            ReserveBytes = stores.ReserveBytes,
+            KeepBytes = stores.KeepBytes / Count,
+            ScrubInterval = stores.ScrubInterval,
+            Rules = options.Rules,
+            Gateway = gateway,
+            Store = options.Partitions[number],
+            Origins = options.Partitions.Statuses,
+            Order = order,
+            LocalReplicas = context.Self,
+            FreeBytes = stores.FreeBytes,
+            Synced = duration => syncs.Record(duration.TotalSeconds),
+            Time = stores.Time,
+            Clock = stores.Clock,
+        });
+        _primary = Start(props.WithDispatcher(options.PrimaryDispatcher(number)), "primary", isPrimary: true);
+        (_role, _ownership) = (Role.Starting, null);
+        options.Partitions[number].Bind(_primary);
+        _primary.Tell(_known);
+    }
+
+    private IActorRef StartReplica()
+    {
+        var props = ReplicaActor.Props(new ReplicaOptions
+        {
+            Origin = _origin,
+            Node = options.Stores.Node,
+            Gateway = gateway,
+            AdoptAfter = null,
+            Disk = Disk(files.ReplicaOf(number)),
+            Rules = options.Rules,
+            ReserveBytes = options.Stores.ReserveBytes,
+            FreeBytes = options.Stores.FreeBytes,
+            Clock = options.Stores.Clock,
+            Pulse = _pulse = new ReplicaPulse(),
+        });
+        return _replica = Start(props.WithDispatcher(options.ReplicaDispatcher(number)), "replica", isPrimary: false);
+    }
+
+    private IActorRef Start(Props props, string name, bool isPrimary)
+    {
+        options.Partitions.HasHeld = true;
+        return context.WatchWith(context.ActorOf(props, FormattableString.Invariant($"{name}-{number}")), new Stopped(number, isPrimary));
+    }
+
+    private void StopPrimary()
+    {
+        _role = Role.Stopping;
+        context.Stop(_primary);
+    }
+
+    private void HandlePrimaryStopped()
+    {
+        if (_role != Role.Stopping)
+            log.Error("The primary of {Origin} has failed. A replica takes over, or this worker does after a restart", _origin);
+
+        // The table may still carry the order that has just failed.
+        _primary = null;
+        _startAt = Now + options.Rules.HeartbeatInterval;
+        EndSeeding();
+    }
+
+    private void BeginSeeding(PeerLinkEvents.Offered offered)
+    {
+        _seeding = offered;
+        _primary!.Tell(new PrimaryCommands.SeedReplica(Disk(files.ReplicaOf(number))));
+    }
+
+    private void EndSeeding()
+    {
+        if (_seeding is not { } offered)
+            return;
+        _seeding = null;
+        HandleOffer(offered, maySeed: false);
+    }
+
+    private void Release()
+    {
+        if (_replica is null)
+            return;
+        _isReleased = true;
+        context.Stop(_replica);
+    }
+
+    private void HandleReplicaStopped()
+    {
+        var isReleased = _isReleased;
+        (_replica, _isReleased) = (null, false);
+        try
+        {
+            if (isReleased)
+                DirectoryMove.Remove(files.ReplicaOf(number));
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            log.Warning("Cannot delete the replica of {Origin}, which is no longer needed: {Reason}", _origin, failure.Message);
+        }
+    }
+}

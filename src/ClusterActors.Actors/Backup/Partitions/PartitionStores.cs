@@ -1,0 +1,54 @@
+using ClusterActors.Actors.Backup.Planner;
+using ClusterActors.Actors.Data;
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Actors.Backup.Partitions;
+
+/// <summary>
+/// The partitions as the rest of this worker sees them. Each has a store for the life of the node, which refuses requests
+/// unless this worker is its primary. Thread-safe.
+/// </summary>
+/// <param name="node">Node id of this worker.</param>
+/// <param name="clock">The lease clock.</param>
+internal sealed class PartitionStores(string node, TimeProvider clock)
+{
+    private readonly OriginStore?[] _stores = new OriginStore?[FleetPartitions.MaxCount];
+    private volatile PlacementTable _table = PlacementTable.Unused;
+    private volatile bool _isUsed;
+    private volatile bool _hasHeld;
+
+    public string Node => node;
+
+    /// <summary>The status of the partitions whose primary is on this worker.</summary>
+    public OriginStatusTable Statuses { get; } = new();
+
+    /// <summary>The latest placement. Only the <see cref="PartitionsActor"/> sets it.</summary>
+    public PlacementTable Table
+    {
+        get => _table;
+        set => _table = value;
+    }
+
+    /// <summary>Whether code on this worker has asked for the fleet store. The worker is then ready only when the store is.</summary>
+    public bool IsUsed
+    {
+        get => _isUsed;
+        set => _isUsed = value;
+    }
+
+    /// <summary>Whether this worker has opened a partition, so that it needs time to hand over when it stops.</summary>
+    public bool HasHeld
+    {
+        get => _hasHeld;
+        set => _hasHeld = value;
+    }
+
+    public OriginStore this[int partition] => Volatile.Read(ref _stores[partition]) ?? Create(partition);
+
+    private OriginStore Create(int partition)
+    {
+        var store = new OriginStore(clock);
+        store.Refuse(DataRefusal.NotOwner($"{node} is not the primary of {FleetPartitions.NameOf(partition)}"));
+        return Interlocked.CompareExchange(ref _stores[partition], store, null) ?? store;
+    }
+}

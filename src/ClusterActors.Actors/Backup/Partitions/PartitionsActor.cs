@@ -1,0 +1,369 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Backup.Planner;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
+using ClusterActors.Store.Entries;
+
+namespace ClusterActors.Actors.Backup.Partitions;
+
+/// <summary>
+/// Supervises this worker's partitions of the fleet store. It reports them to the leader, and does what the table in the reply
+/// says. A standalone server is the primary of all partitions from their first use. It blocks on the disk, so it has its own
+/// thread. It stashes messages until the gateway is available, then becomes <see cref="Running"/>.
+/// </summary>
+internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnboundedStash
+{
+    private sealed record Report : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static Report Instance { get; } = new();
+    }
+
+    private static readonly TimeSpan HurriedInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly PartitionsOptions _options;
+    private readonly PartitionFiles _files;
+    private IActorRef _gateway = ActorRefs.Nobody;
+    private PartitionSlot[] _slots = [];
+    private PlacementTable? _saved;
+    private PartitionEvents.Placed _placed = new(PlacementTable.Unused, null, IsRefused: false);
+    private string? _tableHash;
+    private PartitionHandOver? _handOver;
+    private TimeSpan _answeredAt;
+    private TimeSpan _reportAt = TimeSpan.MaxValue;
+    private bool _isAsking;
+    private bool _isHurried;
+    private bool _hasAskedToLeave;
+    private bool _isWanted;
+    private bool _isEvacuating;
+    private bool _isReady;
+
+    public PartitionsActor(PartitionsOptions options)
+    {
+        _options = options;
+        _files = new PartitionFiles(Path.Combine(options.Stores.Directory, "fleet"));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public IStash Stash { get; set; } = null!;
+
+    private TimeSpan Now => _options.Stores.Clock.GetElapsedTime(0);
+
+    private PlacementTable Table => _placed.Table;
+
+    private bool IsLeaving => _handOver is not null || _isEvacuating || !_options.Holds || _placed.IsRefused;
+
+    public static Props Props(PartitionsOptions options) => Akka.Actor.Props.Create(() => new PartitionsActor(options)).WithDispatcher(PrimaryActor.Dispatcher);
+
+    // The planner replaces a failed primary, and a failed replica reopens when its primary reconnects.
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Stop));
+
+    protected override void OnReceive(object message)
+    {
+        if (message is not BackupCommands.Begin begin)
+        {
+            Stash.Stash();
+            return;
+        }
+
+        (_gateway, _answeredAt) = (begin.Gateway, Now);
+        Become(Running);
+        Stash.UnstashAll();
+        if (_options.Rules.IsStandalone)
+            return;
+        TryFiles(() => _saved = _files.Load());
+        SendReport();
+    }
+
+    private void Running(object message)
+    {
+        switch (message)
+        {
+            case Report:
+                SendReport();
+                break;
+            case GatewayEvents.PlacementAnswered answered:
+                HandleAnswer(answered.Reply);
+                break;
+            case PartitionCommands.Refresh when _options.Rules.IsStandalone:
+                if (_slots.Length == 0 && !_placed.IsRefused)
+                    TryFiles(OpenStandalone);
+                break;
+            case PartitionCommands.Refresh:
+                _isWanted = true;
+                Hurry();
+                break;
+            case PartitionCommands.Evacuate evacuate:
+                _isEvacuating = evacuate.On;
+                Hurry();
+                break;
+            case PartitionCommands.HandOver order:
+                BeginHandOver(order.Done);
+                break;
+            case PeerLinkEvents.Offered { Use: StreamUse.Forward } offered:
+                _options.Router.Tell(offered);
+                break;
+            case PeerLinkEvents.Offered offered when SlotOf(offered.Origin) is { } slot:
+                slot.HandleOffer(offered);
+                break;
+            case PeerLinkEvents.Offered offered:
+                offered.Link.Tell(new PeerLinkCommands.Refuse(FailureCode.Unreachable, WhyNoSlot(offered.Origin)));
+                Hurry();
+                break;
+            case WorkerCommands.Execute { Command: ServerCommand.Backup order } execute:
+                var refusal = SlotOf(order.Origin) is { } target ? target.Execute(order) : WhyNoSlot(order.Origin);
+                Sender.Tell(new WorkerEvents.Executed(execute.Run, refusal is null ? new CommandOutcome.Done("", "begun") : new CommandOutcome.Refused(FailureCode.BadRequest, refusal)));
+                Hurry();
+                break;
+            case var change when SlotOf(change) is { } slot:
+                slot.Handle(change);
+                Hurry();
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    private PartitionSlot? SlotOf(object? subject) => subject switch
+    {
+        string origin => FleetPartitions.NumberOf(origin) is { } number ? _slots.ElementAtOrDefault(number) : null,
+        PartitionSlot.Stopped stopped => _slots[stopped.Partition],
+        IOriginMessage message => SlotOf(message.Origin),
+        _ => null,
+    };
+
+    private string WhyNoSlot(string? origin) => _placed.IsRefused ? _placed.Problem! : $"{_options.Stores.Node} knows no partition {origin} yet";
+
+    private void OpenStandalone()
+    {
+        _options.LockDirectory();
+        _saved = _files.Load();
+        if (_saved is { Addresses.Count: > 0 })
+            throw new InvalidDataException($"{_files.Directory} is a part of a fleet's store, so a standalone server cannot serve it. Set clustersSwitch = on, or move the directory away");
+        var store = _saved?.Store ?? StoreIdentity.New(_options.Count);
+        var row = new PartitionRow { Primary = _options.Stores.Node, Holders = [_options.Stores.Node] };
+        Apply(new PlacementTable { Store = store, Rows = [.. Enumerable.Repeat(row, store.Partitions)] }, null);
+    }
+
+    /// <summary>Reports sooner, because something has changed or a request is waiting.</summary>
+    private void Hurry()
+    {
+        _isHurried = true;
+        if (!_isAsking && !_options.Rules.IsStandalone)
+            ReportWithin(_answeredAt + HurriedInterval - Now);
+    }
+
+    private void ReportWithin(TimeSpan delay)
+    {
+        if (Now + delay >= _reportAt)
+            return;
+        _reportAt = Now + delay;
+        if (delay > TimeSpan.Zero)
+            Timers.StartSingleTimer(nameof(Report), Report.Instance, delay);
+        else
+            SendReport();
+    }
+
+    private void SendReport()
+    {
+        Timers.Cancel(nameof(Report));
+        (_reportAt, _isHurried, _hasAskedToLeave) = (TimeSpan.MaxValue, false, _handOver is not null);
+        _isAsking = true;
+        if (_options.Address() is not { } address)
+        {
+            HandleAnswer(Reply.Failed(FailureCode.Unreachable, "this server has no open cluster port yet"));
+            return;
+        }
+
+        var (statuses, free) = (Statuses(), _slots.Length > 0 ? FreeBytes() : null);
+        _gateway.Tell(new GatewayCommands.AskPlacement(PlacementJson.Write(new PartitionsReport(_options.Stores.Node, address)
+        {
+            Store = _saved?.Store,
+            Wants = _isWanted && _saved is null ? _options.Count : 0,
+            IsLeaving = IsLeaving,
+            IsFull = free < _options.Stores.ReserveBytes,
+            FreeBytes = free,
+            Table = _tableHash,
+            Primaries = [.. _slots.Select((slot, number) => slot.ReportPrimary(statuses.GetValueOrDefault(number), Table.Rows[number].Primary is null)).OfType<PrimaryReport>()],
+            Replicas = [.. _slots.Select(slot => slot.ReportReplica()).OfType<ReplicaReport>()],
+        })));
+    }
+
+    private void HandleAnswer(Reply reply)
+    {
+        _isAsking = false;
+        var problem = reply.IsDone ? TryFollow(reply.Find(PlacementJson.TableParameter)) : ProblemOf(reply);
+        if (problem is null)
+            _answeredAt = Now;
+        else
+            ContinueWithoutLeader(problem);
+        UpdateReadiness(isAnswered: problem is null);
+        if (_handOver?.Continue(problem is null && _hasAskedToLeave ? Table : null, problem, _slots, Now) == true)
+            _isHurried = true;
+
+        var planner = _options.Planner;
+        var isIdle = (problem is null || reply.Code == FailureCode.UnknownAction) && Table.Store is null && !_options.Partitions.IsUsed && !_isWanted;
+        ReportWithin(_isHurried || (_isWanted && Table.Store is null) ? HurriedInterval : isIdle ? planner.IdleReportInterval : planner.ReportInterval / (problem is null ? 1 : 2));
+    }
+
+    private static string ProblemOf(Reply reply) => reply.Code == FailureCode.UnknownAction
+        ? "the leader's version has no fleet store; upgrade the managers to 0.7"
+        : $"the leader has not sent the placement of the partitions: {reply.Msg}";
+
+    /// <summary>Follows the leader's table, or the previous one if it is unchanged. Returns why it cannot be read, or null.</summary>
+    private string? TryFollow(string? json)
+    {
+        try
+        {
+            var table = json is null ? Table : PlacementJson.ReadTable(json);
+            _tableHash = json is null ? _tableHash : PlacementJson.HashOf(json);
+
+            // The leader is about to register the store that this worker reported.
+            if (table.Store is null && _saved is not null)
+                _tableHash = null;
+            else if (!_placed.IsRefused)
+                TryFiles(() => Apply(table, null));
+            return null;
+        }
+        catch (JsonException error)
+        {
+            return $"this version cannot read the leader's placement table: {error.Message}";
+        }
+    }
+
+    /// <summary>A restarted primary needs only its replicas, so it serves again from the stored table if no leader turns up.</summary>
+    private void ContinueWithoutLeader(string problem)
+    {
+        if (_placed.IsRefused)
+            return;
+        if (_slots.Length == 0 && _saved is { Addresses.Count: > 0 } saved && Now - _answeredAt > _options.Planner.LiveFor)
+            TryFiles(() => Apply(saved, problem));
+        else
+            Publish(_placed with { Problem = problem });
+    }
+
+    private void Apply(PlacementTable table, string? problem)
+    {
+        if (table.Store is not null && _saved is { Store: var own } && own != table.Store)
+            throw new InvalidDataException($"{_files.Directory} belongs to another fleet store than this fleet's. Its files are untouched. Move the directory away, and restart");
+        var isFirst = table.Store is not null && _slots.Length == 0;
+        if (isFirst)
+            EntryStore.CheckLibrary();
+        if (table.Store is not null && !ReferenceEquals(table, Table))
+            Save(table);
+        _options.Partitions.Table = table;
+        Publish(new PartitionEvents.Placed(table, problem, IsRefused: false));
+        if (isFirst)
+        {
+            _slots = [.. Enumerable.Range(0, table.Rows.Length).Select(number => new PartitionSlot(number, _options, _files, _gateway, Context, _log))];
+            Follow(table, mayTakeOver: false);
+            foreach (var slot in _slots)
+                slot.Open();
+        }
+
+        Follow(table, mayTakeOver: true);
+    }
+
+    private void Follow(PlacementTable table, bool mayTakeOver)
+    {
+        ImmutableArray<BackupPeer> peers =
+        [
+            .. from worker in table.Addresses
+               orderby worker.Key
+               let peer = HostAndPort.TryParse(worker.Value, out var address) ? new BackupPeer(worker.Key, address) : null
+               where peer is not null
+               select peer,
+        ];
+        var statuses = Statuses();
+        for (var number = 0; number < _slots.Length; number++)
+            _slots[number].Follow(mayTakeOver ? table.Rows[number] : table.Rows[number] with { Successor = null }, peers, statuses.GetValueOrDefault(number));
+    }
+
+    /// <summary>The first save names the store, and must precede its partitions. Later ones only help after a restart.</summary>
+    private void Save(PlacementTable table)
+    {
+        // A table with orders is about to change again, and the sync would delay them.
+        if (_saved is not null && table.Rows.Any(row => row.Successor is not null))
+            return;
+        try
+        {
+            _files.Save(table);
+            _saved = table;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException && _saved is not null)
+        {
+            LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, "placement", "Cannot save the placement table for the next start: {Reason}", failure.Message);
+        }
+    }
+
+    private void TryFiles(Action action)
+    {
+        try
+        {
+            action();
+        }
+        catch (Exception failure) when (failure is IOException or InvalidDataException or UnauthorizedAccessException or StartupException or EntriesLibraryException)
+        {
+            _log.Error("This server cannot use the fleet store: {Reason}", failure.Message);
+            Publish(new PartitionEvents.Placed(Table, $"{_options.Stores.Node} cannot use the fleet store: {failure.Message}", IsRefused: true));
+            _options.SetReadiness(_options.Partitions.IsUsed ? _placed.Problem : null);
+        }
+    }
+
+    private void Publish(PartitionEvents.Placed placed)
+    {
+        if (!ReferenceEquals(placed.Table, Table) || placed.Problem != _placed.Problem)
+            _options.Router.Tell(placed);
+        _placed = placed;
+    }
+
+    /// <summary>
+    /// A new worker is not ready while replicas are being rebuilt, so that a rolling replacement does not outrun them. It is
+    /// never unready for that reason later, because then all workers would be.
+    /// </summary>
+    private void UpdateReadiness(bool isAnswered)
+    {
+        if (_isReady || _placed.IsRefused)
+            return;
+        _isReady = !_options.Partitions.IsUsed || (isAnswered ? !Table.IsRepairing : Now - _answeredAt > _options.Rules.ReplaceAfter);
+        _options.SetReadiness(_isReady ? null : _placed.Problem ?? "the fleet store is rebuilding replicas");
+    }
+
+    private void BeginHandOver(Action done)
+    {
+        if (_options.Rules.IsStandalone || _slots.Length == 0)
+        {
+            done();
+            return;
+        }
+
+        _handOver = new PartitionHandOver(_options, done, Now, _log);
+        Hurry();
+    }
+
+    private Dictionary<int, OriginView> Statuses() => _options.Partitions.Statuses.Current.ToDictionary(view => FleetPartitions.NumberOf(view.Origin)!.Value);
+
+    private long? FreeBytes()
+    {
+        try
+        {
+            return _options.Stores.FreeBytes(_options.Stores.Directory);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // The primaries and replicas check the same disk, and report its failure.
+            return null;
+        }
+    }
+}

@@ -1,0 +1,76 @@
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Backup.Planner;
+using ClusterActors.Actors.Backup.Rules;
+
+namespace ClusterActors.Actors.Backup.Partitions;
+
+/// <summary>Configures a <see cref="PartitionsActor"/>.</summary>
+internal sealed record PartitionsOptions
+{
+    /// <summary>The settings that partitions share with local stores.</summary>
+    public required BackupActorOptions Stores { get; init; }
+
+    /// <summary>Receives the stores and the table.</summary>
+    public required PartitionStores Partitions { get; init; }
+
+    /// <summary>The number of partitions, if the first use of the store is on this worker.</summary>
+    public required int Count { get; init; }
+
+    /// <summary>Memory for the entries of all partitions together.</summary>
+    public required long MemoryBytes { get; init; }
+
+    /// <summary>Whether this worker accepts partitions. Otherwise it only forwards requests.</summary>
+    public required bool Holds { get; init; }
+
+    /// <summary>How long a stopping worker waits for its partitions to move.</summary>
+    public required TimeSpan HandOverTimeout { get; init; }
+
+    /// <summary>Receives <see cref="PartitionEvents.Placed"/>, and the links on which other workers forward requests.</summary>
+    public required IActorRef Router { get; init; }
+
+    /// <summary>Returns this worker's cluster address; null until its cluster port is open.</summary>
+    public required Func<string?> Address { get; init; }
+
+    /// <summary>Called before the first file is touched. Throws <see cref="StartupException"/> if the directory is in use.</summary>
+    public required Action LockDirectory { get; init; }
+
+    /// <summary>Sets why this worker is not ready yet; null once it is.</summary>
+    public required Action<string?> SetReadiness { get; init; }
+
+    /// <summary>Returns the dispatcher for the primary of a partition. Partitions share a few threads.</summary>
+    public required Func<int, string> PrimaryDispatcher { get; init; }
+
+    /// <summary>Returns the dispatcher for the replica of a partition.</summary>
+    public required Func<int, string> ReplicaDispatcher { get; init; }
+
+    public BackupRules Rules => Stores.Rules with { IsPlaced = true };
+
+    public PlannerRules Planner => new(Stores.Rules.Lease, Stores.Rules.Replicas);
+}
+
+/// <summary>Commands for the <see cref="PartitionsActor"/>.</summary>
+internal static class PartitionCommands
+{
+    /// <summary>A request is waiting for a partition. Fetches a newer table soon, and creates the store if there is none.</summary>
+    public sealed record Refresh : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static Refresh Instance { get; } = new();
+    }
+
+    /// <summary>Has the leader move all partitions away from this worker, or lets it hold partitions again.</summary>
+    public sealed record Evacuate(bool On) : INoSerializationVerificationNeeded;
+
+    /// <summary>The node is stopping. Moves the partitions away as far as that is possible in time, and then calls <c>Done</c>.</summary>
+    public sealed record HandOver(Action Done) : INoSerializationVerificationNeeded;
+}
+
+/// <summary>Events from the <see cref="PartitionsActor"/>.</summary>
+internal static class PartitionEvents
+{
+    /// <summary>The placement has changed, or the reason why it cannot be refreshed.</summary>
+    /// <param name="Table">The latest table.</param>
+    /// <param name="Problem">Why the leader has not confirmed it; null if it has.</param>
+    /// <param name="IsRefused">Whether the problem lasts until an operator acts, so that requests need not wait.</param>
+    public sealed record Placed(PlacementTable Table, string? Problem, bool IsRefused) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+}

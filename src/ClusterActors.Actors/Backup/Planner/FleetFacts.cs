@@ -1,0 +1,104 @@
+using System.Collections.Immutable;
+using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Configuration;
+
+namespace ClusterActors.Actors.Backup.Planner;
+
+/// <summary>What the leader knows when it plans: the workers' reports and the partitions' registers.</summary>
+internal sealed record FleetFacts
+{
+    public required PlannerRules Rules { get; init; }
+
+    /// <summary>When this leader began to receive reports. A worker that has not reported is absent since then.</summary>
+    public required TimeSpan StartedAt { get; init; }
+
+    public TimeSpan Now { get; init; }
+
+    /// <summary>The latest report of each worker.</summary>
+    public ImmutableSortedDictionary<string, SeenWorker> Workers { get; init; } = ImmutableSortedDictionary.Create<string, SeenWorker>(StringComparer.Ordinal);
+
+    /// <summary>The register of each partition.</summary>
+    public ImmutableArray<OriginRegister> Registers { get; init; } = [];
+
+    /// <summary>Whether the store is older than the registers, so that a partition without a register is not a new one.</summary>
+    public bool IsRecovered { get; init; }
+
+    /// <summary>Adds a report that has just arrived.</summary>
+    public FleetFacts With(PartitionsReport report) =>
+        this with { Workers = Workers.SetItem(report.Node, new SeenWorker(report, Now, IsLive(report.Node) ? Workers[report.Node].LiveSince : Now)) };
+
+    /// <summary>Advances the time, and forgets workers that have long been silent.</summary>
+    public FleetFacts At(TimeSpan now) =>
+        this with { Now = now, Workers = Workers.RemoveRange(Workers.Where(worker => now - worker.Value.At > PlannerRules.ForgetAfter).Select(worker => worker.Key)) };
+
+    public bool IsLive(string node) => Workers.TryGetValue(node, out var worker) && Now - worker.At < Rules.LiveFor;
+
+    /// <summary>Whether a worker is absent, but may only be restarting.</summary>
+    public bool IsBrieflyAbsent(string node) => !IsLive(node) && Now - (Workers.GetValueOrDefault(node)?.At ?? StartedAt) < Rules.ReplaceAfter;
+
+    public bool IsLeaving(string node) => Workers.GetValueOrDefault(node) is { Report.IsLeaving: true };
+
+    /// <summary>Whether a worker may be given a partition.</summary>
+    public bool IsEligible(string node) => IsLive(node) && Workers[node].Report is { IsLeaving: false, IsFull: false };
+
+    /// <summary>Returns the machine of a worker. A worker that has not reported counts as a machine of its own.</summary>
+    public string HostOf(string node) => Workers.GetValueOrDefault(node)?.Host ?? node;
+
+    /// <summary>Returns what a live worker reports as the primary of a partition.</summary>
+    public PrimaryReport? PrimaryAt(string node, int partition) => IsLive(node) ? Workers[node].Primaries.GetValueOrDefault(partition) : null;
+
+    /// <summary>Returns what a live worker reports as a replica of a partition.</summary>
+    public ReplicaReport? ReplicaAt(string node, int partition) => IsLive(node) ? Workers[node].Replicas.GetValueOrDefault(partition) : null;
+}
+
+/// <summary>A worker's latest report, indexed by partition.</summary>
+/// <param name="Report">The report.</param>
+/// <param name="At">When it arrived.</param>
+/// <param name="LiveSince">Since when the worker has reported without a long pause.</param>
+internal sealed record SeenWorker(PartitionsReport Report, TimeSpan At, TimeSpan LiveSince)
+{
+    public string Host { get; } = HostAndPort.TryParse(Report.Address, out var address) ? address.Host : Report.Node;
+
+    public IReadOnlyDictionary<int, PrimaryReport> Primaries { get; } = Report.Primaries.DistinctBy(one => one.Partition).ToDictionary(one => one.Partition);
+
+    public IReadOnlyDictionary<int, ReplicaReport> Replicas { get; } = Report.Replicas.DistinctBy(one => one.Partition).ToDictionary(one => one.Partition);
+}
+
+/// <summary>The planner's limits, and its timeouts as parts of the lease L.</summary>
+/// <param name="Lease">L, the setting <c>authority.lease</c>.</param>
+/// <param name="Copies">The number of replicas per partition.</param>
+internal sealed record PlannerRules(TimeSpan Lease, int Copies)
+{
+    /// <summary>How many replicas one worker builds concurrently, and how many primaries it hands over.</summary>
+    public const int MaxMovesPerWorker = 4;
+
+    /// <summary>No move that only evens the load starts while this many partitions of the fleet are changing.</summary>
+    public const int MaxBalancingMoves = 4;
+
+    /// <summary>How long a silent worker is still listed.</summary>
+    public static readonly TimeSpan ForgetAfter = TimeSpan.FromMinutes(15);
+
+    /// <summary>The interval between the reports of a worker.</summary>
+    public TimeSpan ReportInterval => Lease / 10;
+
+    /// <summary>The interval between reports while the store does not exist and the worker's code has not asked for it.</summary>
+    public TimeSpan IdleReportInterval => Lease * 0.3;
+
+    /// <summary>How long a new leader collects reports before it plans.</summary>
+    public TimeSpan SettleTime => Lease * 0.15;
+
+    /// <summary>How long a report shows that its worker is alive.</summary>
+    public TimeSpan LiveFor => Lease * 0.4;
+
+    /// <summary>How long a replica must miss a lost primary before it takes over. Its lease has most of L to run until then anyway.</summary>
+    public TimeSpan FailOverAfter => Lease * 0.6;
+
+    /// <summary>The same for a primary whose worker still reports, for example with a stalled disk.</summary>
+    public TimeSpan FailOverStalledAfter => Lease * 1.5;
+
+    /// <summary>How long a worker may be absent before its replicas are rebuilt elsewhere.</summary>
+    public TimeSpan ReplaceAfter => Lease * 2;
+
+    /// <summary>How long a worker must be live before partitions move to it to even the load.</summary>
+    public TimeSpan BalanceAfter => Lease / 2;
+}

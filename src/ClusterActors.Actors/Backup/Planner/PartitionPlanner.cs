@@ -1,0 +1,147 @@
+using System.Collections.Immutable;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Actors.Backup.Planner;
+
+/// <summary>
+/// Decides where the partitions of the fleet store go (rule B12). It knows two steps: building a replica, and making an
+/// in-sync replica the primary. Pure: the next rows follow from the facts and the previous rows, and a new leader starts
+/// without any.
+/// </summary>
+internal sealed class PartitionPlanner
+{
+    private readonly FleetFacts _facts;
+    private readonly PartitionDraft[] _drafts;
+    private readonly string[] _eligible;
+
+    private PartitionPlanner(FleetFacts facts)
+    {
+        _facts = facts;
+        _drafts = [.. Enumerable.Range(0, facts.Registers.Length).Select(number => new PartitionDraft(facts, number))];
+        _eligible = [.. facts.Workers.Keys.Where(facts.IsEligible)];
+    }
+
+    public static PartitionPlan Plan(FleetFacts facts, ImmutableArray<PartitionRow> before) => new PartitionPlanner(facts).Run(before);
+
+    private PartitionPlan Run(ImmutableArray<PartitionRow> before)
+    {
+        foreach (var draft in _drafts)
+            Continue(draft, before.ElementAtOrDefault(draft.Number) ?? new PartitionRow());
+
+        // All primaries are chosen before any replica, so that the replicas can even out what remains.
+        foreach (var draft in _drafts.Where(draft => draft.Successor is null))
+            ChoosePrimary(draft);
+        foreach (var draft in _drafts.OrderBy(draft => draft.Members.Count(_facts.IsEligible)))
+            AddReplicas(draft);
+        new PartitionBalancer(_facts, _drafts, _eligible).Run();
+        return PartitionPlan.Of(_facts, _drafts, _eligible);
+    }
+
+    /// <summary>Keeps the earlier decisions that still make sense.</summary>
+    private void Continue(PartitionDraft draft, PartitionRow before)
+    {
+        if (before.Successor is { } successor && before.Primary == draft.Primary && StillSucceeds(draft, successor, before.IsPlanned))
+            draft.Order(successor, before.IsPlanned, before.IsPlanned ? before.Holders : before.Holders.Where(_facts.IsEligible));
+        else if (TakingOver(draft) is { } unordered)
+            draft.Order(unordered, draft.HasRunningPrimary, draft.Members.Where(_facts.IsLive));
+        else if (draft.Primary is { } primary)
+            draft.Hold((before.Holders.Contains(primary) ? before.Holders : draft.Members).Where(node => Keeps(draft, node)).Prepend(primary));
+    }
+
+    private bool StillSucceeds(PartitionDraft draft, string successor, bool isPlanned)
+    {
+        if (IsTakingOver(draft, successor))
+            return true;
+        if (draft.Primary is null)
+            return _facts.IsEligible(successor);
+        return isPlanned
+            ? draft.HasRunningPrimary && _facts.IsEligible(successor) && (_facts.Rules.Copies == 0 || Responds(draft, successor))
+            : IsLost(draft) && draft.Survivors.Any(replica => replica.Node == successor);
+    }
+
+    /// <summary>Finds a takeover that an operator or an earlier leader has started.</summary>
+    private string? TakingOver(PartitionDraft draft) => draft.Register.Issued > (draft.Register.Active?.Number ?? 0)
+        ? _facts.Workers.Keys.FirstOrDefault(node => node != draft.Primary && IsTakingOver(draft, node))
+        : null;
+
+    private bool IsTakingOver(PartitionDraft draft, string node) => _facts.PrimaryAt(node, draft.Number) is { State: OriginState.Restoring };
+
+    // A leaving primary cannot wait for a replica that may be restarting.
+    private bool Keeps(PartitionDraft draft, string node) => !_facts.IsLeaving(node)
+        && (_facts.IsEligible(node) || (_facts.IsLive(node) ? draft.Members.Contains(node) : _facts.IsBrieflyAbsent(node) && !_facts.IsLeaving(draft.Primary!)));
+
+    private static bool Responds(PartitionDraft draft, string node) =>
+        draft.InSync.Contains(node) && draft.Report?.Copies.Any(copy => copy.Node == node && copy.IsThere) == true;
+
+    private bool IsLost(PartitionDraft draft) => draft.CanFailOver && draft.Survivors.Min(replica => replica.Silence)
+        >= (draft.Report is null or { State: OriginState.Broken } ? _facts.Rules.FailOverAfter : _facts.Rules.FailOverStalledAfter);
+
+    private void ChoosePrimary(PartitionDraft draft)
+    {
+        if (draft.Primary is null)
+        {
+            if (IsNew(draft) && FewestPrimaries(draft, _eligible) is { } first)
+                draft.Order(first, isPlanned: false, []);
+        }
+        else if (IsLost(draft))
+        {
+            string[] survivors = [.. draft.Survivors.Select(replica => replica.Node)];
+            draft.Order(FewestPrimaries(draft, survivors.Where(_facts.IsEligible)) ?? survivors[0], isPlanned: false, survivors.Where(_facts.IsEligible));
+        }
+        else if (draft.HasRunningPrimary && !_facts.IsEligible(draft.Primary))
+        {
+            HandOver(draft);
+        }
+    }
+
+    /// <summary>Whether a partition without a primary never had one. Otherwise the voters have lost its register.</summary>
+    private bool IsNew(PartitionDraft draft) => !_facts.IsRecovered && (draft.Register.Issued > 0
+        || !_facts.Workers.Keys.Any(node => _facts.PrimaryAt(node, draft.Number) is not null || _facts.ReplicaAt(node, draft.Number) is not null));
+
+    private void HandOver(PartitionDraft draft)
+    {
+        if (FewestPrimaries(draft, _eligible.Where(node => _facts.Rules.Copies == 0 || Responds(draft, node))) is not { } successor)
+            return;
+        if (_drafts.Count(other => other.IsPlanned && other.Primary == draft.Primary) < PlannerRules.MaxMovesPerWorker)
+            draft.MovePrimaryTo(successor);
+        else
+            draft.Waits = $"{draft.Primary} is handing over other partitions first";
+    }
+
+    private void AddReplicas(PartitionDraft draft)
+    {
+        if (draft.IsPlanned || draft.Waits is not null || (draft.Successor is null && !draft.HasRunningPrimary))
+            return;
+        while (draft.Holders.Count <= _facts.Rules.Copies && BestReplica(draft) is { } node)
+        {
+            var isFree = draft.Successor is not null || draft.Members.Contains(node);
+            if (!isFree && _drafts.Count(other => other.Filling.Contains(node)) >= PlannerRules.MaxMovesPerWorker)
+            {
+                draft.Waits = $"{node} is building other replicas first";
+                return;
+            }
+
+            draft.Holders.Add(node);
+        }
+    }
+
+    // A primary that is being replaced may still report, but it has just failed to serve this partition.
+    private string? BestReplica(PartitionDraft draft) => _eligible
+        .Where(node => !draft.Holders.Contains(node) && node != draft.Primary)
+        .OrderByDescending(draft.InSync.Contains)
+        .ThenBy(node => draft.Holders.Exists(holder => _facts.HostOf(holder) == _facts.HostOf(node)))
+        .ThenBy(CopiesAt)
+        .ThenByDescending(node => _facts.ReplicaAt(node, draft.Number) is not null)
+        .ThenBy(node => Lot(draft, node))
+        .FirstOrDefault();
+
+    private string? FewestPrimaries(PartitionDraft draft, IEnumerable<string> nodes) =>
+        nodes.OrderBy(node => _drafts.Count(other => other.Holders.FirstOrDefault() == node)).ThenBy(node => Lot(draft, node)).FirstOrDefault();
+
+    private int CopiesAt(string node) => _drafts.Count(draft => draft.Holders.Contains(node));
+
+    // Breaks ties differently for each partition, so that the partitions of a lost worker spread over the fleet.
+    private static ulong Lot(PartitionDraft draft, string node) => Rendezvous.Score(Rendezvous.Hash(FleetPartitions.NameOf(draft.Number)), Rendezvous.Hash(node));
+}

@@ -1,0 +1,113 @@
+using System.Buffers;
+using Akka.Actor;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Actors.FleetStore;
+
+/// <summary>
+/// Serves the requests that another worker or an operator forwards on one link (PROTOCOL.md section 4.14). It has one behavior,
+/// and stops when the link ends.
+/// </summary>
+internal sealed class ForwardedLinkActor : UntypedActor
+{
+    /// <summary>A request that this worker routes for the sender.</summary>
+    private sealed class RelayedCall(StoreRequest request, PartitionEndpoint endpoint) : StoreCall(request)
+    {
+        private readonly long _id = request.Id;
+
+        public override void Complete(StoreResponse response) => endpoint.Respond(response with { Id = _id });
+    }
+
+    private readonly StoreRouter _router;
+    private readonly PeerLinkEvents.Offered _offer;
+    private readonly PartitionEndpoint _endpoint;
+    private long _sent;
+    private long _received;
+
+    public ForwardedLinkActor(StoreRouter router, PeerLinkEvents.Offered offer)
+    {
+        (_router, _offer) = (router, offer);
+        _endpoint = new PartitionEndpoint(router.Partitions, Self);
+    }
+
+    public static Props Props(StoreRouter router, PeerLinkEvents.Offered offer) => Akka.Actor.Props.Create(() => new ForwardedLinkActor(router, offer));
+
+    protected override void PreStart()
+    {
+        Context.Watch(_offer.Link);
+        _offer.Link.Tell(new PeerLinkCommands.Accept(Self, _router.Partitions.Node));
+    }
+
+    protected override void PostStop() => _endpoint.Dispose();
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case PeerLinkEvents.Came received:
+                Handle(received.Message);
+                received.Taken();
+                break;
+            case PartitionEndpoint.Responded:
+                SendResponses();
+                break;
+            case PeerLinkEvents.Opened:
+                break;
+            case PeerLinkEvents.Ended or Terminated:
+                Context.Stop(Self);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    private void Handle(BackupMessage message)
+    {
+        if (message is not BackupMessage.Forwarded forwarded || forwarded.Received < _received || forwarded.Received > _sent
+            || StoreCodec.ReadRequests(forwarded.Items) is not { } requests)
+        {
+            _offer.Link.Tell(new PeerLinkCommands.Close("this link accepts only action 50, with whole requests and the bytes received so far"));
+            return;
+        }
+
+        _endpoint.AddBacklog(_received - forwarded.Received);
+        _received = forwarded.Received;
+        foreach (var request in requests)
+        {
+            if (request is { Partition: StoreRequest.AnyPartition, Operation: <= StoreOperation.Add } && PartitionEndpoint.WhyInvalid(request) is null)
+                Relay(request);
+            else
+                _endpoint.Execute(request);
+        }
+
+        _endpoint.Submit();
+    }
+
+    private void Relay(StoreRequest request) => _router.Submit(new RelayedCall(request, _endpoint));
+
+    private void SendResponses()
+    {
+        var items = new ArrayBufferWriter<byte>();
+        foreach (var response in _endpoint.Take())
+        {
+            StoreCodec.Write(items, response);
+            if (items.WrittenCount < StorePeer.MessageBytes)
+                continue;
+            Send(items);
+            items = new ArrayBufferWriter<byte>();
+        }
+
+        if (items.WrittenCount > 0)
+            Send(items);
+    }
+
+    private void Send(ArrayBufferWriter<byte> items)
+    {
+        _sent += items.WrittenCount;
+        _endpoint.AddBacklog(items.WrittenCount);
+        _offer.Link.Tell(new PeerLinkCommands.Send(new BackupMessage.Forwarded(0, items.WrittenMemory)));
+    }
+}

@@ -1,0 +1,126 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using ClusterActors.Actors.Backup.Partitions;
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Actors.FleetStore;
+
+/// <summary>
+/// The entrance to the fleet store on one worker. It admits calls up to a limit, and queues them for the
+/// <see cref="StoreRouterActor"/>. Thread-safe.
+/// </summary>
+/// <param name="partitions">This worker's partitions.</param>
+/// <param name="timeout">How long a call may take.</param>
+/// <param name="clock">The lease clock.</param>
+internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, TimeProvider clock)
+{
+    public const int MaxCalls = 20_000;
+    public const long MaxBytes = 64 << 20;
+
+    private readonly ConcurrentQueue<StoreCall> _submitted = new();
+    private readonly long[] _outcomes = new long[(int)StoreStatus.Unknown + 1];
+    private volatile string? _closed;
+    private int _wakeUpSent;
+    private int _calls;
+    private long _bytes;
+
+    public PartitionStores Partitions => partitions;
+
+    public TimeSpan Timeout => timeout;
+
+    public TimeSpan Now => clock.GetElapsedTime(0);
+
+    /// <summary>The <see cref="StoreRouterActor"/>. It is set before the router is handed out.</summary>
+    public IActorRef Actor { get; set; } = ActorRefs.Nobody;
+
+    /// <summary>The calls that are admitted and not complete.</summary>
+    public int Pending => Volatile.Read(ref _calls);
+
+    /// <summary>How often watchers were told that they may have missed changes. Only the actor counts it.</summary>
+    public long Resets { get; set; }
+
+    /// <summary>Returns how many calls have ended with a status.</summary>
+    public long CountOf(StoreStatus status) => Volatile.Read(ref _outcomes[(int)status]);
+
+    /// <summary>Starts a call. It completes exactly once, possibly before this returns.</summary>
+    public void Submit(StoreCall call)
+    {
+        call.Admitted = call.Bytes;
+        var (calls, bytes) = (Interlocked.Increment(ref _calls), Interlocked.Add(ref _bytes, call.Bytes));
+        if (calls > MaxCalls || bytes > MaxBytes)
+        {
+            Fail(call, StoreStatus.Unavailable, $"this worker already has {MaxCalls} calls or {MaxBytes >> 20} MiB waiting for the fleet store; try again later");
+            return;
+        }
+
+        call.Deadline = Now + timeout;
+        Enqueue(call);
+    }
+
+    /// <summary>Ends a watch. If its <see cref="WatchCall"/> may be pending, mark that as abandoned first.</summary>
+    public void Unwatch(byte[] name, IStoreWatcher watcher) => Enqueue(new UnwatchCall(name, watcher));
+
+    /// <summary>Starts a call and waits for its response. A cancelled call is not sent again.</summary>
+    public async Task<StoreResponse> CallAsync(AwaitedCall call, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        Submit(call);
+        try
+        {
+            return await call.Response.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            call.IsAbandoned = true;
+            throw;
+        }
+    }
+
+    /// <summary>Completes when no call is pending.</summary>
+    public Task FlushAsync()
+    {
+        var flushed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Actor.Tell(new RouterCommands.Flush(flushed), ActorRefs.NoSender);
+        return flushed.Task;
+    }
+
+    /// <summary>Takes the submitted calls. Later ones wake the actor again.</summary>
+    public IEnumerable<StoreCall> Take()
+    {
+        Interlocked.Exchange(ref _wakeUpSent, 0);
+        for (var count = _submitted.Count; count > 0 && _submitted.TryDequeue(out var call); count--)
+            yield return call;
+    }
+
+    public void Complete(StoreCall call, StoreResponse response)
+    {
+        if (call.Admitted is { } bytes)
+        {
+            Interlocked.Decrement(ref _calls);
+            Interlocked.Add(ref _bytes, -bytes);
+            Interlocked.Increment(ref _outcomes[(int)response.Status]);
+        }
+
+        call.Complete(response);
+    }
+
+    public void Fail(StoreCall call, StoreStatus status, string reason) => Complete(call, StoreResponse.Failed(call.Request.Id, status, reason));
+
+    /// <summary>Refuses the queued calls and all later ones.</summary>
+    public void Close(string reason)
+    {
+        _closed = reason;
+        Interlocked.MemoryBarrier();
+        while (_submitted.TryDequeue(out var call))
+            Fail(call, StoreStatus.Unavailable, reason);
+    }
+
+    private void Enqueue(StoreCall call)
+    {
+        _submitted.Enqueue(call);
+        if (Interlocked.Exchange(ref _wakeUpSent, 1) == 0)
+            Actor.Tell(RouterCommands.Submitted.Instance, ActorRefs.NoSender);
+        if (_closed is { } reason)
+            Close(reason);
+    }
+}

@@ -1,0 +1,425 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Backup.Partitions;
+using ClusterActors.Actors.Backup.Planner;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Actors.FleetStore;
+
+/// <summary>
+/// Sends each call to the primary of its partition, on this worker or over a link. A request that certainly did nothing is
+/// repeated until its deadline. A write whose response is lost is never repeated, and ends with an unknown outcome. The actor has
+/// one behavior. Calls that arrive before the node has started wait for the first table like any others.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of it.")]
+internal sealed class StoreRouterActor : UntypedActor, IWithTimers
+{
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static Tick Instance { get; } = new();
+    }
+
+    private const string Stopping = "this server is stopping";
+
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan RedialAfter = TimeSpan.FromMilliseconds(200);
+
+    // After a move, the old primary's last responses may still be on their way.
+    private static readonly TimeSpan StrandedTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly StoreRouter _router;
+    private readonly PartitionEndpoint _local;
+    private readonly WatchRegistry _watches;
+    private readonly Dictionary<string, StorePeer> _peers = [];
+    private readonly List<TaskCompletionSource> _flushes = [];
+    private List<StoreCall> _waiting = [];
+    private PartitionEvents.Placed _placed = new(PlacementTable.Unused, "this server has not started yet", IsRefused: false);
+    private RouterCommands.Begin _node = new(ActorRefs.Nobody, ActorRefs.Nobody);
+
+    // The primary of each partition: from the table, or from a newer hint in a refusal.
+    private StorePeer?[] _primaries = [];
+    private bool _isTicking;
+    private bool _hasAskedForTable;
+    private bool _lacksRoom;
+
+    public StoreRouterActor(StoreRouter router)
+    {
+        _router = router;
+        _local = new PartitionEndpoint(router.Partitions, Self);
+        _watches = new WatchRegistry(router, Route, Notify);
+        _peers[router.Partitions.Node] = new StorePeer(router.Partitions.Node, _local);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(StoreRouter router) => Akka.Actor.Props.Create(() => new StoreRouterActor(router));
+
+    // The sender of a failed link learns that its calls are lost when the link closes.
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Stop));
+
+    protected override void PostStop()
+    {
+        _router.Close(Stopping);
+        foreach (var call in _waiting)
+            _router.Fail(call, StoreStatus.Unavailable, Stopping);
+        foreach (var call in _peers.Values.SelectMany(peer => peer.Reset()))
+            _router.Fail(call, call.IsWrite ? StoreStatus.Unknown : StoreStatus.Unavailable, Stopping);
+        _watches.End(Stopping);
+        _local.Dispose();
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case RouterCommands.Submitted:
+                foreach (var call in _router.Take())
+                    Route(call);
+                break;
+            case PartitionEndpoint.Responded:
+                HandleResponses(_peers[_router.Partitions.Node], _local.Take());
+                break;
+            case PeerLinkEvents.Came received:
+                HandleMessage(received);
+                received.Taken();
+                break;
+            case Tick:
+                HandleTick();
+                break;
+            case RouterCommands.Begin begin:
+                (_node, _placed) = (begin, _placed with { Problem = null });
+                break;
+            case RouterCommands.Flush flush:
+                _flushes.Add(flush.Done);
+                break;
+            case PartitionEvents.Placed placed:
+                HandlePlacement(placed);
+                break;
+            case PeerLinkEvents.Offered offered:
+                Context.ActorOf(ForwardedLinkActor.Props(_router, offered));
+                break;
+            case PeerLinkEvents.Opened opened:
+                HandleOpened(opened);
+                break;
+            case PeerLinkEvents.Failed failed:
+                foreach (var peer in _peers.Values.Where(peer => peer.Dialing == failed.Address))
+                    HandleDialFailure(peer, failed.Reason);
+                break;
+            case PeerLinkEvents.Ended ended:
+                if (PeerOf(ended.Link) is { } lost)
+                    HandleLinkLost(lost, ended.Reason);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+
+        EndTurn();
+    }
+
+    /// <summary>Sends what this message has produced as one batch per worker.</summary>
+    private void EndTurn()
+    {
+        foreach (var peer in _peers.Values)
+            peer.Flush();
+        if (_router.Pending == 0)
+        {
+            _flushes.ForEach(flush => flush.TrySetResult());
+            _flushes.Clear();
+        }
+
+        if (_isTicking || (_router.Pending == 0 && _waiting.Count == 0 && !_peers.Values.Any(peer => peer.Calls.Count > 0)))
+            return;
+        _isTicking = true;
+        Timers.StartSingleTimer(nameof(Tick), Tick.Instance, TickInterval);
+    }
+
+    private void Route(StoreCall call)
+    {
+        if (call is UnwatchCall unwatch)
+            _watches.Remove(unwatch.Name, unwatch.Watcher);
+        else if (call.IsAbandoned)
+            _router.Fail(call, StoreStatus.Invalid, "the call was cancelled");
+        else if (_placed.IsRefused)
+            _router.Fail(call, StoreStatus.Unavailable, _placed.Problem!);
+        else if (_primaries.Length == 0)
+            Wait(call, "the fleet store is being created");
+        else if (call is PartitionCountCall)
+            _router.Complete(call, new StoreResponse(0, StoreStatus.Done) { Number = _primaries.Length });
+        else if (call is WatchCall watch)
+            _watches.Add(watch, _primaries.Length);
+        else
+            Send(call, PartitionOf(call));
+    }
+
+    private void Send(StoreCall call, int partition)
+    {
+        var peer = _primaries[partition];
+        if (peer is { IsOpen: true, HasRoom: true })
+        {
+            peer.Send(call, partition);
+            return;
+        }
+
+        if (peer is { IsOpen: false })
+            Dial(peer);
+        _lacksRoom |= peer is { IsOpen: true };
+        Wait(call, peer is null ? "it has no primary" : peer.IsOpen ? $"{peer.Node} has not answered earlier requests" : peer.Obstacle);
+    }
+
+    private void Notify(StoreRequest request)
+    {
+        if (_primaries[request.Partition] is { IsOpen: true } peer)
+            peer.Send(request);
+    }
+
+    private int PartitionOf(StoreCall call) =>
+        call.Request.Partition == StoreRequest.AnyPartition ? FleetPartitions.Of(call.Request.Key.Span, _primaries.Length) : call.Request.Partition;
+
+    private void Wait(StoreCall call, string obstacle)
+    {
+        call.Obstacle = obstacle;
+        _waiting.Add(call);
+
+        // A subscription may wait for hours, and the regular reports are enough for it.
+        if (_hasAskedForTable || call.Admitted is null)
+            return;
+        _hasAskedForTable = true;
+        _node.Partitions.Tell(PartitionCommands.Refresh.Instance);
+    }
+
+    private void RetryWaiting()
+    {
+        var (calls, now) = (_waiting, _router.Now);
+        (_waiting, _lacksRoom) = ([], false);
+        foreach (var call in calls)
+        {
+            if (now >= call.Deadline && !call.IsAbandoned)
+                GiveUp(call, StoreStatus.Unavailable, Explain(call));
+            else
+                Route(call);
+        }
+    }
+
+    private string Explain(StoreCall call)
+    {
+        var subject = _primaries.Length == 0 ? "the fleet store" : $"partition {FleetPartitions.NameOf(PartitionOf(call))}";
+        var reason = _primaries.Length == 0 && _placed.Problem is { } only ? only : string.Join("; ", new[] { call.Obstacle, _placed.Problem }.OfType<string>());
+        return FormattableString.Invariant($"{subject} was unavailable for {_router.Timeout.TotalSeconds:0.#} s (fleetStore.timeout): {reason}");
+    }
+
+    private void GiveUp(StoreCall call, StoreStatus status, string reason)
+    {
+        LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, $"store {status}", "A call to the fleet store has failed: {Reason}", reason);
+        _router.Fail(call, status, reason);
+    }
+
+    /// <summary>Handles a call whose response will not arrive. A read can be repeated, but a write may have taken effect.</summary>
+    private void HandleLost(StoreCall call, string reason)
+    {
+        if (call.IsWrite)
+            GiveUp(call, StoreStatus.Unknown, $"the outcome of a write to {FleetPartitions.NameOf(call.Request.Partition)} is unknown: {reason}");
+        else
+            Wait(call, reason);
+    }
+
+    private void HandleTick()
+    {
+        (_isTicking, _hasAskedForTable) = (false, false);
+        var now = _router.Now;
+        foreach (var peer in _peers.Values)
+        {
+            foreach (var call in peer.Calls.Where(call => IsOverdue(call, peer, now)).ToArray())
+                HandleLost(peer.Take(call.Request.Id)!, $"{peer.Node} has not answered");
+        }
+
+        _watches.Expire(now, Explain);
+        RetryWaiting();
+    }
+
+    private bool IsOverdue(StoreCall call, StorePeer peer, TimeSpan now)
+    {
+        call.StrandedAt = _primaries[call.Request.Partition] == peer ? null : call.StrandedAt ?? now;
+        return now >= call.Deadline || now >= call.StrandedAt + (call.IsWrite ? StrandedTimeout : TimeSpan.Zero);
+    }
+
+    private void HandleMessage(PeerLinkEvents.Came received)
+    {
+        if (PeerOf(received.Link) is not { } peer)
+            return;
+        if (received.Message is BackupMessage.Forwarded forwarded && StoreCodec.ReadResponses(forwarded.Items) is { } responses)
+        {
+            peer.Received(forwarded.Items.Length);
+            HandleResponses(peer, responses);
+            return;
+        }
+
+        const string Reason = "its responses cannot be read";
+        received.Link.Tell(new PeerLinkCommands.Close(Reason));
+        HandleLinkLost(peer, Reason);
+    }
+
+    private void HandleResponses(StorePeer peer, IEnumerable<StoreResponse> responses)
+    {
+        foreach (var response in responses)
+        {
+            if (response.Id == 0)
+                HandleNotification(peer, response);
+            else if (peer.Take(response.Id) is { } call)
+                HandleResponse(peer, call, response);
+        }
+
+        if (_lacksRoom && peer.HasRoom)
+            RetryWaiting();
+    }
+
+    private void HandleResponse(StorePeer peer, StoreCall call, StoreResponse response)
+    {
+        if (response.Status == StoreStatus.Retry)
+        {
+            Wait(call, response.Reason);
+            if (!response.Key.IsEmpty && _primaries[call.Request.Partition] == peer && _peers.GetValueOrDefault(Encoding.UTF8.GetString(response.Key.Span)) is { } hinted)
+                SetPrimary(call.Request.Partition, hinted);
+        }
+        else if (response.Status is StoreStatus.Unknown or StoreStatus.Unavailable)
+        {
+            GiveUp(call, response.Status, response.Reason);
+        }
+        else if (response.Status is >= StoreStatus.Done and < StoreStatus.Unknown)
+        {
+            _router.Complete(call, response);
+        }
+        else
+        {
+            HandleLost(call, $"{peer.Node} has sent a status that this version does not know");
+        }
+    }
+
+    // A former primary may still send changes. They would arrive out of order, and the reset covers them.
+    private void HandleNotification(StorePeer peer, StoreResponse notice)
+    {
+        if (notice.Status == StoreStatus.WatchesEnded && notice.Number >= 0 && notice.Number < _primaries.Length && _primaries[notice.Number] == peer)
+            _watches.Renew((int)notice.Number);
+        else if (notice.Status is StoreStatus.WasPut or StoreStatus.WasRemoved or StoreStatus.HasExpired && _primaries[FleetPartitions.Of(notice.Key.Span, _primaries.Length)] == peer)
+            _watches.Publish(notice);
+    }
+
+    private void HandlePlacement(PartitionEvents.Placed placed)
+    {
+        var isNew = !ReferenceEquals(placed.Table, _placed.Table);
+        _placed = placed;
+        if (isNew && placed.Table.Store is not null)
+        {
+            var named = placed.Table.Rows.SelectMany(row => row.Holders.Append(row.Primary)).OfType<string>().Append(_router.Partitions.Node).ToHashSet();
+            foreach (var node in named)
+                _peers.TryAdd(node, new StorePeer(node, local: null));
+            Array.Resize(ref _primaries, placed.Table.Rows.Length);
+            for (var partition = 0; partition < _primaries.Length; partition++)
+                SetPrimary(partition, placed.Table.Rows[partition].Primary is { } primary ? _peers[primary] : null);
+            Disconnect([.. _peers.Values.Where(peer => !named.Contains(peer.Node) && peer is { Calls.Count: 0, Dialing: null })]);
+
+            // A stopping worker cannot dial any more, so link early to wherever the handler's last calls may go.
+            foreach (var peer in _peers.Values.Where(peer => _router.Partitions.IsUsed && !peer.IsOpen && named.Contains(peer.Node)))
+                Dial(peer);
+        }
+
+        RetryWaiting();
+    }
+
+    private void SetPrimary(int partition, StorePeer? peer)
+    {
+        if (_primaries[partition] == peer)
+            return;
+        _primaries[partition] = peer;
+        _watches.Renew(partition);
+    }
+
+    private void Disconnect(StorePeer[] unneeded)
+    {
+        foreach (var peer in unneeded)
+        {
+            peer.Link?.Tell(new PeerLinkCommands.Close("the worker holds no partitions"));
+            _peers.Remove(peer.Node);
+        }
+    }
+
+    private StorePeer? PeerOf(IActorRef link)
+    {
+        foreach (var peer in _peers.Values)
+        {
+            if (link.Equals(peer.Link))
+                return peer;
+        }
+
+        return null;
+    }
+
+    private void Dial(StorePeer peer)
+    {
+        if (peer.Dialing is not null || _router.Now < peer.DialAt)
+            return;
+        if (!_placed.Table.Addresses.TryGetValue(peer.Node, out var text) || !HostAndPort.TryParse(text, out var address))
+        {
+            peer.Obstacle = $"its primary {peer.Node} is not running";
+            return;
+        }
+
+        peer.Dialing = address;
+        _node.Gateway.Tell(new PeerLinkCommands.Dial(address, FleetPartitions.Origin, StreamUse.Forward, _router.Partitions.Node));
+    }
+
+    private void HandleOpened(PeerLinkEvents.Opened opened)
+    {
+        if (_peers.GetValueOrDefault(opened.Node) is { Dialing: not null } peer)
+        {
+            (peer.Link, peer.Dialing) = (opened.Link, null);
+            RetryWaiting();
+            return;
+        }
+
+        // Another worker now has the address that was dialed, and the event does not say which address that was.
+        opened.Link.Tell(new PeerLinkCommands.Close("another worker was expected at this address"));
+        foreach (var dialed in _peers.Values.Where(dialed => dialed.Dialing is not null))
+            HandleDialFailure(dialed, $"{opened.Node} has its address");
+    }
+
+    private void HandleDialFailure(StorePeer peer, string reason) =>
+        (peer.Dialing, peer.DialAt, peer.Obstacle) = (null, _router.Now + RedialAfter, $"its primary {peer.Node} is unreachable: {reason}");
+
+    private void HandleLinkLost(StorePeer peer, string reason)
+    {
+        peer.Obstacle = $"the link to {peer.Node} has ended: {reason}";
+        foreach (var call in peer.Reset())
+            HandleLost(call, peer.Obstacle);
+        for (var partition = 0; partition < _primaries.Length; partition++)
+        {
+            if (_primaries[partition] == peer)
+                _watches.Renew(partition);
+        }
+    }
+}
+
+/// <summary>Commands for the <see cref="StoreRouterActor"/>.</summary>
+internal static class RouterCommands
+{
+    /// <summary>The node has started.</summary>
+    /// <param name="Partitions">Fetches the table.</param>
+    /// <param name="Gateway">Opens links.</param>
+    public sealed record Begin(IActorRef Partitions, IActorRef Gateway) : INoSerializationVerificationNeeded;
+
+    /// <summary>Calls are queued in the <see cref="StoreRouter"/>.</summary>
+    public sealed record Submitted : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static Submitted Instance { get; } = new();
+    }
+
+    /// <summary>Completes a task when no call is pending.</summary>
+    public sealed record Flush(TaskCompletionSource Done) : INoSerializationVerificationNeeded;
+}
