@@ -107,7 +107,7 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
                 FinishWithoutLeader("it did not reply");
                 break;
             case TimeIsUp:
-                FinishWithLastCopies(LogLevel.ErrorLevel, "the hand-over did not finish in time. Use 'decommission' before you remove a worker with much data");
+                FinishWithLastCopies(LogLevel.ErrorLevel, "the hand-over did not finish in time (fleetStore.handOverTimeout). Use 'decommission' before you remove a worker with much data");
                 break;
             default:
                 OnReceive(message);
@@ -216,9 +216,6 @@ internal sealed class Departure : IExtension
         public override Departure CreateExtension(ExtendedActorSystem system) => new();
     }
 
-    // The time that the task leaves to log its result before the phase ends.
-    private static readonly TimeSpan Reserve = TimeSpan.FromMilliseconds(500);
-
     private volatile object? _isDecommissioned;
 
     /// <summary>Null until the <see cref="DepartureActor"/> has started.</summary>
@@ -231,18 +228,19 @@ internal sealed class Departure : IExtension
     public static Departure Of(ActorSystem system) => new Id().Apply(system);
 
     /// <summary>Makes a phase of the coordinated shutdown wait for the hand-over of local stores, unless a store is broken.</summary>
-    public static void DelayShutdown(ActorSystem system, string phase, IActorRef departure)
+    public static void DelayShutdown(ActorSystem system, string phase, TimeSpan limit, IActorRef departure)
     {
         var shutdown = CoordinatedShutdown.Get(system);
-        shutdown.AddTask(phase, "hand-over-local-stores", () =>
+        shutdown.AddTask(phase, "hand-over-local-stores", async () =>
         {
-            var done = new TaskCompletionSource<Akka.Done>(TaskCreationOptions.RunContinuationsAsynchronously);
-            var limit = shutdown.Timeout(phase) - Reserve;
-            if (shutdown.ShutdownReason is StoreBrokenReason || limit <= TimeSpan.Zero)
-                done.SetResult(Akka.Done.Instance);
-            else
-                departure.Tell(new DepartureCommands.HandOver(limit, () => done.TrySetResult(Akka.Done.Instance)));
-            return done.Task;
+            if (shutdown.ShutdownReason is StoreBrokenReason)
+                return Akka.Done.Instance;
+
+            // The actor keeps the time limit itself, unless its disk is stalled.
+            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            departure.Tell(new DepartureCommands.HandOver(limit, () => done.TrySetResult()), ActorRefs.NoSender);
+            await done.Task.WaitAsync(limit + TimeSpan.FromSeconds(1)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return Akka.Done.Instance;
         });
     }
 }

@@ -1,3 +1,5 @@
+using ClusterActors.Client;
+using ClusterActors.Node.Tests.Processes.Data;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Tests.Processes.Backup;
@@ -33,5 +35,25 @@ public sealed class DecommissionSpecs
         await fleet.ReadBackAtAsync(fleet.Workers.Single(worker => worker.Node == moved.Primary));
         var (code, output) = await fleet.RunAsync("backup", "status");
         Assert.True(code == 0 && !output.Contains("moves it back", StringComparison.Ordinal), output);
+    }
+
+    [Fact]
+    public async Task The_partitions_of_the_fleet_store_are_shown_scrubbed_and_moved_off_a_decommissioned_worker()
+    {
+        await using var fleet = new DataFleet(workers: 3, seed: 24, null, "worker.handler=store", "fleetStore.partitions=3");
+        await fleet.HealAsync();
+        await using var client = await DataClient.ConnectAsync(fleet.Workers[1].BusinessPort);
+        await Fleet.HoldsAsync(async () => (await client.PutAsync("key", "value")).IsOk, () => $"the fleet store accepts a write\n{fleet.Context}");
+        await fleet.ShowsAsync(data => data.Partitions.Count(partition => partition is { State: OriginState.Serving, Move: null }) == 3, "every partition has its replica");
+        await fleet.ExpectAsync(0, "of 3, serving", "locate", "key");
+
+        await fleet.ExpectAsync(0, "delete its disk", "decommission", fleet.Owner.Node);
+        await fleet.Owner.KillAsync();
+
+        await fleet.ExpectAsync(0, "all replicas match", "backup", "scrub", "fleet/1");
+        Assert.Equal("value", await client.GetTextAsync("key"));
+        await using var manager = new ManagerClient([fleet.Manager.Address]);
+        await manager.RecordBackupAsync();
+        await fleet.ExpectAsync(0, "3 partitions: 3 serving  (last backup", "backup", "status");
     }
 }
