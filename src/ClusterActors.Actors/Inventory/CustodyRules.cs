@@ -90,9 +90,10 @@ internal static class CustodyRules
 
     private static bool IsMovable(LocalStoreFacts store, StoreView view, FleetFacts fleet)
     {
-        if (store.IsOpen)
-            return view.Wanted > 0 && fleet.Workers.Values.Any(worker => worker.TakesData);
-        if (store.AtPrimary is { State: OriginState.Broken } || !CanFailOver(view, fleet))
+        // A primary that reports a takeover may have completed it since.
+        if (store.AtPrimary is { } report)
+            return report is { State: not OriginState.Broken, Wanted: > 0 } && fleet.Workers.Values.Any(worker => worker.TakesData);
+        if (!CanFailOver(view, fleet))
             return false;
 
         // A takeover is running or will be ordered. The register may name its worker before that worker reports the store.

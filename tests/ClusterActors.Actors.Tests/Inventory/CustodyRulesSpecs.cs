@@ -123,6 +123,7 @@ public class CustodyRulesSpecs
         Assert.Equal("waits", Last("b", Of(Live("a").Stopping(), Live("b").Stopping(), Live("c")).Naming("a", 1, "b")));
         Assert.Equal("waits", Last("b", Of(Left, Live("b").Stopping(), Live("c")).Naming("a", 1, "b")));
         Assert.Equal("waits", Last("b", Of(Left, Live("b").Stopping(), Live("c")).Naming("c", 1, "b"))); // c has not reported the store yet
+        Assert.Equal("waits", Last("b", Of(Live("b", Custody with { State = OriginState.Restoring }).Stopping(), Live("c")).Naming("b", 0)));
         Assert.Equal("cannot", Last("b", Of(Left, Live("b").Stopping()).Naming("a", 1, "b")));
         Assert.Equal("cannot", Last("a", Of(Live("a", Serving("a") with { Wanted = 0 }).Stopping(), Live("b")).Naming("a", 0)));
     }

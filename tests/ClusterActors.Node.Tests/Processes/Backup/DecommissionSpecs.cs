@@ -1,5 +1,4 @@
 using ClusterActors.Client;
-using ClusterActors.Node.Tests.Processes.Data;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Tests.Processes.Backup;
@@ -42,7 +41,7 @@ public sealed class DecommissionSpecs
     {
         await using var fleet = new DataFleet(workers: 3, seed: 24, null, "worker.handler=store", "fleetStore.partitions=3");
         await fleet.HealAsync();
-        await using var client = await DataClient.ConnectAsync(fleet.Workers[1].BusinessPort);
+        await using var client = await Data.DataClient.ConnectAsync(fleet.Workers[1].BusinessPort);
         await Fleet.HoldsAsync(async () => (await client.PutAsync("key", "value")).IsOk, () => $"the fleet store accepts a write\n{fleet.Context}");
         await fleet.ShowsAsync(data => data.Partitions.Count(partition => partition is { State: OriginState.Serving, Move: null }) == 3, "every partition has its replica");
         await fleet.ExpectAsync(0, "of 3, serving", "locate", "key");
