@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
-using Akka.Remote;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
@@ -101,11 +100,9 @@ internal sealed class FleetNode
         if (_membership is not { WhenTerminated.IsCompleted: false } membership)
             return;
 
-        // Otherwise remote watchers would be told about each actor that stops.
-        if (membership.Provider is IRemoteActorRefProvider remote)
-            await remote.Transport.Shutdown().WaitAsync(AbortTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // An aborted system neither leaves the cluster nor flushes its connections.
         membership.Abort();
-        await membership.WhenTerminated.ConfigureAwait(false);
+        await membership.WhenTerminated.WaitAsync(AbortTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Stops the handler's hosted services, which would end with the process of a real worker.</summary>

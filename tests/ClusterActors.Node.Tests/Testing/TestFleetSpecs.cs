@@ -1,6 +1,7 @@
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
@@ -67,20 +68,20 @@ public class TestFleetSpecs
         Assert.Contains("worker-1 is not running", Assert.Throws<InvalidOperationException>(() => fleet.Workers[0].Port).Message, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [Trait("Category", "Slow")]
-    [InlineData(false, "5")]
-    [InlineData(true, null)]
-    public async Task A_restarted_worker_has_its_disk_unless_that_was_lost(bool loseDisk, string? expected)
+    [Fact]
+    public async Task A_killed_worker_keeps_its_disk_unless_that_is_lost()
     {
-        await using var fleet = await TestFleet.StartAsync<Announcer>(1, null, "backup.copies=0");
+        using var folder = new ScratchFolder();
+        await using var fleet = await TestFleet.StartAsync<Announcer>(1, null, "backup.copies=0", $"dataDirectory=\"{folder.Path.Replace('\\', '/')}\"");
         var worker = fleet.Workers[0];
         Assert.Null((await worker.Services.GetRequiredService<IBusinessHost>().Data.PutAsync("apples", "5")).Refusal);
 
-        await worker.KillAsync(loseDisk);
+        await worker.KillAsync();
         await worker.RestartAsync();
+        Assert.Equal("5", worker.Services.GetRequiredService<IBusinessHost>().Data.Read("apples"));
 
-        Assert.Equal(expected, worker.Services.GetRequiredService<IBusinessHost>().Data.Read("apples"));
+        await worker.KillAsync(loseDisk: true);
+        Assert.Equal(["manager"], Directory.GetDirectories(folder.Path).Select(Path.GetFileName));
     }
 
     [Fact]
