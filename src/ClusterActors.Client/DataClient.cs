@@ -8,13 +8,14 @@ namespace ClusterActors.Client;
 /// <summary>Reads, writes and watches one local store (PROTOCOL.md section 8).</summary>
 /// <remarks>
 /// The store is the <c>origin</c> that was passed to <see cref="FleetClient"/>, or else that of the allocated worker. Calls are
-/// thread-safe and may overlap. To order two calls, await the first.
+/// thread-safe and may overlap. To order two calls, await the first. For the fleet store, use <see cref="FleetStoreClient"/>.
 /// </remarks>
 public sealed class DataClient : IAsyncDisposable
 {
     /// <summary>The maximum number of unread pushes. One more closes the connection.</summary>
     public const int MostPushes = 10_000;
 
+    private readonly Channel<DataPush> _pushes = Channel.CreateBounded<DataPush>(MostPushes);
     private readonly DataPipeline _pipeline;
     private readonly ServerAddress _worker;
     private readonly string? _origin;
@@ -26,14 +27,14 @@ public sealed class DataClient : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(connection);
         _worker = connection.Allocation.Worker;
         _origin = connection.Allocation.Origin;
-        _pipeline = new DataPipeline(connection, MostPushes);
+        _pipeline = new DataPipeline(connection, Queue, lost => _pushes.Writer.TryComplete(lost));
     }
 
     /// <summary>
     /// The changes of watched keys, in version order. Keep reading while you watch a key. The channel completes with a
     /// <see cref="ConnectionLostException"/>.
     /// </summary>
-    public ChannelReader<DataPush> Pushes => _pipeline.Pushes;
+    public ChannelReader<DataPush> Pushes => _pushes.Reader;
 
     /// <summary>Creates or replaces an entry.</summary>
     /// <param name="key">1-1,024 bytes of UTF-8.</param>
@@ -123,13 +124,19 @@ public sealed class DataClient : IAsyncDisposable
     /// <summary>Closes the connection.</summary>
     public ValueTask DisposeAsync() => _pipeline.DisposeAsync();
 
-    private static int Seconds(TimeSpan? lifetime)
+    internal static int Seconds(TimeSpan? lifetime)
     {
         if (lifetime is not { } life)
             return 0;
         if (life.Ticks % TimeSpan.TicksPerSecond != 0 || life.TotalSeconds is < 1 or > DataLimits.MaxExpirySeconds)
             throw new ArgumentOutOfRangeException(nameof(lifetime), life, $"The lifetime must be a whole number of seconds from 1 to {DataLimits.MaxExpirySeconds}.");
         return (int)life.TotalSeconds;
+    }
+
+    private void Queue(DataPush push)
+    {
+        if (!_pushes.Writer.TryWrite(push))
+            throw new ConnectionLostException(_worker, "sent more pushes than were read, so the connection was closed");
     }
 
     private async Task<DataReply> AskAsync(

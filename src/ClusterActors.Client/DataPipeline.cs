@@ -1,15 +1,14 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Threading.Channels;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Client;
 
 /// <summary>
-/// Pipelines requests to the <c>data</c> handler on one connection. Replies arrive in request order, mixed with pushes
-/// (PROTOCOL.md section 8).
+/// Pipelines requests to the handler <c>data</c> or <c>store</c> on one connection. Replies arrive in request order, mixed with
+/// pushes (PROTOCOL.md section 8).
 /// </summary>
 internal sealed class DataPipeline : IAsyncDisposable
 {
@@ -23,32 +22,38 @@ internal sealed class DataPipeline : IAsyncDisposable
     private readonly SemaphoreSlim _slots = new(MaxOutstanding);
     private readonly SemaphoreSlim _sending = new(1);
     private readonly CancellationTokenSource _end = new();
-    private readonly Channel<DataPush> _pushes;
-    private readonly Task _receiving;
+    private readonly Action<DataPush> _pushed;
+    private readonly Action<ConnectionLostException> _ended;
     private volatile ConnectionLostException? _lost;
     private long _lastSeq;
 
-    public DataPipeline(WorkerConnection connection, int maxPushes)
+    /// <param name="connection">The connection, which the pipeline closes.</param>
+    /// <param name="pushed">Receives each push. It may throw <see cref="ConnectionLostException"/> to close the connection.</param>
+    /// <param name="ended">Called once, after the last push.</param>
+    public DataPipeline(WorkerConnection connection, Action<DataPush> pushed, Action<ConnectionLostException> ended)
     {
-        _connection = connection;
-        _pushes = Channel.CreateBounded<DataPush>(maxPushes);
-        _receiving = ReceiveAsync();
+        (_connection, _pushed, _ended) = (connection, pushed, ended);
+        Closed = ReceiveAsync();
     }
 
-    /// <summary>The unread pushes. Completes with a <see cref="ConnectionLostException"/>.</summary>
-    public ChannelReader<DataPush> Pushes => _pushes.Reader;
+    /// <summary>Whether the connection has ended.</summary>
+    public bool IsLost => _lost is not null;
+
+    /// <summary>Completes when the connection is closed.</summary>
+    public Task Closed { get; }
 
     /// <summary>Sends a request and waits for its reply.</summary>
     /// <param name="write">Writes the request with the given seq.</param>
     /// <param name="cancellation">Cancels the wait. A request that was sent may still be executed.</param>
+    /// <param name="sending">Called before the first byte is sent, and may throw to prevent that.</param>
     /// <exception cref="ConnectionLostException">The connection has ended: the request may have been executed.</exception>
-    public async Task<DataReply> AskAsync(Action<IBufferWriter<byte>, string> write, CancellationToken cancellation)
+    public async Task<DataReply> AskAsync(Action<IBufferWriter<byte>, string> write, CancellationToken cancellation, Action? sending = null)
     {
         await _slots.WaitAsync(cancellation);
         PendingRequest pending;
         try
         {
-            pending = await SendAsync(write, cancellation);
+            pending = await SendAsync(write, sending, cancellation);
         }
         catch
         {
@@ -64,17 +69,20 @@ internal sealed class DataPipeline : IAsyncDisposable
     {
         // The receive loop closes the connection, because closing also receives.
         await _end.CancelAsync();
-        await _receiving;
+        await Closed;
     }
 
-    private async Task<PendingRequest> SendAsync(Action<IBufferWriter<byte>, string> write, CancellationToken cancellation)
+    private async Task<PendingRequest> SendAsync(Action<IBufferWriter<byte>, string> write, Action? sending, CancellationToken cancellation)
     {
         await _sending.WaitAsync(cancellation);
         try
         {
+            if (_lost is { } earlier)
+                throw earlier;
             var seq = (++_lastSeq).ToString(CultureInfo.InvariantCulture);
             var payload = new ArrayBufferWriter<byte>();
             write(payload, seq);
+            sending?.Invoke();
             var pending = new PendingRequest(seq, new TaskCompletionSource<DataReply>(TaskCreationOptions.RunContinuationsAsynchronously));
             _outstanding.Enqueue(pending);
 
@@ -117,8 +125,7 @@ internal sealed class DataPipeline : IAsyncDisposable
             throw Broken($"sent an invalid message: {reason}");
         if (push is not null)
         {
-            if (!_pushes.Writer.TryWrite(push))
-                throw Broken("sent more pushes than were read, so the connection was closed");
+            _pushed(push);
             return;
         }
 
@@ -135,7 +142,7 @@ internal sealed class DataPipeline : IAsyncDisposable
     private void Lose(ConnectionLostException failure)
     {
         _lost = failure;
-        _pushes.Writer.TryComplete(failure);
+        _ended(failure);
         while (_outstanding.TryDequeue(out var pending))
         {
             _slots.Release();

@@ -10,6 +10,8 @@ public sealed class FleetClient
     // The timeout for probing a silent worker. It is twice the usual one, so that a busy worker keeps its clients.
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(30);
+
     private readonly ManagerClient _managers;
     private readonly ClientSettings _settings;
     private readonly TimeProvider _time;
@@ -38,6 +40,15 @@ public sealed class FleetClient
     /// <param name="origin">As in <see cref="ConnectAsync"/>.</param>
     /// <remarks>Do not share the session's <see cref="ManagerClient"/>, which handles one request at a time.</remarks>
     public FleetSession Open(string? key = null, string? origin = null) => new(cancellation => ConnectAsync(key, origin, cancellation), _time);
+
+    /// <summary>Creates a client of the fleet store. It connects in the background, and reconnects until you dispose of it.</summary>
+    /// <param name="timeout">How long a call may take, including reconnects and a failover. Default: 30 s.</param>
+    /// <remarks>The workers must run the handler <c>store</c>.</remarks>
+    public FleetStoreClient OpenStore(TimeSpan? timeout = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout ?? StoreTimeout, TimeSpan.Zero, nameof(timeout));
+        return new FleetStoreClient(cancellation => ConnectAsync(key: null, origin: null, cancellation), timeout ?? StoreTimeout, _time);
+    }
 
     /// <summary>Requests a worker and connects to it with the lease in the handshake (PROTOCOL.md sections 1 and 4).</summary>
     /// <param name="key">Clients with the same key get the same worker while it is up. 1-256 characters.</param>

@@ -12,7 +12,7 @@ internal static class TryCommand
     {
         var options = new OperatorOptions();
         var request = new RequestOptions();
-        var line = new Argument<string>("LINE") { Description = "Text to send. The default asks the built-in 'data' handler for a few keys.", DefaultValueFactory = _ => "op=list&limit=3" };
+        var line = new Argument<string>("LINE") { Description = "Text to send. The default asks the built-in handler 'store' or 'data' for a few keys.", DefaultValueFactory = _ => "op=list&limit=3" };
         var token = new Option<string>("--token") { Description = "Token to authenticate with, if the worker requires one (tokens.keys).", HelpName = "TOKEN" };
         token.Validators.Add(result =>
         {

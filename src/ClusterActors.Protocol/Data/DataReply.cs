@@ -80,6 +80,9 @@ public sealed record DataPush(DataChangeKind Kind, string Key, EntryVersion Vers
 {
     /// <summary>The local store, named by its worker's node id; <see langword="null"/> for the sender's own store.</summary>
     public string? Origin { get; init; }
+
+    /// <summary>Whether <see cref="Key"/> is a watched prefix. Only a <see cref="DataChangeKind.Reset"/> can name one.</summary>
+    public bool IsPrefix { get; init; }
 }
 
 /// <summary>What happened to an entry that is watched (PROTOCOL.md section 8, parameter <c>event</c>).</summary>
@@ -93,6 +96,9 @@ public enum DataChangeKind
 
     /// <summary>It expired.</summary>
     Expire,
+
+    /// <summary>Changes may have been missed: read the watched key or prefix again. Only the handler <c>store</c> sends this.</summary>
+    Reset,
 }
 
 /// <summary>Where a write was durable when it was acknowledged (PROTOCOL.md section 8, parameter <c>acks</c>).</summary>

@@ -82,6 +82,8 @@ public static class DataReplyReader
     private static DataPush? ReadPush(Dictionary<string, string> given, string word, byte[]? body, out string? reason)
     {
         reason = null;
+        if (word == "reset")
+            return ReadReset(given, out reason);
         if (DataWords.ToChangeKind(Encoding.UTF8.GetBytes(word)) is not { } kind)
             reason = $"event {Wording.Quote(word)} is not known";
         else if (!given.TryGetValue("key", out var key) || !TryReadVersion(given.GetValueOrDefault("version", ""), out var version))
@@ -89,6 +91,13 @@ public static class DataReplyReader
         else
             return new DataPush(kind, key, version, body ?? Encoding.UTF8.GetBytes(given.GetValueOrDefault("value", ""))) { Origin = given.GetValueOrDefault("origin") };
         return null;
+    }
+
+    private static DataPush? ReadReset(Dictionary<string, string> given, out string? reason)
+    {
+        var isPrefix = !given.TryGetValue("key", out var name) && given.TryGetValue("prefix", out name);
+        reason = name is null ? "a reset must have key or prefix" : null;
+        return name is null ? null : new DataPush(DataChangeKind.Reset, name, default, default) { IsPrefix = isPrefix };
     }
 
     private static bool TryReadVersion(string text, out EntryVersion version) =>
