@@ -1,0 +1,115 @@
+using System.Globalization;
+using ClusterActors.Node.Tests.Processes.Authority;
+using ClusterActors.TestSupport;
+using Xunit.Abstractions;
+
+namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
+
+/// <summary>
+/// Three nodes that are both manager and worker suffer one fault at a time while clients use all of them. The clients of a
+/// frozen or isolated worker stay with it, because it is the one that could serve stale reads.
+/// </summary>
+[Trait("Category", "Slow")]
+public sealed class ChaosSpecs(ITestOutputHelper output)
+{
+    private enum Fault
+    {
+        Kill,
+        LoseDisk,
+        Freeze,
+        Isolate,
+
+        // The faults from here on are part of longer runs only.
+        QuickRestart,
+        ShortFreeze,
+        CutOneLink,
+        Terminate,
+    }
+
+    private const int Nodes = 3;
+    private const string SeedVariable = "CLUSTERACTORS_CHAOS_SEED";
+    private const string RoundsVariable = "CLUSTERACTORS_CHAOS_ROUNDS";
+
+    [SkippableFact]
+    public async Task No_fault_loses_a_write_or_shows_a_stale_value()
+    {
+        Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
+        var (seed, rounds) = (Variable(SeedVariable, 1), Variable(RoundsVariable, (int)Fault.QuickRestart));
+        var random = new Random(seed);
+        await using var network = await IsolatedNetwork.CreateAsync(Nodes);
+        using var files = new TemporaryFiles();
+        await using var fleet = new StoreFleet(
+            output, $"security.secretFile={files.Write("fleet.secret", "the secret of these nodes")}", "links.timeout=2s", "akkaMember=off", "http.enabled=off");
+        var nodes = network.Hosts.Select((host, index) => fleet.Add($"node-{index + 1}", role: 3, host)).ToList();
+        foreach (var (index, node) in nodes.Index())
+            node.Outer = network.Within(index);
+        fleet.Step($"{SeedVariable}={seed}");
+        await Task.WhenAll(nodes.Select(node => fleet.StartAsync(node, asksReadyz: false)));
+
+        await using (var load = new StoreLoad(fleet.History, seed, () => fleet.Serving))
+        {
+            await RecoversAsync(fleet, nodes, load);
+            foreach (var fault in Faults(rounds, random))
+            {
+                await SufferAsync(fault, random.Next(Nodes), fleet, nodes, network, random);
+                await RecoversAsync(fleet, nodes, load);
+            }
+        }
+
+        await fleet.AssertHistoryAsync();
+    }
+
+    private static int Variable(string name, int otherwise) =>
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : otherwise;
+
+    /// <summary>Takes the kinds of fault in turn, and shuffles them.</summary>
+    private static Fault[] Faults(int rounds, Random random)
+    {
+        Fault[] faults = [.. Enumerable.Range(0, rounds).Select(round => (Fault)(round % Enum.GetValues<Fault>().Length))];
+        random.Shuffle(faults);
+        return faults;
+    }
+
+    private static async Task SufferAsync(Fault fault, int index, StoreFleet fleet, List<FleetMember> nodes, IsolatedNetwork network, Random random)
+    {
+        var (victim, next, third) = (nodes[index], (index + 1) % Nodes, (index + 2) % Nodes);
+        var moment = TimeSpan.FromMilliseconds(random.Next(500, 4000));
+        Task OthersTakeOverAsync() => fleet.AllPartitionsServeAsync(fleet.PlaceOf(nodes[next]), isReplicated: false);
+        fleet.Step($"{fault} {victim.Node}");
+        switch (fault)
+        {
+            case Fault.Kill or Fault.LoseDisk or Fault.QuickRestart or Fault.Terminate:
+                await fleet.EndAsync(victim, fault == Fault.Terminate ? Signal.Terminate : Signal.Kill, loseDisk: fault == Fault.LoseDisk);
+                if (fault == Fault.Kill)
+                    await OthersTakeOverAsync();
+                await fleet.StartAsync(victim, asksReadyz: false);
+                break;
+            case Fault.Freeze or Fault.ShortFreeze:
+                await victim.PauseAsync();
+                await (fault == Fault.Freeze ? OthersTakeOverAsync() : Task.Delay(moment));
+                victim.Send(Signal.Continue);
+                break;
+            default:
+                foreach (var other in fault == Fault.Isolate ? [next, third] : new[] { next })
+                {
+                    await network.CutAsync(index, other);
+                    await network.CutAsync(other, index);
+                }
+
+                await (fault == Fault.Isolate ? OthersTakeOverAsync() : Task.Delay(2 * moment));
+                await network.MendAsync();
+                break;
+        }
+    }
+
+    /// <summary>Waits until the fleet can survive another fault: all voters vote, and every partition has a replica.</summary>
+    private static async Task RecoversAsync(StoreFleet fleet, List<FleetMember> nodes, StoreLoad load)
+    {
+        await Fleet.HoldsAsync(
+            async () => await Fleet.ViewAsync(nodes[0].Address) is { Holder: not null, Voters.Count: Nodes } view
+                && view.Voters.All(voter => voter is { Linked: true, Admitted: true, Silent: 0 }),
+            () => $"all voters vote\n{fleet.Context()}");
+        await load.WritesThroughAsync(fleet.Serving, fleet.Context);
+        await fleet.AllPartitionsServeAsync(fleet.Serving[0], isReplicated: true);
+    }
+}

@@ -1,0 +1,34 @@
+using Xunit.Abstractions;
+
+namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
+
+/// <summary>A rolling update as Kubernetes does it for a Deployment: new names, empty disks, readiness probes and SIGTERM.</summary>
+[Trait("Category", "Slow")]
+public sealed class ReplacementSpecs(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task Every_worker_is_replaced_and_then_one_is_killed_with_its_disk()
+    {
+        await using var fleet = new StoreFleet(output);
+        var manager = fleet.Add("manager", role: 2);
+        var workers = Enumerable.Range(1, 3).Select(number => fleet.Add($"old-{number}", role: 1)).ToList();
+        await Task.WhenAll([manager.StartAsync(), .. workers.Select(worker => fleet.StartAsync(worker))]);
+
+        await using (var load = new StoreLoad(fleet.History, seed: 1, () => fleet.Serving))
+        {
+            await load.WritesThroughAsync(fleet.Serving, fleet.Context, count: 100);
+            for (var i = 0; i < workers.Count; i++)
+            {
+                var old = workers[i];
+                await fleet.StartAsync(workers[i] = fleet.Add($"new-{i + 1}", role: 1));
+                await fleet.EndAsync(old, Signal.Terminate, loseDisk: true);
+            }
+
+            await fleet.EndAsync(workers[0], Signal.Kill, loseDisk: true);
+            await fleet.AllPartitionsServeAsync(fleet.Serving[0], isReplicated: true);
+            await load.WritesThroughAsync(fleet.Serving, fleet.Context);
+        }
+
+        await fleet.AssertHistoryAsync();
+    }
+}

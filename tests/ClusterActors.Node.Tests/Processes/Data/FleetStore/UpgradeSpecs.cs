@@ -1,0 +1,66 @@
+using ClusterActors.Node.Tests.Processes.Authority;
+using ClusterActors.Protocol.Data;
+using Xunit.Abstractions;
+
+namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
+
+/// <summary>Upgrades a fleet of the previous release one node at a time, with clients at the other nodes.</summary>
+[Trait("Category", "Slow")]
+public sealed class UpgradeSpecs(ITestOutputHelper output)
+{
+    private const string ProgramVariable = "CLUSTERACTORS_PREVIOUS_NODE";
+
+    private static readonly LoadShape Light = new() { Clients = 1, Burst = 2, Lengths = [40, 300] };
+
+    [SkippableFact]
+    public async Task The_local_stores_open_whole_and_the_fleet_store_works_afterwards()
+    {
+        var previous = Environment.GetEnvironmentVariable(ProgramVariable);
+        Skip.If(string.IsNullOrEmpty(previous), $"needs {ProgramVariable}, the path of ClusterActors.Node of the previous release");
+        await using var fleet = new StoreFleet(output) { Handler = "data" };
+        var nodes = Enumerable.Range(1, 3).Select(number => fleet.Add($"node-{number}", role: 3)).ToList();
+        var histories = nodes.ToDictionary(node => node, _ => new History());
+        foreach (var node in nodes)
+            node.Outer = ["sh", "-c", "while [ \"$1\" != run ]; do shift; done; exec \"$0\" \"$@\"", previous];
+        await Task.WhenAll(nodes.Select(node => fleet.StartAsync(node)));
+
+        foreach (var (round, upgraded) in nodes.Index())
+        {
+            var loads = await Task.WhenAll(nodes.Select(node => DataLoad.StartAsync(fleet.PlaceOf(node), histories[node], round, Light)));
+            await Task.WhenAll(loads.Select(load => load.HasWrittenAsync(200)));
+            await fleet.EndAsync(upgraded, Signal.Terminate, loseDisk: false);
+            await Task.WhenAll(loads.Select(load => load.FinishAsync()));
+            foreach (var load in loads)
+                await load.DisposeAsync();
+            upgraded.Outer = [];
+            await fleet.StartAsync(upgraded);
+            foreach (var node in nodes)
+            {
+                await IsReplicatedAsync(fleet, node);
+                await Readback.AssertAsync(fleet.PlaceOf(node), histories[node], $"reader-{round}", fleet.Context());
+            }
+        }
+
+        fleet.Handler = "store";
+        foreach (var node in nodes)
+        {
+            await fleet.EndAsync(node, Signal.Terminate, loseDisk: false);
+            await fleet.StartAsync(node);
+        }
+
+        await using (var load = new StoreLoad(fleet.History, seed: 1, () => fleet.Serving))
+        {
+            await fleet.AllPartitionsServeAsync(fleet.Serving[0], isReplicated: true);
+            await load.WritesThroughAsync(fleet.Serving, fleet.Context);
+        }
+
+        await fleet.AssertHistoryAsync();
+    }
+
+    private static async Task IsReplicatedAsync(StoreFleet fleet, FleetMember node)
+    {
+        await using var client = await DataClient.ConnectAsync(fleet.PlaceOf(node));
+        await Fleet.HoldsAsync(async () => await client.PutAsync("probe", "") is { Acks: AckLevel.One }, () => $"{node.Node} has a replica\n{fleet.Context()}");
+        await Fleet.HoldsAsync(async () => await client.RemoveAsync("probe") is { IsOk: true } or { Code: DataCode.NotFound }, () => "the probe is removed");
+    }
+}
