@@ -16,10 +16,10 @@ on_a_disk() { # what is kept in memory is synced for nothing
   return 1
 }
 
-data_node() { # WAIT_FOR SETTING... : a node with handler data, its processors as asked for
+data_node() { # WAIT_FOR SETTING... : a node with handler data, or data_handler if that is set, its processors as asked for
   local processors=sleep
   [[ $PROCESSORS == node ]] && processors=awake
-  start_node "$@" worker.handler=data "worker.processors=$processors"
+  start_node "$@" "worker.handler=${data_handler:-data}" "worker.processors=$processors"
 }
 
 keep_awake() { # until this script ends: what tuned and others do as well

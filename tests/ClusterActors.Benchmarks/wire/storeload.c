@@ -31,17 +31,19 @@
 #define INPUT_MAX 65536
 #define DEPTH_MAX 256
 #define PIDS_MAX 8
+#define PORTS_MAX 64
+#define PAUSE_ROUND_US 20000
 
 static struct {
     const char *label;
-    int port, conns, depth, redis, get, copies, n_pids, pids[PIDS_MAX];
+    int n_ports, ports[PORTS_MAX], pauses, conns, depth, redis, get, copies, n_pids, pids[PIDS_MAX];
     double seconds, warmup;
     uint64_t keys, count;
 } opt = { .label = "-", .conns = 1, .depth = 1, .seconds = 5, .warmup = 1, .keys = 1000000 };
 
 struct conn {
     int fd, waiting, have;
-    uint64_t sent_at, asked[DEPTH_MAX];
+    uint64_t sent_at, served_at, longest_pause, asked[DEPTH_MAX];
     uint8_t in[INPUT_MAX];
 };
 
@@ -138,7 +140,7 @@ static void ask(struct conn *c)
     static char out[DEPTH_MAX * REQUEST_MAX];
     int n = 0;
     for (c->waiting = 0; c->waiting < opt.depth && (!opt.count || issued < opt.count); c->waiting++, issued++) {
-        c->asked[c->waiting] = opt.count ? issued : rng() % opt.keys;
+        c->asked[c->waiting] = opt.count ? issued : opt.pauses ? (uint64_t)(c - conns) : rng() % opt.keys;
         n += request(out + n, c->asked[c->waiting]);
     }
     if (!c->waiting) { running--; return; }
@@ -150,6 +152,13 @@ static void keep(uint64_t ns)
 {
     if (n_latencies == room && !(latencies = realloc(latencies, (room = room * 2 + 65536) * sizeof *latencies))) die("realloc");
     latencies[n_latencies++] = ns > UINT32_MAX ? UINT32_MAX : (uint32_t)ns;
+}
+
+static void pause_until(struct conn *c, uint64_t t)
+{
+    uint64_t pause = t - (c->served_at ? c->served_at : measured_from);
+    if (pause > c->longest_pause) c->longest_pause = pause;
+    c->served_at = t;
 }
 
 static void hear(struct conn *c)
@@ -169,6 +178,7 @@ static void hear(struct conn *c)
         }
         if (!measured_from) continue;
         replies++;
+        pause_until(c, t);
         keep(t - c->sent_at);
     }
     memmove(c->in, c->in + at, (size_t)(c->have -= at));
@@ -189,7 +199,7 @@ static void all(struct conn *c, const char *text, const char *until)
 
 static void join(struct conn *c)
 {
-    struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htons((uint16_t)opt.port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+    struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htons((uint16_t)opt.ports[(c - conns) % opt.n_ports]), .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
     int one = 1;
     c->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (c->fd < 0 || connect(c->fd, (struct sockaddr *)&to, sizeof to) < 0) die("connect");
@@ -207,6 +217,7 @@ static void pump_until(uint64_t deadline)
     while (running && now_ns() < deadline) {
         int n = epoll_wait(ep, ev, 256, 100);
         for (int i = 0; i < n; i++) hear(ev[i].data.ptr);
+        if (opt.pauses) usleep(PAUSE_ROUND_US);
     }
 }
 
@@ -248,10 +259,25 @@ static int by_size(const void *a, const void *b)
 
 static double latency_us(double q) { return n_latencies ? latencies[(size_t)((double)(n_latencies - 1) * q)] / 1000.0 : 0; }
 
+static int by_pause(const void *a, const void *b)
+{
+    uint64_t x = ((const struct conn *)a)->longest_pause, y = ((const struct conn *)b)->longest_pause;
+    return x < y ? -1 : x > y;
+}
+
+static void print_pauses(void)
+{
+    uint64_t end = now_ns();
+    for (int i = 0; i < opt.conns; i++) pause_until(&conns[i], end);
+    qsort(conns, (size_t)opt.conns, sizeof *conns, by_pause);
+    printf("pause_max_s=%.2f pause_median_s=%.2f ", (double)conns[opt.conns - 1].longest_pause / 1e9, (double)conns[opt.conns / 2].longest_pause / 1e9);
+}
+
 static void usage(const char *me)
 {
     fprintf(stderr,
-        "usage: %s -p PORT [options]\n"
+        "usage: %s -p PORT [-p PORT]... [options]; the connections are spread over the ports\n"
+        "  --pauses          each connection writes one key, slowly; reports the longest time that a key had no successful write\n"
         "  -c, --conns N     connections (1)              -d, --depth N    requests a connection sends at once (1)\n"
         "  -t, --seconds S   measured time (5)            -w, --warmup S   unmeasured time before (1)\n"
         "  --redis           RESP instead of PROTOCOL.md section 8\n"
@@ -269,11 +295,14 @@ static void parse_options(int argc, char **argv)
     static const struct option longs[] = {
         { "port", 1, 0, 'p' }, { "conns", 1, 0, 'c' }, { "depth", 1, 0, 'd' }, { "seconds", 1, 0, 't' }, { "warmup", 1, 0, 'w' },
         { "redis", 0, 0, 1 }, { "get", 0, 0, 2 }, { "keys", 1, 0, 3 }, { "count", 1, 0, 4 }, { "pid", 1, 0, 5 }, { "label", 1, 0, 6 },
-        { "copies", 1, 0, 7 }, { 0 } };
+        { "copies", 1, 0, 7 }, { "pauses", 0, 0, 8 }, { 0 } };
     int o;
     while ((o = getopt_long(argc, argv, "p:c:d:t:w:", longs, NULL)) != -1)
         switch (o) {
-        case 'p': opt.port = atoi(optarg); break;
+        case 'p':
+            if (opt.n_ports == PORTS_MAX) usage(argv[0]);
+            opt.ports[opt.n_ports++] = atoi(optarg);
+            break;
         case 'c': opt.conns = atoi(optarg); break;
         case 'd': opt.depth = atoi(optarg); break;
         case 't': opt.seconds = atof(optarg); break;
@@ -288,9 +317,10 @@ static void parse_options(int argc, char **argv)
             break;
         case 6: opt.label = optarg; break;
         case 7: opt.copies = atoi(optarg); break;
+        case 8: opt.pauses = 1; break;
         default: usage(argv[0]);
         }
-    if (opt.port < 1 || opt.conns < 1 || opt.depth < 1 || opt.depth > DEPTH_MAX || opt.keys < 1 || opt.copies < 0 || opt.copies > 9 || (opt.redis && opt.get) || optind != argc)
+    if (opt.n_ports < 1 || opt.conns < 1 || opt.depth < 1 || opt.depth > DEPTH_MAX || opt.keys < 1 || opt.copies < 0 || opt.copies > 9 || (opt.redis && opt.get) || optind != argc)
         usage(argv[0]);
     if (opt.count) opt.warmup = 0;
 }
@@ -317,6 +347,7 @@ int main(int argc, char **argv)
     pump_until(opt.count ? UINT64_MAX : measured_from + (uint64_t)(opt.seconds * 1e9));
     double seconds = (double)(now_ns() - measured_from) / 1e9;
     cpu = cpu_seconds() - cpu; own = own_cpu_seconds() - own;
+    if (opt.pauses) print_pauses();
     qsort(latencies, n_latencies, sizeof *latencies, by_size);
     printf("label=%s conns=%d depth=%d seconds=%.2f done=%llu per_s=%.0f p50_us=%.0f p99_us=%.0f max_us=%.0f srv_cpu_us_each=%.3f "
            "srv_cpu_pct=%.0f gen_cpu_pct=%.0f errors=%llu\n", opt.label, opt.conns, opt.depth, seconds, (unsigned long long)replies,
