@@ -45,4 +45,45 @@ export class FleetClient {
   close(): void;
 }
 
+/** An entry of the fleet store. `text` is `bytes` decoded as UTF-8. */
+export interface StoreEntry { version: string; bytes: Uint8Array; text: string; }
+
+/** After `reset`, read the watched entries again. After `error`, the watch has ended. */
+export type StoreChange =
+  | ({ event: "put" | "remove" | "expire"; key: string } & StoreEntry)
+  | { event: "reset"; key: string }
+  | { event: "error"; key: string; error: FleetStoreError };
+
+/** A failed call of `FleetStore`. */
+export class FleetStoreError extends Error {
+  /** `unavailable` if nothing was done, `timeout` if the outcome is unknown, or the code of an invalid request. */
+  code: string;
+  /** Whether the write may have taken effect. If false, it is safe to retry. */
+  mayHaveHappened: boolean;
+}
+
+/** The fleet store, through any worker that runs the handler `store`. `expires` is in whole seconds. */
+export class FleetStore {
+  /** `callTimeout` is how long a call may take, in ms. The default is 30000. */
+  constructor(options: FleetOptions & { callTimeout?: number });
+  /** Called when the state of the connection changes. */
+  onstate: (state: FleetState) => void;
+  /** Reads an entry. Resolves with null if the key does not exist. */
+  get(key: string): Promise<StoreEntry | null>;
+  /** Resolves with the new version, or null if `ifVersion` did not match. `ifVersion: null` requires that there is no entry. */
+  put(key: string, value: string | ArrayBuffer | ArrayBufferView, options?: { ifVersion?: string | null; expires?: number }): Promise<string | null>;
+  /** Resolves with false if the key did not exist or `ifVersion` did not match. */
+  remove(key: string, options?: { ifVersion?: string }): Promise<boolean>;
+  /** Replaces a JSON value without losing concurrent updates. `change` may run several times. */
+  update<T>(key: string, change: (value: T | undefined) => T, options?: { expires?: number }): Promise<T>;
+  /** Adds to a counter and resolves with its new value. */
+  add(key: string, amount?: number, options?: { expires?: number }): Promise<number>;
+  /** Yields the keys with a prefix, in byte order. */
+  list(prefix?: string): AsyncGenerator<string>;
+  /** Reports changes across reconnects, starting with `reset`. Returns a function that ends the watch. */
+  watch(target: { key: string } | { prefix: string }, listener: (change: StoreChange) => void): () => void;
+  /** Closes the connection and ends all watches. */
+  close(): void;
+}
+
 export default FleetClient;

@@ -348,4 +348,236 @@ class FleetClient {
   }
 }
 
-globalThis.FleetClient = FleetClient;
+// The code is "unavailable" if nothing was done, "timeout" if the outcome of a write is unknown, or the worker's code for
+// an invalid request.
+class FleetStoreError extends Error {
+  constructor(code, message) {
+    super(message);
+    Object.assign(this, { name: "FleetStoreError", code, mayHaveHappened: code === "timeout" });
+  }
+}
+
+// The fleet store, through any worker that runs the handler store (PROTOCOL.md section 8). A call is repeated while that
+// is safe: a read always, and a write only if it certainly had no effect.
+class FleetStore {
+  static #maxCalls = 10000; static #maxValueBytes = 1048576; static #retryPause = 250;
+
+  #fleet; #callTimeout; #seq = 0; #closed = false; #why = "";
+  #calls = new Map();  // seq -> call
+  #watches = new Set();
+
+  /** Called when the state of the connection changes, as for FleetClient. */
+  onstate = () => {};
+
+  /** Takes the options of FleetClient, and callTimeout: how long a call may take, in ms. */
+  constructor({ callTimeout = 30000, ...options }) {
+    this.#callTimeout = callTimeout;
+    this.#fleet = new FleetClient(options);
+    this.#fleet.onmessage = data => this.#receive(data);
+    this.#fleet.onstate = state => { this.#change(state); this.onstate?.(state); };
+  }
+
+  /** Resolves with { version, bytes, text }, or null if the key does not exist. */
+  async get(key) {
+    const reply = await this.#ask({ op: "get", key }, ["not-found"]);
+    return reply.code ? null : FleetStore.#entry(reply);
+  }
+
+  /** Writes a string or bytes. Resolves with the new version, or null if ifVersion (null: no entry) did not match. */
+  async put(key, value, { ifVersion, expires } = {}) {
+    const bytes = typeof value === "string" ? new TextEncoder().encode(value)
+      : ArrayBuffer.isView(value) ? new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
+      : value instanceof ArrayBuffer ? new Uint8Array(value) : null;
+    if (!bytes) throw new TypeError("The value must be a string or bytes. Use JSON.stringify for other values.");
+    if (bytes.length > FleetStore.#maxValueBytes) throw new FleetStoreError("too-large", `The value has ${bytes.length} bytes. The limit is 1 MiB.`);
+    const reply = await this.#ask({ op: "put", key, if: ifVersion === null ? "none" : ifVersion, expires }, ["conflict"], bytes);
+    return reply.code ? null : reply.version;
+  }
+
+  /** Resolves with false if the key did not exist or ifVersion did not match. */
+  async remove(key, { ifVersion } = {}) {
+    return !(await this.#ask({ op: "remove", key, if: ifVersion }, ["not-found", "conflict"])).code;
+  }
+
+  /** Replaces a JSON value by change(value), and starts again if another write came first. Resolves with the new value. */
+  update(key, change, options) {
+    return this.#replace(key, text => JSON.stringify(change(text === undefined ? undefined : JSON.parse(text))), options).then(JSON.parse);
+  }
+
+  /** Adds to a counter, which is an integer stored as text. Resolves with the new value. */
+  add(key, amount = 1, options) {
+    return this.#replace(key, (text = "0") => {
+      const sum = Number(text) + amount;
+      if (!/^-?\d+$/.test(text) || ![Number(text), sum].every(Number.isSafeInteger)) throw new RangeError(`The counter "${key}" or its sum is not a safe integer.`);
+      return String(sum);
+    }, options).then(Number);
+  }
+
+  /** Yields the keys with a prefix, in byte order. */
+  async *list(prefix = "") {
+    for (let after; ;) {
+      const page = await this.#ask({ op: "list", prefix, after, limit: 1000 });
+      const keys = page.keys ? page.keys.split(",").map(decodeURIComponent) : [];
+      yield* keys;
+      if (page.more !== "1" || !(after = keys.at(-1))) return;
+    }
+  }
+
+  /**
+   * Calls the listener for each change of { key } or { prefix }, and returns a function that ends the watch. The event
+   * "reset" comes first, and again whenever changes may have been missed: read the entries then.
+   */
+  watch({ key, prefix }, listener) {
+    if ((key === undefined) === (prefix === undefined)) throw new TypeError("Pass either key or prefix to watch.");
+    const watch = { key, prefix, listener, isActive: false };
+    this.#watches.add(watch);
+    this.#start(watch);
+    return () => {
+      if (this.#watches.delete(watch) && ![...this.#watches].some(other => other.key === key && other.prefix === prefix))
+        this.#ask({ op: "unwatch", key, prefix }).catch(() => {});  // without a connection there is no watch
+    };
+  }
+
+  /** Closes the connection and ends all watches. Calls in flight fail. */
+  close() {
+    this.#closed = true;
+    this.#watches.clear();
+    for (const call of [...this.#calls.values()]) this.#fail(call, "The store was closed.");
+    this.#fleet.close();
+  }
+
+  async #replace(key, change, { expires } = {}) {
+    for (let backoff = 1; ; backoff = Math.min(2 * backoff, 64)) {
+      const entry = await this.get(key), text = change(entry?.text);
+      if (await this.put(key, text, { ifVersion: entry?.version ?? null, expires })) return text;
+      await new Promise(done => setTimeout(done, Math.random() * backoff));
+    }
+  }
+
+  async #start(watch) {
+    const activate = () => {
+      watch.isActive = true;
+      this.#notify(watch, { event: "reset", key: watch.key ?? watch.prefix });
+    };
+    while (this.#watches.has(watch)) {
+      try {
+        return await this.#ask({ op: "watch", key: watch.key, prefix: watch.prefix }, [], undefined, activate);
+      } catch (error) {
+        if (error.code === "unavailable") {
+          await new Promise(done => setTimeout(done, FleetStore.#retryPause));
+          continue;
+        }
+        this.#notify(watch, { event: "error", key: watch.key ?? watch.prefix, error });
+        this.#watches.delete(watch);
+      }
+    }
+  }
+
+  #notify(watch, change) {
+    try {
+      if (this.#watches.has(watch)) watch.listener(change);
+    } catch (failure) {
+      setTimeout(() => { throw failure; });
+    }
+  }
+
+  // onsuccess runs before the next message is handled, which a continuation of the promise may not.
+  #ask(parameters, allowed = [], value, onsuccess) {
+    return new Promise((resolve, reject) => {
+      if (this.#closed) throw new FleetStoreError("unavailable", "The store was closed.");
+      if (this.#calls.size >= FleetStore.#maxCalls) throw new FleetStoreError("unavailable", "Too many calls are in flight. Nothing was done.");
+      const seq = String(++this.#seq);
+      const head = new TextEncoder().encode(Object.entries({ ...parameters, seq }).filter(([, given]) => given !== undefined)
+        .map(([name, given]) => `${name}=${encodeURIComponent(given)}`).join("&") + (value ? "\n" : ""));
+      const message = new Uint8Array(head.length + (value?.length ?? 0));
+      message.set(head);
+      if (value) message.set(value, head.length);
+      const call = { seq, message, allowed, resolve, reject, onsuccess, isWrite: ["put", "remove"].includes(parameters.op) };
+      call.deadline = setTimeout(() => this.#fail(call, `The fleet store did not reply in time${this.#why && ` (${this.#why})`}.`), this.#callTimeout);
+      this.#calls.set(seq, call);
+      this.#send(call);
+    });
+  }
+
+  #send(call) {
+    clearTimeout(call.retry);
+    call.isSent ||= this.#fleet.send(call.message);
+  }
+
+  #finish(call) {
+    clearTimeout(call.deadline);
+    clearTimeout(call.retry);
+    this.#calls.delete(call.seq);
+  }
+
+  #fail(call, reason) {
+    this.#finish(call);
+    call.reject(call.isWrite && call.isSent
+      ? new FleetStoreError("timeout", `${reason} The write may have happened.`) : new FleetStoreError("unavailable", `${reason} Nothing was done.`));
+  }
+
+  #change({ name, why, status }) {
+    if (name === "connected") {
+      this.#why = "";
+      for (const call of this.#calls.values()) this.#send(call);
+    }
+    if (name !== "waiting") return;
+    this.#why = why;
+    for (const call of [...this.#calls.values()]) {
+      if ((call.isWrite && call.isSent) || status === 401 || status === 403) this.#fail(call, `${why}.`);
+      call.isSent = false;
+    }
+    for (const watch of this.#watches) {
+      if (!watch.isActive) continue;
+      watch.isActive = false;
+      this.#start(watch);
+    }
+  }
+
+  #receive(data) {
+    const fields = FleetStore.#parse(data), call = this.#calls.get(fields.seq);
+    if (fields.event) return this.#push(fields);
+    if (!call) return;  // it has timed out
+    if (["unavailable", "not-ready"].includes(fields.code) || (fields.code === "timeout" && !call.isWrite)) {
+      [call.isSent, this.#why] = [false, fields.msg];
+      call.retry = setTimeout(() => this.#send(call), FleetStore.#retryPause);
+      return;
+    }
+    this.#finish(call);
+    if (fields.ok !== "1" && !call.allowed.includes(fields.code))
+      return call.reject(new FleetStoreError(fields.code ?? "timeout", fields.msg ?? "The worker does not run the handler store."));
+    call.resolve(fields);
+    call.onsuccess?.();
+  }
+
+  #push(fields) {
+    const { event, key, prefix } = fields;
+    for (const watch of [...this.#watches].filter(watch => watch.isActive)) {
+      if (event === "reset") {
+        if (watch.key === key && watch.prefix === prefix) this.#notify(watch, { event, key: key ?? prefix });
+      } else if (watch.key === undefined ? key.startsWith(watch.prefix) : key === watch.key) {
+        this.#notify(watch, { event, key, ...FleetStore.#entry(fields) });
+      }
+    }
+  }
+
+  static #decode(bytes) {
+    return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+  }
+
+  static #entry({ version, bytes }) {
+    return { version, bytes, text: FleetStore.#decode(bytes) };
+  }
+
+  static #parse(data) {
+    const all = typeof data === "string" ? null : new Uint8Array(data), end = all?.indexOf(10) ?? -1;
+    const head = all ? FleetStore.#decode(end < 0 ? all : all.subarray(0, end)) : data;
+    const fields = Object.fromEntries(head.split("&").map(part => {
+      const at = part.indexOf("=");
+      return [part.slice(0, at), decodeURIComponent(part.slice(at + 1))];
+    }));
+    return { ...fields, bytes: end < 0 ? new TextEncoder().encode(fields.value ?? "") : all.subarray(end + 1) };
+  }
+}
+
+Object.assign(globalThis, { FleetClient, FleetStore, FleetStoreError });

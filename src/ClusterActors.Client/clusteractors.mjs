@@ -2,4 +2,6 @@
 import "./clusteractors.js";
 
 export const FleetClient = globalThis.FleetClient;
+export const FleetStore = globalThis.FleetStore;
+export const FleetStoreError = globalThis.FleetStoreError;
 export default FleetClient;

@@ -2,4 +2,6 @@
 "use strict";
 require("./clusteractors.js");
 
-module.exports = { FleetClient: globalThis.FleetClient, default: globalThis.FleetClient };
+exports.FleetClient = exports.default = globalThis.FleetClient;
+exports.FleetStore = globalThis.FleetStore;
+exports.FleetStoreError = globalThis.FleetStoreError;

@@ -61,6 +61,30 @@ class World {
 }
 
 const specs = {
+  async "A store repeats reads and watches after a reconnect, and reports that a write may have happened"() {
+    const world = new World(), changes = [];
+    world.client({ worker: "w:1" }).close();
+    const store = new world.page.FleetStore({ worker: "w:1" });
+    const sent = () => world.sockets.at(-1).sent.map(bytes => new TextDecoder().decode(bytes));
+    const say = text => world.sockets.at(-1).say(new TextEncoder().encode(text).buffer);
+    world.onsocket = socket => setImmediate(() => socket.open());
+    store.watch({ prefix: "a" }, change => changes.push(`${change.event} ${change.key} ${change.text ?? ""}`));
+    const write = store.put("a&b", "v", { ifVersion: null }).catch(error => error), read = store.get("k");
+    await world.pass(0);
+    assert.deepEqual(sent(), ["op=watch&prefix=a&seq=1", "op=put&key=a%26b&if=none&seq=2\nv", "op=get&key=k&seq=3"]);
+    say("ok=1&seq=1");
+    say("event=put&key=ab&version=1.1.1\nx");
+    world.sockets.at(-1).drop();
+    await world.pass(5);
+    assert.equal((await write).mayHaveHappened, true);
+    assert.deepEqual(sent(), ["op=get&key=k&seq=3", "op=watch&prefix=a&seq=4"]);
+    say("ok=1&seq=3&version=1.1.2\nline\nline");
+    say("ok=1&seq=4");
+    say("event=reset&prefix=a");
+    assert.equal((await read).text, "line\nline");
+    assert.deepEqual(changes, ["reset a ", "put ab x", "reset a ", "reset a "]);
+  },
+
   async "A frozen worker is left within a minute, though nothing was sent to it"() {
     const world = new World();
     await world.connected();
