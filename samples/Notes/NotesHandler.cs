@@ -1,18 +1,15 @@
-using ClusterActors.Actors.Data;
+using ClusterActors;
 using ClusterActors.Actors.Worker;
 using Microsoft.Extensions.Logging;
 
 namespace Notes;
 
-/// <summary>Stores notes, notifies all clients in the fleet of a new one, and fetches notes from other workers.</summary>
-public sealed class NotesHandler(ILogger<NotesHandler> log) : IAsyncBusinessHandler
+/// <summary>Stores notes in the fleet store, notifies all clients of a new one, and asks other workers for them.</summary>
+public sealed class NotesHandler(IFleetStore store, ILogger<NotesHandler> log) : IAsyncBusinessHandler
 {
     private const string Help = "Commands: put NAME TEXT, get NAME, or ask NODE NAME";
 
     private IBusinessHost? _host;
-
-    // The worker gets a local store, which is replicated to other workers.
-    public bool UsesData => true;
 
     private IBusinessHost Host => _host!;
 
@@ -33,22 +30,28 @@ public sealed class NotesHandler(ILogger<NotesHandler> log) : IAsyncBusinessHand
         client.Send(message.Text.Split(' ', 3) switch
         {
             ["put", var name, var text] => await PutAsync(name, text),
-            ["get", var name] => Words(name, await Host.Data.GetTextAsync($"note/{name}")),
+            ["get", var name] => Words(name, await store.GetTextAsync($"note/{name}", cancellation)),
             ["ask", var node, var name] => await AskAsync(node, name),
             _ => Help,
         });
 
     // Handles a request from another worker.
     public async ValueTask<ExchangeReply> OnExchangeAsync(string from, ExchangeMessage message) =>
-        Words(message.Text, await Host.Data.GetTextAsync($"note/{message.Text}"));
+        Words(message.Text, await store.GetTextAsync($"note/{message.Text}"));
 
     private static string Words(string name, string? note) => note ?? $"There is no note for {name}.";
 
     private async Task<string> PutAsync(string name, string text)
     {
-        var written = await Host.Data.PutAsync($"note/{name}", text);
-        if (written.Refusal is { } refusal)
-            return $"Not saved: {refusal.Msg}.";
+        try
+        {
+            await store.PutAsync($"note/{name}", text);
+        }
+        catch (FleetStoreException failure)
+        {
+            return $"{(failure.MayHaveHappened ? "Perhaps not saved" : "Not saved")}: {failure.Message}";
+        }
+
         Host.SendToFleet($"{name} has a new note.");
         return "Saved.";
     }

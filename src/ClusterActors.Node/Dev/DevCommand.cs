@@ -28,7 +28,7 @@ internal static class DevCommand
         };
         var handler = new Option<string>("--handler")
         {
-            Description = "Handler of the workers: chat, data, echo, broadcast, or your own, as in \"Shop.Greeter, path/to/Shop.dll\".",
+            Description = "Handler of the workers: chat, store, data, echo, broadcast, or your own, as in \"Shop.Greeter, path/to/Shop.dll\".",
             HelpName = "NAME",
             DefaultValueFactory = _ => "chat",
         };

@@ -85,7 +85,19 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
         yield return "";
         yield return "In another terminal:";
         yield return $"  {program} status {managers}";
-        yield return $"  {program} try{message} {managers}";
+        if (worker.Handler == "store")
+        {
+            yield return $"  {program} try \"op=put&key=user/5&value=Bo\" {managers}";
+            yield return $"  {program} try \"op=get&key=user/5\" {managers}";
+            yield return "Every worker returns the value, also after you kill one.";
+        }
+        else
+        {
+            yield return $"  {program} try{message} {managers}";
+        }
+
+        if (worker.Handler == "chat")
+            yield return $"To write a key at one worker and read it at another, run: {program} dev --handler store";
         yield return "";
     }
 

@@ -1,7 +1,5 @@
 using System.Net.WebSockets;
-using System.Reflection;
 using System.Text.RegularExpressions;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Testing;
 
@@ -20,13 +18,13 @@ public sealed partial class TutorialSpecs : IDisposable
     public async Task The_board_works_as_the_page_describes()
     {
         var code = Tutorial.Examples("csharp").Select(example => example.Code).ToList();
-        var board = Assembly.Load(await File.ReadAllBytesAsync(UserCode.Compile(Path.Combine(_folder.Path, "Board.dll"), code[0])));
+        var board = UserCode.Compile(Path.Combine(_folder.Path, "Board.dll"), code[0]);
         var issuer = UserCode.Compile(Path.Combine(_folder.Path, "Token.dll"), code[1]);
         var (annsToken, bosToken) = (await TokenAsync(issuer, "Ann"), await TokenAsync(issuer, "Bo"));
         var tokenSettings = Tutorial.Examples("sh").SelectMany(example => TokenSetting().Matches(example.Code)).Select(match => match.Value
             .Replace("issuer.pem", $"\"{_folder.Path.Replace('\\', '/')}/issuer.pem\"", StringComparison.Ordinal));
-        await using var worker = await TestWorker.StartAsync(
-            (IBusinessHandler)board.CreateInstance("Board.BoardHandler")!, settings: ["node=worker-1", .. tokenSettings]);
+        await using var fleet = await TestFleet.StartAsync(1, [$"worker.handler=\"Board.BoardHandler, {board.Replace('\\', '/')}\"", .. tokenSettings]);
+        var worker = fleet.Workers[0];
 
         await using var ann = await worker.ConnectAsync($"/?access_token={annsToken}");
         Assert.Equal("Welcome to worker-1, Ann.", await ann.ReceiveAsync());
