@@ -1,148 +1,146 @@
 using System.CommandLine;
 using ClusterActors.Client;
 using ClusterActors.Node.Run;
-using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
-using Spectre.Console;
+using ClusterActors.Protocol.Partitions;
 
 namespace ClusterActors.Node.Operator.Backups.Files;
 
-/// <summary><c>backup export FILE --origin NODE</c>: writes a snapshot of a store to a file.</summary>
+/// <summary><c>backup export FILE [--origin NODE]</c>: writes the data of the whole fleet, or one local store, to a file.</summary>
 internal static class ExportCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var options = new OperatorOptions();
+        var (options, wait) = (new OperatorOptions(), TransferFleet.WaitOption());
         var file = new Argument<string>("FILE") { Description = "The file to write. It must not exist." };
         var origin = new Option<string?>("--origin")
         {
-            Description = "Name of the store: the node id of its original worker, as shown by 'backup status'.",
+            Description = "Export only this local store. Its name is the node id of its original worker, as shown by 'backup status'.",
             HelpName = "NODE",
-            Required = true,
             CustomParser = result => CommandTarget.Parse(result, "--origin"),
         };
-        var command = new Command("export", "Write a consistent snapshot of a store to a file. The store stays online.") { file, origin };
+        var skip = new Option<string[]>("--skip")
+        {
+            Description = "Leave out a local store, or a partition such as fleet/7. Repeat the option for several.",
+            HelpName = "STORE",
+        };
+        var command = new Command("export", "Back up the fleet store and all local stores to a file, or one local store. All data stays online.")
+        {
+            file, origin, skip, wait,
+        };
         options.AddTo(command);
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(file) is { Tokens: [{ Value: "" }] })
+                result.AddError("FILE must not be empty.");
+            if (result.GetResult(origin) is not { Tokens: [var name] })
+                return;
+            if (FleetPartitions.NumberOf(name.Value) is not null)
+                result.AddError($"{name.Value} is a partition. Omit --origin to export the fleet store.");
+            else if (result.GetResult(skip) is { Implicit: false } || result.GetResult(wait) is { Implicit: false })
+                result.AddError("--skip and --wait apply to a backup of the whole fleet. Omit them or --origin.");
+        });
         command.SetAction((parsed, cancellation) => FileWork.RunAsync(console, async () =>
         {
-            var (path, name, json) = (parsed.GetRequiredValue(file), parsed.GetValue(origin)!, parsed.GetValue(options.Json));
+            var (path, json) = (parsed.GetRequiredValue(file), parsed.GetValue(options.Json));
             EntryFileWriter.CheckFree(path);
             await using var client = options.Client(parsed, console);
-            var (primary, error) = PrimaryOf(await client.ViewAsync(cancellation), name);
-            if (primary is null)
-            {
-                console.WriteError(error!);
-                return ExitCodes.Failed;
-            }
-
-            var address = new ServerAddress(primary.Ip, primary.ClustersPort);
-            await using var reader = await OriginReader.OpenAsync(address, name, console.By, options.Settings(parsed), console.Time, cancellation);
-            var done = await TransferProgress.FollowAsync(
-                console, json, $"export of {name}", progress => WriteAsync(reader, path, name, primary.Node, console.Time, progress, cancellation));
-            console.WriteLine(json ? JsonLines.Of(done) : CommandLines.Line(done.Node, $"export of {name}: done, {CommandLines.Entries(done.Count)} in {path}", 0));
-            return ExitCodes.Left;
+            var fleet = new TransferFleet(client, options.Settings(parsed), console, TimeSpan.FromSeconds(parsed.GetValue(wait)));
+            return parsed.GetValue(origin) is { } name
+                ? await ExportStoreAsync(fleet, path, name, json, cancellation)
+                : await ExportFleetAsync(fleet, path, parsed.GetValue(skip) ?? [], json, cancellation);
         }));
         return command;
     }
 
-    /// <summary>Returns the store's primary if it is reachable, otherwise an error.</summary>
-    private static (ServerView? Owner, string? Mistake) PrimaryOf(ViewReply view, string name)
+    private static async Task<int> ExportStoreAsync(TransferFleet fleet, string path, string name, bool json, CancellationToken cancellation)
     {
-        if (FleetData.Of(view).FirstOrDefault(data => data.Origin == name) is not { } data)
-            return (null, $"Manager {view.Manager} knows of no store named {name}. See 'clusteractors backup status'.");
-        var primary = view.Nodes.FirstOrDefault(server => server.Node == data.Owner);
-        return primary is { ClustersPort: > 0, State: not (ServerState.Unreachable or ServerState.Gone) }
-            ? (primary, null)
-            : (null, $"The data of {name} cannot be read now: {data.Why ?? $"the cluster port of {data.Owner} is not known"}.");
-    }
-
-    private static async Task<FileTransfer> WriteAsync(
-        OriginReader reader, string path, string name, string node, TimeProvider time, TransferProgress progress, CancellationToken cancellation)
-    {
-        var part = await reader.ReadAsync(default, cancellation);
-        await using var file = await EntryFileWriter.CreateAsync(path, new EntryFileHeader(name, part.Point, time.GetUtcNow()), cancellation);
-        for (var next = part; !next.Records.IsEmpty; next = await reader.ReadAsync(file.LastKey, cancellation))
+        var console = fleet.Console;
+        var primary = PrimaryOf(await fleet.Managers.ViewAsync(cancellation), name);
+        var address = new ServerAddress(primary.Ip, primary.ClustersPort);
+        await using var reader = await OriginReader.OpenAsync(address, name, console.By, fleet.Settings, console.Time, cancellation);
+        var done = await TransferProgress.FollowAsync(console, json, $"export of {name}", async progress =>
         {
-            await file.AddAsync(next.Records, cancellation);
-            progress.Show(file.Count);
-        }
-
-        await file.CompleteAsync(cancellation);
-        return new FileTransfer(path, name, node, file.Count) { Point = part.Point };
+            await using var file = EntryFileWriter.Create(path);
+            var header = await FleetExport.CopyAsync(reader, file, name, console.Time, () => progress.Show(file.Count), cancellation);
+            await file.EndStoreAsync(cancellation);
+            await file.CompleteAsync(cancellation);
+            return new FileTransfer(path, name, primary.Node, file.Count) { Point = header.Point };
+        });
+        console.WriteLine(json ? JsonLines.Of(done) : CommandLines.Line(done.Node, $"export of {name}: done, {CommandLines.Entries(done.Count)} in {path}", 0));
+        return ExitCodes.Left;
     }
-}
 
-/// <summary>
-/// The result of an export or import. <paramref name="Node"/> is the primary of the store <paramref name="Origin"/>.
-/// </summary>
-internal sealed record FileTransfer(string File, string Origin, string Node, long Count)
-{
-    /// <summary>The last log record that an export includes.</summary>
-    public EntryVersion? Point { get; init; }
-
-    /// <summary>The entries that an import skipped because they had expired.</summary>
-    public long? Expired { get; init; }
-
-    /// <summary>The entries that an import skipped because their keys existed.</summary>
-    public long? Present { get; init; }
-}
-
-/// <summary>Handles the file errors of export and import.</summary>
-internal static class FileWork
-{
-    /// <summary>Runs the work, prints any file error, and returns the exit code.</summary>
-    public static async Task<int> RunAsync(OperatorConsole console, Func<Task<int>> work)
+    private static ServerView PrimaryOf(ViewReply view, string name)
     {
+        var data = FleetData.Of(view).FirstOrDefault(data => data.Origin == name)
+            ?? throw new TransferException($"Manager {view.Manager} knows of no store named {name}. See 'clusteractors backup status'.");
+        return view.Nodes.FirstOrDefault(server => server.Node == data.Owner) is { ClustersPort: > 0, State: not (ServerState.Unreachable or ServerState.Gone) } primary
+            ? primary
+            : throw new TransferException($"The data of {name} cannot be read now: {data.Why ?? $"the cluster port of {data.Owner} is not known"}.");
+    }
+
+    private static async Task<int> ExportFleetAsync(TransferFleet fleet, string path, string[] skip, bool json, CancellationToken cancellation)
+    {
+        var console = fleet.Console;
+        var backup = await TransferProgress.FollowAsync(
+            console, json, "export of the fleet", progress => new FleetExport(fleet).RunAsync(path, skip, progress.ShowStores, cancellation));
+        var warning = await RecordAsync(fleet, backup, cancellation);
+        foreach (var line in json ? [ToJson(backup, isRecorded: warning is null)] : Describe(backup))
+            console.WriteLine(line);
+        if (warning is not null)
+            console.WriteError(warning);
+        return ExitCodes.Left;
+    }
+
+    /// <summary>Records a complete backup at the leader. Returns a warning if the backup was not recorded.</summary>
+    private static async Task<string?> RecordAsync(TransferFleet fleet, FleetBackup backup, CancellationToken cancellation)
+    {
+        if (backup.IsFromOldManager)
+            return "The manager runs version 0.6 or older. The file has only the local stores that it knows, and the backup was not recorded.";
+        if (backup.Skipped.Count > 0)
+            return $"The file lacks {string.Join(", ", backup.Skipped)}, so it does not count as the fleet's last backup.";
         try
         {
-            return await work();
+            await fleet.Managers.RecordBackupAsync(fleet.Console.By, cancellation);
+            return null;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or EntryFileException)
+        catch (FleetException failure)
         {
-            console.WriteError(failure.Message.TrimEnd('.') + '.');
-            return ExitCodes.Failed;
+            return $"The file is complete, but the leader did not record the backup, so the age of the last backup is unchanged. {failure.Message}";
         }
     }
-}
 
-/// <summary>Shows the progress of a transfer: in place on a terminal, otherwise a line per 10 % if the total is known.</summary>
-internal sealed class TransferProgress
-{
-    private readonly Action<string> _show;
-    private readonly string _title;
-    private readonly bool _isLive;
-    private readonly bool _unicode;
-    private string? _shown;
-
-    private TransferProgress(string title, bool isLive, bool unicode, Action<string> show)
+    private static IEnumerable<string> Describe(FleetBackup backup)
     {
-        _title = title;
-        _isLive = isLive;
-        _unicode = unicode;
-        _show = show;
+        var stores = backup.Stores.ToLookup(store => FleetPartitions.NumberOf(store.Origin) is not null);
+        yield return backup.Header.Partitions == 0
+            ? "fleet store: not in use"
+            : $"fleet store: {CommandLines.Entries(stores[true].Sum(store => store.Count))} in {CommandLines.Counted(stores[true].Count(), "partition")}";
+        foreach (var store in stores[false])
+            yield return $"local store {store.Origin}: {CommandLines.Entries(store.Count)}";
+        yield return $"export of the fleet: done, {CommandLines.Entries(backup.Count)} in {backup.File}";
+        if (backup.Stores.Count < 2)
+            yield break;
+        yield return $"Each partition and local store is a snapshot of its own, taken between {FileHeader.Format(backup.Header.Date)} and {FileHeader.Format(backup.Ended)}.";
+        yield return "All writes acknowledged before that are included. Writes to different partitions during that time may be included only in part.";
     }
 
-    /// <summary>Runs the work and shows its progress, unless the output is JSON.</summary>
-    public static Task<T> FollowAsync<T>(OperatorConsole console, bool json, string title, Func<TransferProgress, Task<T>> work)
+    private static string ToJson(FleetBackup backup, bool isRecorded) => ReplyJson.Write(json =>
     {
-        var terminal = console.Out.Profile.Capabilities;
-        if (json || !terminal.Ansi)
-            return work(new TransferProgress(title, isLive: false, terminal.Unicode, json ? _ => { } : console.WriteLine));
-        return console.Out.Live(Text.Empty).StartAsync(
-            live => work(new TransferProgress(title, isLive: true, terminal.Unicode, line => live.UpdateTarget(PlainText.Show(line)))));
-    }
-
-    public void Show(long done, long? all = null)
-    {
-        var words = (_isLive, all) switch
-        {
-            (true, _) => BackupNotes.Progress(done, all, _unicode),
-            (false, > 0) when BackupNotes.Percent(done, all.Value) / 10 * 10 is > 0 and < 100 and var tenth => $"{tenth} %",
-            _ => null,
-        };
-        if (words is null || words == _shown)
-            return;
-        _shown = words;
-        _show($"{_title}: {words}");
-    }
+        json.WriteString("file", backup.File);
+        json.WriteNumber("count", backup.Count);
+        json.WriteNumber("partitions", backup.Header.Partitions);
+        json.WriteString("started", FileHeader.Format(backup.Header.Date));
+        json.WriteString("ended", FileHeader.Format(backup.Ended));
+        json.WriteBoolean("recorded", isRecorded);
+        json.WriteStartArray("stores");
+        foreach (var store in backup.Stores)
+            json.WriteRawValue(JsonLines.Of(store));
+        json.WriteEndArray();
+        json.WriteStartArray("skipped");
+        foreach (var name in backup.Skipped)
+            json.WriteStringValue(name);
+        json.WriteEndArray();
+    });
 }

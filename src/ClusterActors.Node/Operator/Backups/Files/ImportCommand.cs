@@ -1,81 +1,102 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using ClusterActors.Client;
 using ClusterActors.Node.Run;
-using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator.Backups.Files;
 
-/// <summary>
-/// <c>backup import FILE [--origin NODE] [--missing-only]</c>: writes the entries of an export file to a store.
-/// </summary>
-internal static class ImportCommand
+/// <summary><c>backup import FILE</c>: restores a fleet's backup, or writes one exported store to a local store or the fleet store.</summary>
+internal sealed class ImportCommand
 {
-    public static Command Create(OperatorConsole console)
+    private readonly OperatorOptions _options = new();
+    private readonly Argument<string> _file = new("FILE") { Description = "A file written by 'backup export'." };
+    private readonly Option<int> _wait = TransferFleet.WaitOption();
+    private readonly Option<bool> _missing = new("--missing-only") { Description = "Skip keys that already exist." };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Verify the file and report collisions, but write nothing." };
+
+    private readonly Option<bool> _overwrite = new("--overwrite")
     {
-        var options = new OperatorOptions();
-        var file = new Argument<string>("FILE") { Description = "A file written by 'backup export'." };
-        var origin = new Option<string?>("--origin")
-        {
-            Description = "Name of the store to import into. Default: the store that the file was exported from.",
-            HelpName = "NODE",
-            CustomParser = result => CommandTarget.Parse(result, "--origin"),
-        };
-        var missing = new Option<bool>("--missing-only") { Description = "Skip keys that already exist." };
-        var command = new Command("import", "Import the entries of an export file into a store. It is safe to repeat.") { file, origin, missing };
-        options.AddTo(command);
-        command.SetAction((parsed, cancellation) => FileWork.RunAsync(console, async () =>
-        {
-            var (path, json) = (parsed.GetRequiredValue(file), parsed.GetValue(options.Json));
+        Description = "Replace the values of keys that already exist. This is the default only when one store is imported into a local store.",
+    };
 
-            // Verify the whole file before writing anything.
-            var (header, count) = await VerifyAsync(path, cancellation);
-            var name = parsed.GetValue(origin) ?? header.Origin;
-            await using var managers = options.Client(parsed, console);
-            WorkerConnection connection;
-            try
-            {
-                connection = await new FleetClient(managers, options.Settings(parsed), console.Time).ConnectAsync(origin: name, cancellation: cancellation);
-            }
-            catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.NoCapacity && parsed.GetValue(origin) is null)
-            {
-                console.WriteError(refusal.Message);
-                console.WriteError($"The file was exported from {name}. Use --origin NODE to import it into another store.");
-                return ExitCodes.Failed;
-            }
-
-            await using var data = new DataClient(connection);
-            var import = new EntryImport(data, parsed.GetValue(missing), console.Time);
-            try
-            {
-                _ = await TransferProgress.FollowAsync(console, json, $"import into the data of {name}", async progress =>
-                {
-                    await using var reader = await EntryFileReader.OpenAsync(path, cancellation);
-                    return await import.RunAsync(reader, () => progress.Show(import.Done, count), cancellation);
-                });
-            }
-            catch (FleetException failure)
-            {
-                console.WriteError(failure.Message);
-                console.WriteError($"{HumanUnits.Count(import.Done)} of {CommandLines.Entries(count)} are done. You can safely run the import again; it starts from the beginning.");
-                return ExitCodes.Failed;
-            }
-
-            var done = new FileTransfer(path, name, connection.Allocation.Node ?? name, import.Put) { Expired = import.Expired, Present = import.Present };
-            console.WriteLine(json ? JsonLines.Of(done) : Line(done));
-            return ExitCodes.Left;
-        }));
-        return command;
-    }
-
-    private static async Task<(EntryFileHeader Header, long Count)> VerifyAsync(string path, CancellationToken cancellation)
+    private readonly Option<string?> _origin = new("--origin")
     {
-        await using var reader = await EntryFileReader.OpenAsync(path, cancellation);
-        while (await reader.ReadAsync(cancellation) is not null)
+        Description = "For the file of one store: the local store to import into. Default: the store that the file was exported from.",
+        HelpName = "NODE",
+        CustomParser = result => CommandTarget.Parse(result, "--origin"),
+    };
+
+    private readonly Option<string?> _into = new("--into") { Description = "Import the file's local stores into the fleet store.", HelpName = ImportPlan.Fleet };
+
+    private readonly Option<Dictionary<string, string>> _map = new("--map")
+    {
+        Description = "For a fleet's backup: import the local store OLD into the local store NEW, or into the fleet store if NEW is fleet. Repeat the option for several.",
+        HelpName = "OLD=NEW",
+        Arity = ArgumentArity.OneOrMore,
+        CustomParser = ParseMap,
+    };
+
+    private readonly Option<string[]> _skip = new("--skip")
+    {
+        Description = "For a fleet's backup: leave out a local store, or the fleet store if STORE is fleet. Repeat the option for several.",
+        HelpName = "STORE",
+    };
+
+    public static Command Create(OperatorConsole console) => new ImportCommand().Build(console);
+
+    private static Dictionary<string, string> ParseMap(ArgumentResult result)
+    {
+        var map = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var text in result.Tokens.Select(token => token.Value))
         {
+            if (text.Split('=') is not [var source, var target] || !CommandRequest.IsName(source) || !CommandRequest.IsName(target))
+                result.AddError($"--map '{text}' must have the form OLD=NEW, such as worker-1=worker-7 or worker-1=fleet.");
+            else if (!map.TryAdd(source, target))
+                result.AddError($"--map names {source} more than once.");
         }
 
-        return (reader.Header, reader.Count);
+        return map;
+    }
+
+    /// <summary>Imports the file of one store into a local store, in one pass.</summary>
+    private static async Task<int> ImportStoreAsync(
+        TransferFleet fleet, ExportFile file, string? origin, bool overwrite, bool json, CancellationToken cancellation)
+    {
+        var (console, source) = (fleet.Console, file.Stores[0]);
+        var name = origin ?? source.Name;
+        LocalStoreTarget connected;
+        try
+        {
+            connected = await LocalStoreTarget.ConnectAsync(fleet, name, cancellation);
+        }
+        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.NoCapacity && origin is null)
+        {
+            console.WriteError(refusal.Message);
+            console.WriteError($"The file was exported from {name}. Use --origin NODE to import it into another store, or --into fleet for the fleet store.");
+            return ExitCodes.Failed;
+        }
+
+        await using var target = connected;
+        var import = new EntryImport(file, file.Stores, console.Time);
+        try
+        {
+            var counts = await TransferProgress.FollowAsync(console, json, $"import into the data of {name}", async progress =>
+            {
+                await import.WriteAsync(target, overwrite, () => progress.Show(import.Counts.Total, source.Count), cancellation);
+                return import.Counts;
+            });
+            var done = new FileTransfer(file.Path, name, target.Node, counts.New) { Expired = counts.Expired, Present = counts.Identical + counts.Different };
+            console.WriteLine(json ? JsonLines.Of(done) : Line(done));
+            return ExitCodes.Left;
+        }
+        catch (Exception failure) when (failure is FleetException or TransferException)
+        {
+            console.WriteError(failure.Message);
+            console.WriteError(
+                $"{HumanUnits.Count(import.Counts.Total)} of {CommandLines.Entries(source.Count)} are done. You can safely run the import again; it starts from the beginning.");
+            return ExitCodes.Failed;
+        }
     }
 
     private static string Line(FileTransfer done) => CommandLines.Line(
@@ -84,79 +105,54 @@ internal static class ImportCommand
         + (done.Present > 0 ? $", {HumanUnits.Count(done.Present)} already present" : "")
         + (done.Expired > 0 ? $", {HumanUnits.Count(done.Expired)} skipped as expired" : ""),
         0);
-}
 
-/// <summary>Writes the entries of a file to a store in a pipeline, each with its remaining time to live.</summary>
-internal sealed class EntryImport(DataClient data, bool isMissingOnly, TimeProvider time)
-{
-    private const int MaxInFlight = 500;
-    private const int MaxBytesInFlight = 16 * 1024 * 1024;
-
-    private readonly Queue<(Task<bool> Put, int Bytes)> _inFlight = new();
-    private int _bytes;
-
-    /// <summary>Entries written.</summary>
-    public long Put { get; private set; }
-
-    /// <summary>Entries skipped because their keys existed.</summary>
-    public long Present { get; private set; }
-
-    /// <summary>Entries skipped because they had expired.</summary>
-    public long Expired { get; private set; }
-
-    public long Done => Put + Present + Expired;
-
-    /// <summary>Imports the file and returns <see cref="Done"/>. Calls <paramref name="moved"/> on progress.</summary>
-    /// <remarks>After a cancellation or an error, the writes in flight may still be applied.</remarks>
-    /// <exception cref="FleetException">A write failed.</exception>
-    /// <exception cref="EntryFileException">The file is corrupt.</exception>
-    public async Task<long> RunAsync(EntryFileReader file, Action moved, CancellationToken cancellation)
+    private Command Build(OperatorConsole console)
     {
-        while (await file.ReadAsync(cancellation) is { } entry)
+        var command = new Command("import", "Restore a fleet's backup, or import one exported store into a local store or the fleet store. It is safe to repeat.")
         {
-            var left = entry.Expiry - time.GetUtcNow().ToUnixTimeMilliseconds();
-            if (entry.Expiry > 0 && left <= 0)
-            {
-                Expired++;
-                continue;
-            }
-
-            while (_inFlight.Count >= MaxInFlight || _bytes > MaxBytesInFlight)
-                await CompleteOldestAsync(moved);
-            _inFlight.Enqueue((PutAsync(entry, entry.Expiry == 0 ? null : WholeSeconds(left), cancellation), entry.Value.Length));
-            _bytes += entry.Value.Length;
-        }
-
-        while (_inFlight.Count > 0)
-            await CompleteOldestAsync(moved);
-        return Done;
+            _file, _into, _origin, _map, _skip, _missing, _overwrite, _dryRun, _wait,
+        };
+        _options.AddTo(command);
+        command.Validators.Add(Validate);
+        command.SetAction((parsed, cancellation) => FileWork.RunAsync(console, () => RunAsync(parsed, console, cancellation)));
+        return command;
     }
 
-    private async Task CompleteOldestAsync(Action moved)
+    private void Validate(CommandResult result)
     {
-        var (put, bytes) = _inFlight.Dequeue();
-        _bytes -= bytes;
-        if (await put)
-            Put++;
-        else
-            Present++;
-        moved();
+        if (result.GetResult(_file) is { Tokens: [{ Value: "" }] })
+            result.AddError("FILE must not be empty.");
+        if (result.GetResult(_into) is { Tokens: [{ Value: not ImportPlan.Fleet and var into }] })
+            result.AddError($"--into '{into}' must be fleet. Use --origin or --map to import into a local store.");
+        if (result.GetResult(_into) is not null && result.GetResult(_origin) is not null)
+            result.AddError("Specify --into or --origin, not both.");
+        if (result.GetResult(_missing) is { Implicit: false } && result.GetResult(_overwrite) is { Implicit: false })
+            result.AddError("Specify --missing-only or --overwrite, not both.");
     }
 
-    /// <returns>False if the key exists and was skipped.</returns>
-    private async Task<bool> PutAsync(FileEntry entry, TimeSpan? lifetime, CancellationToken cancellation)
+    private async Task<int> RunAsync(ParseResult parsed, OperatorConsole console, CancellationToken cancellation)
     {
-        try
-        {
-            _ = await data.PutAsync(entry.Key, entry.Value, isMissingOnly ? EntryCondition.Absent : EntryCondition.Any, lifetime, cancellation);
-            return true;
-        }
-        catch (DataRefusedException refusal) when (isMissingOnly && refusal.Code == DataCode.Conflict)
-        {
-            return false;
-        }
-    }
+        // Verify the whole file before writing anything.
+        var file = await ExportFile.VerifyAsync(parsed.GetRequiredValue(_file), cancellation);
+        var (origin, json, isDryRun) = (parsed.GetValue(_origin), parsed.GetValue(_options.Json), parsed.GetValue(_dryRun));
+        var choices = new ImportChoices(parsed.GetValue(_into) is not null, parsed.GetValue(_map) ?? [], parsed.GetValue(_skip) ?? []);
+        bool? overwrite = parsed.GetValue(_overwrite) ? true : parsed.GetValue(_missing) ? false : null;
+        if (file.Fleet is not null && origin is not null)
+            throw new TransferException($"{file.Path} is the backup of a whole fleet. Use --map OLD={origin} instead of --origin.");
+        if (file.Fleet is null && choices.Map.Count + choices.Skip.Count > 0)
+            throw new TransferException($"{file.Path} has only the store {file.Stores[0].Name}. Use --origin NODE or --into fleet instead of --map and --skip.");
 
-    // Round up, because the minimum lifetime is one second.
-    private static TimeSpan WholeSeconds(long milliseconds) => TimeSpan.FromSeconds(Math.Min(((milliseconds - 1) / 1000) + 1, DataLimits.MaxExpirySeconds));
+        await using var managers = _options.Client(parsed, console);
+        var fleet = new TransferFleet(managers, _options.Settings(parsed), console, TimeSpan.FromSeconds(parsed.GetValue(_wait)));
+        if (file.Fleet is not null || choices.IntoFleet)
+        {
+            string[] existing = [.. (await fleet.DataAsync(cancellation)).LocalStores.Select(store => store.Name)];
+            return await new FleetImport(fleet, file, ImportPlan.Of(file, choices, existing), json).RunAsync(overwrite, isDryRun, cancellation);
+        }
+
+        if (!isDryRun)
+            return await ImportStoreAsync(fleet, file, origin, overwrite ?? true, json, cancellation);
+        var plan = new ImportPlan([new ImportStep(origin ?? file.Stores[0].Name, file.Stores)], []);
+        return await new FleetImport(fleet, file, plan, json).RunAsync(overwrite ?? true, isDryRun, cancellation);
+    }
 }

@@ -1,9 +1,8 @@
-using System.Buffers;
-using System.Text;
 using ClusterActors.Node.Operator.Backups.Files;
 using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Store.Log;
+using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
 
 namespace ClusterActors.Node.Tests.Operator.Backups.Files;
 
@@ -17,41 +16,22 @@ public sealed class EntryFileSpecs : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private static ReadOnlyMemory<byte> Records(params (string Key, byte[] Value, long Expiry)[] entries)
-    {
-        var records = new ArrayBufferWriter<byte>();
-        foreach (var (key, value, expiry) in entries)
-        {
-            RecordWriter.Write(records, new LogRecord
-            {
-                Point = new LogPoint(new LogTerm(3, 1), 17),
-                Operation = RecordOperation.Put,
-                Expiry = expiry,
-                Key = Encoding.UTF8.GetBytes(key),
-                Value = value,
-            });
-        }
-
-        return records.WrittenMemory;
-    }
-
     private async Task WriteAsync(params ReadOnlyMemory<byte>[] parts)
     {
         File.Delete(FilePath);
-        await using var writer = await EntryFileWriter.CreateAsync(FilePath, Header, default);
+        await using var writer = EntryFileWriter.Create(FilePath);
+        await writer.BeginAsync(Header, default);
         foreach (var part in parts)
             await writer.AddAsync(part, default);
+        await writer.EndStoreAsync(default);
         await writer.CompleteAsync(default);
     }
 
     private async Task<List<FileEntry>> ReadAsync()
     {
-        await using var reader = await EntryFileReader.OpenAsync(FilePath, default);
-        Assert.Equal(Header, reader.Header);
-        var entries = new List<FileEntry>();
-        while (await reader.ReadAsync(default) is { } entry)
-            entries.Add(entry);
-        return entries;
+        var file = await ExportFile.VerifyAsync(FilePath, default);
+        Assert.Equal(Header, Assert.Single(file.Stores).Header);
+        return await file.ReadAsync(file.Stores[0], default).ToListAsync();
     }
 
     [Fact]
@@ -79,9 +59,29 @@ public sealed class EntryFileSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Every_byte_that_is_changed_or_missing_is_noticed()
+    public async Task A_fleet_file_with_a_store_removed_or_swapped_is_refused()
     {
-        await WriteAsync(Records(("a", [1, 2, 3], 0), ("b", [], 99)));
+        await WriteFleetAsync(FilePath, ("fleet/0", [("a", "1", 0)]), ("fleet/1", [("b", "2", 0)]));
+        var good = await File.ReadAllBytesAsync(FilePath);
+        var (first, second) = (await ExportFile.VerifyAsync(FilePath, default)).Stores.Select(store => (int)store.Offset).ToArray() is [var one, var two] ? (one, two) : default;
+        var end = second + (second - first);
+
+        foreach (var bad in new byte[][] { [.. good[..first], .. good[second..]], [.. good[..first], .. good[second..end], .. good[first..second], .. good[end..]] })
+        {
+            await File.WriteAllBytesAsync(FilePath, bad);
+            await Assert.ThrowsAsync<EntryFileException>(() => ExportFile.VerifyAsync(FilePath, default));
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_byte_that_is_changed_or_missing_is_noticed(bool isFleet)
+    {
+        if (isFleet)
+            await WriteFleetAsync(FilePath, ("fleet/0", [("a", "1", 99)]), ("fleet/1", []), ("worker-2", null));
+        else
+            await WriteAsync(Records(("a", [1, 2, 3], 0), ("b", [], 99)));
         var good = await File.ReadAllBytesAsync(FilePath);
 
         for (var i = 0; i < good.Length; i++)
@@ -91,13 +91,13 @@ public sealed class EntryFileSpecs : IDisposable
             foreach (var bad in new[] { changed, good[..i] })
             {
                 await File.WriteAllBytesAsync(FilePath, bad);
-                var failure = await Assert.ThrowsAsync<EntryFileException>(ReadWithAnyHeaderAsync);
+                var failure = await Assert.ThrowsAsync<EntryFileException>(() => ExportFile.VerifyAsync(FilePath, default));
                 Assert.StartsWith($"{FilePath}, byte ", failure.Message, StringComparison.Ordinal);
             }
         }
 
         await File.WriteAllBytesAsync(FilePath, [.. good, 0]);
-        await Assert.ThrowsAsync<EntryFileException>(ReadWithAnyHeaderAsync);
+        await Assert.ThrowsAsync<EntryFileException>(() => ExportFile.VerifyAsync(FilePath, default));
     }
 
     [Theory]
@@ -106,7 +106,10 @@ public sealed class EntryFileSpecs : IDisposable
     [InlineData("PK\u0003\u0004\n", "byte 0: the file is compressed; unpack it first.")]
     [InlineData("\uFEFFclusteractors-entries=1&origin=w&point=1.1.1&date=2026-01-02T12:00:00Z\n", "byte 0: an editor has saved the file as text, which corrupts the entries;")]
     [InlineData("clusteractors-entries=1&origin=w&point=1.1.1&date=2026-01-02T12:00:00Z\r\n", "byte 0: the line endings were changed, probably by a transfer in text mode; copy it again as a binary file.")]
-    [InlineData("clusteractors-entries=2&x=y\n", "byte 0: the file has format 2, but this program reads only format 1; use a newer version.")]
+    [InlineData("clusteractors-entries=3&x=y\n", "byte 0: the file has format 3, but this program reads only formats 1 and 2; use a newer version.")]
+    [InlineData("clusteractors-entries=2&partitions=1&sections=1&date=2026-01-02T12:00:00Z\n", "byte 74: the file is truncated; export it again.")]
+    [InlineData("clusteractors-entries=2&partitions=1&sections=1&date=2026-01-02T12:00:00Z\nx\n", "byte 74: expected the first line of a store;")]
+    [InlineData("clusteractors-skipped=w\n", "byte 0: an export file begins with a line like")]
     [InlineData("clusteractors-entries=1&origin=w&point=1.1.1&date=2026-01-02T12:00:00Z\n", "byte 71: the file is truncated; export it again.")]
     public async Task What_is_wrong_with_a_file_is_told_with_its_place(string content, string sentence)
     {
@@ -121,8 +124,12 @@ public sealed class EntryFileSpecs : IDisposable
     [Fact]
     public async Task A_file_that_is_not_completed_leaves_nothing_and_one_that_is_there_stays()
     {
-        await using (var writer = await EntryFileWriter.CreateAsync(FilePath, Header, default))
+        await using (var writer = EntryFileWriter.Create(FilePath))
+        {
+            await writer.BeginAsync(Header, default);
             await writer.AddAsync(Records(("a", [1], 0)), default);
+        }
+
         Assert.Empty(Directory.GetFiles(_folder.Path));
 
         await File.WriteAllTextAsync(FilePath, "mine");
@@ -130,13 +137,5 @@ public sealed class EntryFileSpecs : IDisposable
         Assert.Equal(1, await console.RunAsync("backup", "export", FilePath, "--origin", "w-1", "--manager", "127.0.0.1:1"));
         Assert.Equal($"{FilePath} already exists; choose another name or delete the file.\n", console.Errors);
         Assert.Equal("mine", await File.ReadAllTextAsync(FilePath));
-    }
-
-    private async Task ReadWithAnyHeaderAsync()
-    {
-        await using var reader = await EntryFileReader.OpenAsync(FilePath, default);
-        while (await reader.ReadAsync(default) is not null)
-        {
-        }
     }
 }

@@ -1,0 +1,72 @@
+using System.Buffers;
+using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Client;
+
+/// <summary>
+/// Sends batches of requests to the fleet store through the cluster port of any worker, which routes them (PROTOCOL.md section
+/// 4.14). It needs operator access. Calls must not overlap.
+/// </summary>
+internal sealed class ForwardingLink : IAsyncDisposable
+{
+    // The worker refuses reads while too many bytes of its responses are unconfirmed.
+    private const int ConfirmBytes = 1024 * 1024;
+
+    private readonly BackupStream _stream;
+    private readonly TimeSpan _timeout;
+    private long _lastId;
+    private long _received;
+    private long _confirmed;
+
+    private ForwardingLink(BackupStream stream, TimeSpan timeout) => (_stream, _timeout) = (stream, timeout);
+
+    /// <summary>Opens a link. <paramref name="by"/> is the caller's name.</summary>
+    /// <exception cref="WorkerUnreachableException">The worker is unreachable, refuses, or runs version 0.6 or older.</exception>
+    public static async Task<ForwardingLink> OpenAsync(
+        ServerAddress worker, string by, ClientSettings settings, TimeProvider time, CancellationToken cancellation)
+    {
+        var request = new BackupStreamRequest(FleetPartitions.Origin, by, StreamUse.Forward);
+
+        // The worker itself waits for a partition that fails over, so its response can take longer than a command.
+        return new ForwardingLink(await BackupStream.OpenAsync(worker, request, settings, time, cancellation), 2 * settings.CommandTimeout);
+    }
+
+    /// <summary>Sends the requests in one message, and returns when each has its response.</summary>
+    /// <param name="requests">At most 1,000 requests and 8 MiB. Their ids are replaced.</param>
+    /// <param name="handle">Called with the index of a request and its response, in any order.</param>
+    /// <param name="cancellation">Cancels the wait. The link is unusable afterwards.</param>
+    /// <exception cref="WorkerUnreachableException">The link failed. Writes without a response may have been applied.</exception>
+    public async Task SendAsync(IReadOnlyList<StoreRequest> requests, Action<int, StoreResponse> handle, CancellationToken cancellation)
+    {
+        var items = new ArrayBufferWriter<byte>();
+        var pending = new Dictionary<long, int>(requests.Count);
+        foreach (var (index, request) in requests.Index())
+        {
+            pending[++_lastId] = index;
+            StoreCodec.Write(items, request with { Id = _lastId });
+        }
+
+        await SendAsync(items.WrittenMemory, cancellation);
+        while (pending.Count > 0)
+        {
+            var message = await _stream.ReceiveAsync<BackupMessage.Forwarded>(_timeout, cancellation);
+            foreach (var response in StoreCodec.ReadResponses(message.Items) ?? throw Broken("sent malformed responses"))
+                handle(pending.Remove(response.Id, out var index) ? index : throw Broken("sent a response to an unknown request"), response);
+            _received += message.Items.Length;
+            if (_received - _confirmed >= ConfirmBytes)
+                await SendAsync(default, cancellation);
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _stream.DisposeAsync();
+
+    private Task SendAsync(ReadOnlyMemory<byte> items, CancellationToken cancellation)
+    {
+        _confirmed = _received;
+        return _stream.SendAsync(new BackupMessage.Forwarded(_received, items), _timeout, cancellation);
+    }
+
+    private WorkerUnreachableException Broken(string reason) => new(_stream.Worker, reason);
+}

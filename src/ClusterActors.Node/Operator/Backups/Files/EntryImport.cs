@@ -1,0 +1,169 @@
+using System.Runtime.CompilerServices;
+using ClusterActors.Protocol.Data;
+
+namespace ClusterActors.Node.Operator.Backups.Files;
+
+/// <summary>Imports one or more stores of a file into one target, in batches. It skips entries that have expired.</summary>
+/// <param name="file">The file.</param>
+/// <param name="sources">The stores to import. If several have the same key, the first one's entry is used.</param>
+/// <param name="time">The clock for expiries.</param>
+internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> sources, TimeProvider time)
+{
+    private const int MaxBatchEntries = 1000;
+    private const int MaxBatchBytes = 4 * 1024 * 1024;
+
+    private static readonly Comparer<(FileEntry Entry, int Source)> KeyOrder = Comparer<(FileEntry Entry, int Source)>.Create((one, other) =>
+        one.Entry.Utf8Key.Span.SequenceCompareTo(other.Entry.Utf8Key.Span) is not 0 and var order ? order : one.Source.CompareTo(other.Source));
+
+    /// <summary>The counts of the current or last pass.</summary>
+    public ImportCounts Counts { get; private set; } = new();
+
+    /// <summary>Finds the collisions, and counts what <see cref="WriteAsync"/> would do. Writes nothing.</summary>
+    public async Task CheckAsync(IImportTarget target, Action<Collision> collided, Action progress, CancellationToken cancellation)
+    {
+        await foreach (var batch in BatchesAsync(collided, cancellation))
+        {
+            foreach (var (item, presence) in batch.Zip(await target.CompareAsync([.. batch.Select(item => item.Entry)], cancellation)))
+            {
+                Count(presence);
+                if (presence == Presence.Different)
+                    collided(new Collision(item.Entry.Key, item.Store, With: null));
+            }
+
+            progress();
+        }
+    }
+
+    /// <summary>Writes the entries. Existing keys keep their values unless <paramref name="overwrite"/> is set.</summary>
+    public async Task WriteAsync(IImportTarget target, bool overwrite, Action progress, CancellationToken cancellation)
+    {
+        await foreach (var batch in BatchesAsync(_ => { }, cancellation))
+        {
+            // An entry that blocks a put can be gone again when it is compared. That put is repeated.
+            for (FileEntry[] entries = [.. batch.Select(item => item.Entry)]; entries.Length > 0;)
+            {
+                var written = await target.PutAsync(entries, overwrite ? EntryCondition.Any : EntryCondition.Absent, cancellation);
+                FileEntry[] blocked = [.. entries.Where((_, index) => !written[index])];
+                Counts.New += entries.Length - blocked.Length;
+                var found = await target.CompareAsync(blocked, cancellation);
+                foreach (var presence in found.Where(presence => presence != Presence.Absent))
+                    Count(presence);
+                entries = [.. blocked.Where((_, index) => found[index] == Presence.Absent)];
+            }
+
+            progress();
+        }
+    }
+
+    private void Count(Presence presence) => _ = presence switch
+    {
+        Presence.Absent => Counts.New++,
+        Presence.Identical => Counts.Identical++,
+        _ => Counts.Different++,
+    };
+
+    /// <summary>Starts a pass, and returns each key once.</summary>
+    private async IAsyncEnumerable<List<(FileEntry Entry, string Store)>> BatchesAsync(
+        Action<Collision> collided, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        Counts = new ImportCounts();
+        var (batch, bytes) = (new List<(FileEntry Entry, string Store)>(), 0);
+        (FileEntry Entry, string Store)? last = null;
+
+        // Partitions never share a key, so they need no merge.
+        await foreach (var (entry, store) in sources.All(source => source.IsPartition) ? ConcatAsync(cancellation) : MergeAsync(cancellation))
+        {
+            if (entry.RemainingMs(time) <= 0)
+            {
+                Counts.Expired++;
+            }
+            else if (last is not var (first, firstStore) || !first.Utf8Key.Span.SequenceEqual(entry.Utf8Key.Span))
+            {
+                batch.Add((last = (entry, store)).Value);
+                bytes += entry.Utf8Key.Length + entry.Value.Length;
+            }
+            else if (first.Value.Span.SequenceEqual(entry.Value.Span))
+            {
+                Counts.Identical++;
+            }
+            else
+            {
+                Counts.Shadowed++;
+                collided(new Collision(entry.Key, store, firstStore));
+            }
+
+            if (batch.Count < MaxBatchEntries && bytes < MaxBatchBytes)
+                continue;
+            yield return batch;
+            (batch, bytes) = ([], 0);
+        }
+
+        if (batch.Count > 0)
+            yield return batch;
+    }
+
+    private async IAsyncEnumerable<(FileEntry Entry, string Store)> ConcatAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        foreach (var source in sources)
+        {
+            await foreach (var entry in file.ReadAsync(source, cancellation))
+                yield return (entry, source.Name);
+        }
+    }
+
+    /// <summary>Returns the entries of all sources in key order, so that equal keys are adjacent.</summary>
+    private async IAsyncEnumerable<(FileEntry Entry, string Store)> MergeAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var readers = sources.Select(source => file.ReadAsync(source, cancellation).GetAsyncEnumerator(cancellation)).ToArray();
+        var heads = new PriorityQueue<int, (FileEntry Entry, int Source)>(KeyOrder);
+        try
+        {
+            for (var source = 0; source < readers.Length; source++)
+                await AdvanceAsync(source);
+            while (heads.TryDequeue(out var source, out var head))
+            {
+                yield return (head.Entry, sources[source].Name);
+                await AdvanceAsync(source);
+            }
+        }
+        finally
+        {
+            foreach (var reader in readers)
+                await reader.DisposeAsync();
+        }
+
+        async ValueTask AdvanceAsync(int source)
+        {
+            if (await readers[source].MoveNextAsync())
+                heads.Enqueue(source, (readers[source].Current, source));
+        }
+    }
+}
+
+/// <summary>A key whose value in the file differs from another value.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Store">The store of the file that has the key.</param>
+/// <param name="With">The earlier store of the file that has the other value; null if the target has it.</param>
+internal sealed record Collision(string Key, string Store, string? With);
+
+/// <summary>What happened to the entries in one pass of an <see cref="EntryImport"/>.</summary>
+internal sealed class ImportCounts
+{
+    /// <summary>Entries that were written or, in a check, whose keys the target does not have.</summary>
+    public long New { get; set; }
+
+    /// <summary>Entries that the target or an earlier source has with the same value.</summary>
+    public long Identical { get; set; }
+
+    /// <summary>Entries whose keys the target has with another value.</summary>
+    public long Different { get; set; }
+
+    /// <summary>Entries whose keys an earlier source has with another value.</summary>
+    public long Shadowed { get; set; }
+
+    public long Expired { get; set; }
+
+    public long Collisions => Different + Shadowed;
+
+    public long Total => New + Identical + Collisions + Expired;
+}

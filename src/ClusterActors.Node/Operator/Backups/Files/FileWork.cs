@@ -1,0 +1,151 @@
+using System.CommandLine;
+using System.Globalization;
+using ClusterActors.Client;
+using ClusterActors.Node.Run;
+using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Inventory;
+using ClusterActors.Protocol.Messages;
+using Spectre.Console;
+
+namespace ClusterActors.Node.Operator.Backups.Files;
+
+/// <summary>
+/// The result of an export or import. <paramref name="Node"/> is the primary of the store <paramref name="Origin"/>.
+/// </summary>
+internal sealed record FileTransfer(string File, string Origin, string Node, long Count)
+{
+    /// <summary>The last log record that an export includes.</summary>
+    public EntryVersion? Point { get; init; }
+
+    /// <summary>The entries that an import skipped because they had expired.</summary>
+    public long? Expired { get; init; }
+
+    /// <summary>The entries that an import skipped because their keys existed.</summary>
+    public long? Present { get; init; }
+}
+
+/// <summary>An export or import cannot continue. The message says why, and what to do.</summary>
+internal sealed class TransferException(string message) : Exception(message);
+
+/// <summary>The fleet that an export reads or an import writes.</summary>
+/// <param name="Managers">Its managers.</param>
+/// <param name="Settings">Timeouts and credentials.</param>
+/// <param name="Console">The clock and the operator's name.</param>
+/// <param name="Wait">How long a store may be unavailable before the transfer fails.</param>
+internal sealed record TransferFleet(ManagerClient Managers, ClientSettings Settings, OperatorConsole Console, TimeSpan Wait)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
+    private const int MaxWaitSeconds = 86_400;
+
+    /// <summary>Whether the last view came from a manager of version 0.6 or older, which does not know the fleet store.</summary>
+    public bool IsOld { get; private set; }
+
+    public static Option<int> WaitOption() => new("--wait")
+    {
+        Description = "How long to wait for a partition or store that is unavailable, for example during a failover.",
+        HelpName = "seconds",
+        DefaultValueFactory = _ => 60,
+        CustomParser = result =>
+        {
+            var text = result.Tokens[0].Value;
+            if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) || seconds > MaxWaitSeconds)
+                result.AddError($"--wait '{text}' must be a whole number of seconds from 0 to {MaxWaitSeconds}.");
+            return seconds;
+        },
+    };
+
+    /// <summary>Returns the leader's view of all data, or the local stores that an older manager knows.</summary>
+    public async Task<DataView> DataAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            var view = await Managers.DataAsync(cancellation);
+            IsOld = false;
+            return view;
+        }
+        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
+        {
+            IsOld = true;
+            return ReportedData.Of(await Managers.ViewAsync(cancellation));
+        }
+    }
+
+    /// <summary>Whether an attempt that failed in this way can succeed later.</summary>
+    public static bool IsTransient(FleetException failure) => failure is not RequestRefusedException { Code: FailureCode.NotAuthorized };
+
+    /// <summary>Pauses before the next attempt. Returns false instead if <see cref="Wait"/> has passed since a timestamp.</summary>
+    public async Task<bool> PauseAsync(long since, CancellationToken cancellation)
+    {
+        if (Console.Time.GetElapsedTime(since) >= Wait)
+            return false;
+        await Task.Delay(Pause, Console.Time, cancellation);
+        return true;
+    }
+}
+
+/// <summary>Handles the errors of export and import.</summary>
+internal static class FileWork
+{
+    /// <summary>Runs the work, prints any error, and returns the exit code.</summary>
+    public static async Task<int> RunAsync(OperatorConsole console, Func<Task<int>> work)
+    {
+        try
+        {
+            return await work();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or EntryFileException or TransferException)
+        {
+            console.WriteError(failure.Message.TrimEnd('.') + '.');
+            return ExitCodes.Failed;
+        }
+    }
+}
+
+/// <summary>Shows the progress of a transfer: in place on a terminal, otherwise a line per 10 % if the total is known.</summary>
+internal sealed class TransferProgress
+{
+    private readonly Action<string> _show;
+    private readonly string _title;
+    private readonly bool _isLive;
+    private readonly bool _unicode;
+    private string? _shown;
+
+    private TransferProgress(string title, bool isLive, bool unicode, Action<string> show)
+    {
+        _title = title;
+        _isLive = isLive;
+        _unicode = unicode;
+        _show = show;
+    }
+
+    /// <summary>Runs the work and shows its progress, unless the output is JSON.</summary>
+    public static Task<T> FollowAsync<T>(OperatorConsole console, bool json, string title, Func<TransferProgress, Task<T>> work)
+    {
+        var terminal = console.Out.Profile.Capabilities;
+        if (json || !terminal.Ansi)
+            return work(new TransferProgress(title, isLive: false, terminal.Unicode, json ? _ => { } : console.WriteLine));
+        return console.Out.Live(Text.Empty).StartAsync(
+            live => work(new TransferProgress(title, isLive: true, terminal.Unicode, line => live.UpdateTarget(PlainText.Show(line)))));
+    }
+
+    /// <summary>Shows how many entries are done.</summary>
+    public void Show(long done, long? all = null) => Show(done, all, () => BackupNotes.Progress(done, all, _unicode));
+
+    /// <summary>Shows how many partitions and local stores are done.</summary>
+    public void ShowStores(long done, long all) => Show(done, all, () => $"{HumanUnits.Count(done)} of {HumanUnits.Count(all)} stores");
+
+    private void Show(long done, long? all, Func<string> live)
+    {
+        var words = (_isLive, all) switch
+        {
+            (true, _) => live(),
+            (false, > 0) when BackupNotes.Percent(done, all.Value) / 10 * 10 is > 0 and < 100 and var tenth => $"{tenth} %",
+            _ => null,
+        };
+        if (words is null || words == _shown)
+            return;
+        _shown = words;
+        _show($"{_title}: {words}");
+    }
+}

@@ -1,0 +1,163 @@
+using ClusterActors.Client;
+using ClusterActors.Node.Run;
+using ClusterActors.Protocol;
+
+namespace ClusterActors.Node.Operator.Backups.Files;
+
+/// <summary>Runs an <see cref="ImportPlan"/> in two passes. The first reports all collisions, and the second writes.</summary>
+internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPlan plan, bool json)
+{
+    private readonly ImportOutput _output = new(fleet.Console, file.Path, json);
+    private readonly EntryImport[] _imports = [.. plan.Steps.Select(step => new EntryImport(file, step.Sources, fleet.Console.Time))];
+
+    /// <summary>Returns the exit code.</summary>
+    /// <param name="overwrite">Whether the file's value replaces a different one; null if the operator has not chosen.</param>
+    /// <param name="isDryRun">Whether to stop after the first pass.</param>
+    /// <param name="cancellation">Cancels the import.</param>
+    public async Task<int> RunAsync(bool? overwrite, bool isDryRun, CancellationToken cancellation)
+    {
+        var console = fleet.Console;
+        _output.Contents(file, plan);
+        if (await PassAsync("check", (import, step, target, progress) =>
+            import.CheckAsync(target, collision => _output.Collided(step, collision), progress, cancellation), cancellation) is { } problem)
+            throw new TransferException($"{problem} Nothing was written.");
+
+        var collisions = _imports.Sum(import => import.Counts.Collisions);
+        _output.Collisions(collisions);
+        var isRefused = collisions > 0 && overwrite is null;
+        if (isDryRun || isRefused)
+        {
+            foreach (var (step, import) in plan.Steps.Zip(_imports))
+                _output.Checked(step, import.Counts);
+            console.WriteError(isRefused
+                ? "Nothing was written. Use --missing-only to keep the existing values, or --overwrite to replace them."
+                : "Nothing was written, because this is a dry run.");
+            return isRefused ? ExitCodes.Failed : ExitCodes.Left;
+        }
+
+        if (await PassAsync("import", (import, _, target, progress) => import.WriteAsync(target, overwrite == true, progress, cancellation), cancellation) is { } failure)
+            throw new TransferException($"{failure} The import is incomplete. You can safely run it again.");
+        foreach (var (step, import) in plan.Steps.Zip(_imports))
+            _output.Written(step, import.Counts);
+        if (overwrite is null && _imports.Sum(import => import.Counts.Collisions) is > 0 and var late)
+        {
+            throw new TransferException(
+                $"Clients wrote {CommandLines.Counted(late, "key")} of the file during the import, and their values were kept. Run the import again to list them.");
+        }
+
+        return ExitCodes.Left;
+    }
+
+    /// <summary>Runs one pass over all steps. Returns the failure that ended it, or null.</summary>
+    private Task<string?> PassAsync(string title, Func<EntryImport, ImportStep, IImportTarget, Action, Task> pass, CancellationToken cancellation) =>
+        TransferProgress.FollowAsync(fleet.Console, json, title, async progress =>
+        {
+            var (done, all) = (0L, plan.Steps.Sum(step => step.Count));
+            foreach (var (step, import) in plan.Steps.Zip(_imports))
+            {
+                try
+                {
+                    await using IImportTarget target = step.Target is null
+                        ? new FleetStoreTarget(fleet)
+                        : await LocalStoreTarget.ConnectAsync(fleet, step.Target, cancellation);
+                    await pass(import, step, target, () => progress.Show(done + import.Counts.Total, all));
+                }
+                catch (Exception failure) when (failure is FleetException or TransferException)
+                {
+                    return $"Cannot import into {step.Title}. {failure.Message.TrimEnd('.')}.";
+                }
+
+                done += step.Count;
+            }
+
+            return (string?)null;
+        });
+}
+
+/// <summary>Prints the results of a <see cref="FleetImport"/>, as text or as one JSON object per line.</summary>
+internal sealed class ImportOutput(OperatorConsole console, string path, bool json)
+{
+    private const int MaxListed = 20;
+    private const int MaxKeyCharacters = 120;
+
+    private readonly List<string> _collisions = [];
+
+    public static string Quote(string key) => Wording.Quote(key, MaxKeyCharacters);
+
+    public void Contents(ExportFile file, ImportPlan plan)
+    {
+        if (!json && file.Fleet is { } header)
+        {
+            console.WriteLine($"{path}: backup of {FileHeader.Format(header.Date)}, {CommandLines.Entries(file.Stores.Sum(store => store.Count))}, "
+                + $"{CommandLines.Counted(header.Partitions, "partition")}, {CommandLines.Counted(file.Stores.Count(store => !store.IsPartition), "local store")}");
+        }
+
+        foreach (var (store, why) in plan.Notes)
+        {
+            console.WriteLine(!json ? $"{store}: {why}" : ReplyJson.Write(line =>
+            {
+                line.WriteString("skipped", store);
+                line.WriteString("why", why);
+            }));
+        }
+    }
+
+    /// <summary>Prints a collision as JSON. Text waits for <see cref="Collisions"/>, because a progress bar is on the terminal.</summary>
+    public void Collided(ImportStep step, Collision collision)
+    {
+        if (json)
+        {
+            console.WriteLine(ReplyJson.Write(line =>
+            {
+                line.WriteString("collision", collision.Key);
+                line.WriteString("origin", collision.Store);
+                line.WriteString("into", step.Target ?? ImportPlan.Fleet);
+                if (collision.With is { } other)
+                    line.WriteString("with", other);
+            }));
+        }
+        else if (_collisions.Count < MaxListed)
+        {
+            _collisions.Add($"  {Quote(collision.Key)} of {collision.Store} has another value in {(collision.With is { } other ? $"{other}, which comes first in the file" : step.Title)}");
+        }
+    }
+
+    public void Collisions(long count)
+    {
+        if (json || count == 0)
+            return;
+        console.WriteLine($"{CommandLines.Counted(count, "collision")}:");
+        _collisions.ForEach(console.WriteLine);
+        if (count > MaxListed)
+            console.WriteLine($"  and {HumanUnits.Count(count - MaxListed)} more; --dry-run --json lists all");
+    }
+
+    public void Checked(ImportStep step, ImportCounts counts) =>
+        Result(step, counts, isWritten: false, $"checked, {CommandLines.Entries(counts.New)} to add", "with another value there");
+
+    public void Written(ImportStep step, ImportCounts counts) =>
+        Result(step, counts, isWritten: true, $"done, {CommandLines.Entries(counts.New)} written", "kept with their existing value");
+
+    private static string Part(long count, string what) => count > 0 ? $", {HumanUnits.Count(count)} {what}" : "";
+
+    private void Result(ImportStep step, ImportCounts counts, bool isWritten, string result, string different)
+    {
+        string[] sources = [.. step.Sources.Select(source => source.IsPartition ? ImportPlan.Fleet : source.Name).Distinct()];
+        console.WriteLine(!json
+            ? $"import of {string.Join(", ", sources)} into {step.Title}: {result}{Part(counts.Identical, "already present")}{Part(counts.Different, different)}"
+                + $"{Part(counts.Shadowed, "hidden by an earlier store of the file")}{Part(counts.Expired, "skipped as expired")}"
+            : ReplyJson.Write(line =>
+            {
+                line.WriteString("file", path);
+                line.WriteString("into", step.Target ?? ImportPlan.Fleet);
+                line.WriteStartArray("from");
+                Array.ForEach(sources, line.WriteStringValue);
+                line.WriteEndArray();
+                line.WriteBoolean("written", isWritten);
+                line.WriteNumber("count", counts.New);
+                line.WriteNumber("present", counts.Identical);
+                line.WriteNumber("collisions", counts.Collisions);
+                line.WriteNumber("expired", counts.Expired);
+            }));
+    }
+}

@@ -1,0 +1,191 @@
+using ClusterActors.Node.Operator.Backups.Files;
+using ClusterActors.Node.Tests.Processes;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
+using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
+
+namespace ClusterActors.Node.Tests.Operator.Backups.Files;
+
+public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
+{
+    private readonly ScratchFolder _folder = new();
+    private readonly MockFleet _fleet = new();
+
+    private string FilePath => Path.Combine(_folder.Path, "fleet.backup");
+
+    private string Stored => string.Join(' ', _fleet.Entries.OrderBy(entry => entry.Key, StringComparer.Ordinal).Select(entry => $"{entry.Key}={entry.Value.Value}"));
+
+    public Task InitializeAsync()
+    {
+        _fleet.AddWorker("x");
+        _fleet.AddWorker("y");
+        return Task.CompletedTask;
+    }
+
+    public async Task DisposeAsync() => await _fleet.DisposeAsync();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task A_restore_keeps_expiries_and_a_second_run_writes_nothing()
+    {
+        var inAnHour = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
+        await WriteFleetAsync(FilePath, ("fleet/0", [("b", "1", inAnHour), ("old", "2", 5)]), ("fleet/1", [("a", "3", 0)]), ("w", []));
+
+        var (code, output, _) = await ImportAsync();
+
+        Assert.Equal((0, "a=3 b=1"), (code, Stored));
+        Assert.Contains("w: empty, nothing to import\n", output, StringComparison.Ordinal);
+        Assert.EndsWith("import of fleet into the fleet store: done, 2 entries written, 1 skipped as expired\n", output, StringComparison.Ordinal);
+        Assert.Equal(0, _fleet.Entries["a"].LifetimeMs);
+        Assert.InRange(_fleet.Entries["b"].LifetimeMs, 3_400_000, 3_600_000);
+        Assert.EndsWith("done, no entry written, 2 already present, 1 skipped as expired\n", (await ImportAsync()).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(null, 1, "other=mine same=1")]
+    [InlineData("--missing-only", 0, "new=1 other=mine same=1")]
+    [InlineData("--overwrite", 0, "new=1 other=1 same=1")]
+    [InlineData("--overwrite --dry-run", 0, "other=mine same=1")]
+    public async Task Collisions_are_reported_and_need_a_choice(string? choice, int exitCode, string stored)
+    {
+        await WriteStoreAsync(FilePath, "w", ("new", "1", 0), ("other", "1", 0), ("same", "1", 0));
+        (_fleet.Entries["other"], _fleet.Entries["same"]) = (("mine", 0), ("1", 0));
+
+        var (code, output, errors) = await ImportAsync(["--into", "fleet", .. choice?.Split(' ') ?? []]);
+
+        Assert.Equal((exitCode, stored), (code, Stored));
+        Assert.Contains("1 collision:\n  'other' of w has another value in the fleet store\n", output, StringComparison.Ordinal);
+        Assert.Equal(choice is null, errors.Contains("Use --missing-only to keep the existing values, or --overwrite", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Stores_of_one_file_can_collide_with_each_other_and_the_first_wins()
+    {
+        await WriteFleetAsync(
+            FilePath, ("fleet/0", [("z", "0", 0)]), ("fleet/1", [("a", "0", 0), ("e", "0", 5)]), ("v", [("a", "v", 0), ("b", "v", 0), ("e", "v", 0)]), ("w", [("b", "w", 0), ("z", "0", 0)]));
+
+        var (code, output, _) = await ImportAsync("--into", "fleet", "--json");
+
+        Assert.Equal((1, ""), (code, Stored));
+        Assert.Equal(
+            $$"""
+            {"collision":"a","origin":"v","into":"fleet","with":"fleet/1"}
+            {"collision":"b","origin":"w","into":"fleet","with":"v"}
+            {"file":"{{FilePath}}","into":"fleet","from":["fleet","v","w"],"written":false,"count":4,"present":1,"collisions":2,"expired":1}
+
+            """, output);
+        Assert.Equal((0, "a=0 b=v e=v z=0"), ((await ImportAsync("--into", "fleet", "--overwrite")).Code, Stored));
+    }
+
+    [Fact]
+    public async Task A_key_that_a_client_writes_after_the_check_is_kept_and_reported()
+    {
+        await WriteFleetAsync(FilePath, ("fleet/0", [("a", "1", 0), ("b", "1", 0)]));
+        _fleet.Intercept = (_, request, execute) =>
+        {
+            if (request.Operation == StoreOperation.Put)
+                _fleet.Entries["a"] = ("client", 0);
+            return execute();
+        };
+
+        var (code, _, errors) = await ImportAsync();
+
+        Assert.Equal((1, "a=client b=1"), (code, Stored));
+        Assert.StartsWith("Clients wrote 1 key of the file during the import", errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Refusals_unknown_outcomes_and_a_lost_worker_are_retried()
+    {
+        await WriteFleetAsync(FilePath, ("fleet/0", [.. Enumerable.Range(1000, 2500).Select(i => ($"k{i}", $"v{i}", 0L))]));
+        var requests = 0;
+        _fleet.Intercept = (node, request, execute) => ++requests switch
+        {
+            > 3000 when node == "x" => throw new IOException(),
+            _ when requests % 7 == 0 => StoreResponse.Failed(request.Id, StoreStatus.Retry, "moving"),
+            _ when requests % 11 == 0 => execute() with { Status = StoreStatus.Unknown },
+            _ => execute(),
+        };
+
+        var (code, _, errors) = await ImportAsync();
+
+        Assert.Equal((0, ""), (code, errors));
+        Assert.Equal(string.Join(' ', Enumerable.Range(1000, 2500).Select(i => $"k{i}=v{i}")), Stored);
+    }
+
+    [Fact]
+    public async Task Large_existing_values_are_confirmed_so_that_the_worker_keeps_answering()
+    {
+        var keys = Enumerable.Range(10, 20).Select(i => $"k{i}").ToArray();
+        await WriteFleetAsync(FilePath, ("fleet/0", [.. keys.Select(key => (key, "small", 0L))]));
+        var large = new string('x', 1024 * 1024);
+        Array.ForEach(keys, key => _fleet.Entries[key] = (large, 0));
+
+        Assert.Contains("20 collisions:", (await ImportAsync("--wait", "0")).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(StoreStatus.Unavailable, "The fleet store is unavailable: the disk is full.")]
+    [InlineData(StoreStatus.Invalid, "The fleet store refuses the key 'a': the disk is full.")]
+    public async Task A_write_that_keeps_failing_ends_the_import_with_its_reason(StoreStatus status, string reason)
+    {
+        await WriteFleetAsync(FilePath, ("fleet/0", [("a", "1", 0)]));
+        _fleet.Intercept = (_, request, execute) => request.Operation == StoreOperation.Put ? StoreResponse.Failed(request.Id, status, "the disk is full") : execute();
+
+        var (code, _, errors) = await ImportAsync("--wait", "0");
+
+        Assert.Equal((1, $"Cannot import into the fleet store. {reason} The import is incomplete. You can safely run it again.\n"), (code, errors));
+    }
+
+    [Fact]
+    public async Task A_file_that_lacks_its_last_byte_writes_nothing()
+    {
+        await WriteFleetAsync(FilePath, ("fleet/0", [("a", "1", 0)]), ("fleet/1", []));
+        await File.WriteAllBytesAsync(FilePath, (await File.ReadAllBytesAsync(FilePath))[..^1]);
+
+        var (code, _, errors) = await ImportAsync();
+
+        Assert.Equal((1, ""), (code, Stored));
+        Assert.EndsWith("the file is truncated; export it again.\n", errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", 1, "The file has local stores that this fleet does not have: w (1 entry). Nothing was written. For each one, use --map w=STORE")]
+    [InlineData("--map w=nobody", 1, "--map w=nobody: this fleet has no local store nobody. Its local stores: x.")]
+    [InlineData("--map u=x", 1, "--map u=x: the file has no local store u. Its local stores: w.")]
+    [InlineData("--skip u", 1, "--skip u: the file has no such store.")]
+    [InlineData("--skip w --map w=x", 1, "Use either --map or --skip for w.")]
+    [InlineData("--origin x", 1, "is the backup of a whole fleet. Use --map OLD=x instead of --origin.")]
+    [InlineData("--map w", 2, "--map 'w' must have the form OLD=NEW")]
+    [InlineData("--map w=x --map w=y", 2, "--map names w more than once.")]
+    [InlineData("--into x", 2, "--into 'x' must be fleet.")]
+    [InlineData("--into fleet --origin x", 2, "Specify --into or --origin, not both.")]
+    [InlineData("--overwrite --missing-only", 2, "Specify --missing-only or --overwrite, not both.")]
+    [InlineData("--wait soon", 2, "--wait 'soon' must be a whole number of seconds")]
+    public async Task A_local_store_without_a_valid_target_stops_the_import_before_it_writes(string options, int exitCode, string error)
+    {
+        await WriteFleetAsync(FilePath, ("fleet/0", [("a", "1", 0)]), ("w", [("b", "2", 0)]));
+        _fleet.LocalStores = [new("x", OriginState.Serving)];
+
+        var (code, _, errors) = await ImportAsync(options.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+
+        Assert.Equal((exitCode, ""), (code, Stored));
+        Assert.Contains(error, errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Every_store_of_the_file_has_a_target_or_a_note()
+    {
+        (string, string, long)[] one = [("a", "1", 0)];
+        await WriteFleetAsync(FilePath, ("fleet/0", one), ("same", one), ("renamed", one), ("migrated", one), ("unwanted", one), ("empty", []), ("lost", null));
+        var choices = new ImportChoices(IntoFleet: false, new Dictionary<string, string> { ["renamed"] = "same", ["migrated"] = "fleet" }, ["unwanted", "fleet"]);
+
+        var plan = ImportPlan.Of(await ExportFile.VerifyAsync(FilePath, default), choices, ["same"]);
+
+        Assert.Equal([("same", "same renamed"), (null, "migrated")], plan.Steps.Select(step => (step.Target, string.Join(' ', step.Sources.Select(source => source.Name)))));
+        Assert.Equal(["lost", "unwanted", "empty", "fleet"], plan.Notes.Select(note => note.Store));
+    }
+
+    private Task<(int Code, string Output, string Errors)> ImportAsync(params string[] options) => _fleet.RunAsync(["backup", "import", FilePath, .. options]);
+}
