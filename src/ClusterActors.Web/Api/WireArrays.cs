@@ -7,7 +7,8 @@ namespace ClusterActors.Web.Api;
 /// these arrays, so the records below are never serialized. A test validates its output against them.
 /// </summary>
 internal sealed record WireArrays(
-    ServerJson[] Nodes, VoterJson[] Voters, EventJson[] Events, OriginJson[] Origins, ClientJson[] Clients, CandidateJson[] Explain);
+    ServerJson[] Nodes, VoterJson[] Voters, EventJson[] Events, OriginJson[] Origins, ClientJson[] Clients, CandidateJson[] Explain,
+    StoreJson[] Partitions, StoreJson[] LocalStores, DataWorkerJson[] Workers);
 
 [Description("A server and its latest report. See PROTOCOL.md sections 4.1 and 4.3.")]
 internal sealed record ServerJson(
@@ -15,7 +16,7 @@ internal sealed record ServerJson(
     int? OutstandingLeases, string? Member, string[]? Notes, int CoreCount, int ReaderWriterCount, int WorkerCount, int ClientCount,
     int ClustersCount, int Port, int LocalCount, string? Version, long? Epoch, double? CpuUsage, double? ProcessCpuUsage,
     long? MemoryTotal, long? MemoryUsed, long? ProcessMemory, int? MaxClientCount, long? ClientTotal, long? MessageTotal,
-    int? AcceptorCount, int[]? Ports, string[]? Urls, int? QueueLength, int Draining, string[]? Leases, OriginJson[]? Origins,
+    int? AcceptorCount, int[]? Ports, string[]? Urls, int? QueueLength, int Draining, int? Decommissioned, string[]? Leases, OriginJson[]? Origins,
     ReportedEventJson[]? Events);
 
 [Description("The result of a command, as its worker reported it. See PROTOCOL.md section 4.1.")]
@@ -32,9 +33,17 @@ internal sealed record EventJson(long Time, string Kind, string Node, string Tex
 [Description("A local store. Its owner is the primary, and its copies are the replicas. See PROTOCOL.md section 4.1.")]
 internal sealed record OriginJson(
     string Origin, string State, string? Why, string? Owner, string? Acks, int Wanted, long? Sequence, long? Committed, long? Scrubbed,
-    int? Repaired, long? Done, long? Of, ReplicaJson[]? Copies);
+    int? Repaired, long? Done, long? Of, bool? Custody, ReplicaJson[]? Copies);
 
-[Description("A replica of a local store. See PROTOCOL.md section 4.1.")]
+[Description("A partition or a local store, as the leader sees it. See PROTOCOL.md section 4.15.")]
+internal sealed record StoreJson(
+    string Name, string State, bool Served, string? Primary, bool? Custody, string? Acks, int Needed, int Wanted, long? Sequence,
+    long? Scrubbed, int? Repaired, long? Done, ReplicaJson[] Replicas, string? Move, string? Problem, string? Action);
+
+[Description("A worker that the leader knows or that holds data. See PROTOCOL.md section 4.15.")]
+internal sealed record DataWorkerJson(string Node, string? Address, bool Live, bool Leaving, long? FreeBytes);
+
+[Description("A replica of a partition or local store. See PROTOCOL.md section 4.1.")]
 internal sealed record ReplicaJson(string Node, bool Counts, bool There, long Behind, long BehindMs);
 
 [Description("A connected client. See PROTOCOL.md section 4.12.")]

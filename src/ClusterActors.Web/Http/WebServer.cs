@@ -65,6 +65,7 @@ internal static class WebServer
         routes.MapLog(options.Node);
         options.History.Map(routes);
         stream.Map(routes, stop);
+        new DataEndpoint(options.Managers).Map(routes, stop);
         OpenApiDocument.Map(routes, sessions);
     }
 

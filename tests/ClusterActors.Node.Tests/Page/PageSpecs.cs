@@ -1,3 +1,4 @@
+using ClusterActors.Node.Tests.Operator.Backups.Files;
 using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;
@@ -14,10 +15,12 @@ public class PageSpecs
     {
         Skip.IfNot(Tools.Has("node"), "needs Node.js");
         using var folder = new ScratchFolder();
-        File.Copy(Path.Combine(Files, "fleet.js"), Path.Combine(folder.Path, "fleet.mjs"));
-        File.Copy(Path.Combine(NodeProcess.Root, "tests/ClusterActors.Node.Tests/Page/fleet.test.mjs"), Path.Combine(folder.Path, "fleet.test.mjs"));
+        var tests = Directory.GetFiles(Path.Combine(NodeProcess.Root, "tests/ClusterActors.Node.Tests/Page"), "*.test.mjs");
+        foreach (var file in Directory.GetFiles(Files, "*.js").Concat(tests))
+            File.Copy(file, Path.Combine(folder.Path, Path.GetFileName(file)));
+        await File.WriteAllTextAsync(Path.Combine(folder.Path, "package.json"), """{"type":"module"}""");
 
-        var (exitCode, output) = await Tools.RunAsync("node", folder.Path, "--test", "fleet.test.mjs");
+        var (exitCode, output) = await Tools.RunAsync("node", folder.Path, ["--test", .. tests.Select(test => Path.GetFileName(test))]);
 
         Assert.True(exitCode == 0, output);
     }
@@ -50,6 +53,33 @@ public class PageSpecs
 
         manager.Send(Signal.Kill);
         await ShowsAsync(page, "The data shown is stale");
+    }
+
+    [SkippableFact]
+    [Trait("Category", "Slow")]
+    public async Task Data_without_a_primary_is_shown_with_its_action_although_every_known_server_is_well()
+    {
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        await using var fleet = new MockFleet();
+        fleet.AddWorker("worker-1");
+        fleet.AddWorker("worker-2");
+        fleet.Partitions = [new("fleet/0", OriginState.Serving) { Primary = "worker-1", Replicas = [new("worker-2", true, 120, 3000, true)] }];
+        var http = FreePort.Next();
+        await using var dashboard = NodeProcess.Start("dashboard", "--manager", fleet.Manager.ToString(), "--port", $"{http}");
+        await Eventually.HoldsAsync(() => dashboard.Output.Contains($":{http}", StringComparison.Ordinal), "the dashboard listens");
+        await using var browser = Browser.Start();
+        using var page = await browser.OpenAsync($"http://127.0.0.1:{http}/");
+
+        await ShowsAsync(page, "All is well");
+        await PressAsync(page, ".data .server button", "worker-2");
+        await page.HoldsAsync("document.querySelector('.held')?.textContent.includes('primary worker-1; replicas on worker-2 (120 records, 3.0 s behind)')");
+
+        fleet.LocalStores = [new("old", OriginState.Waiting) { Primary = "old", Problem = "old is gone", Action = "Run 'backup adopt old --by worker-2'" }];
+        await ShowsAsync(page, "Local store old is unavailable");
+        Assert.Equal("backup adopt old --by worker-2", await page.RunAsync("document.querySelector('.data .problems code').textContent"));
+
+        (fleet.LocalStores, fleet.IsOld) = ([], true);
+        await ShowsAsync(page, "All is well");
     }
 
     private static Task ShowsAsync(BrowserTab page, string text) => page.HoldsAsync($"document.querySelector('.summary')?.textContent.includes('{text}')");

@@ -1,7 +1,7 @@
 // What the page makes of a view, run by PageSpecs with the module of the page beside this file.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytes, duration, Level, rates, sentence, servers, totals, troubles } from "./fleet.mjs";
+import { bytes, duration, Level, rates, sentence, servers, totals, troubles } from "./fleet.js";
 
 const worker = (node, more = {}) => ({ node, state: "up", role: 1, lastReport: 300, clientCount: 10, maxClientCount: 100, cpuUsage: 20, ...more });
 const fleet = (nodes, more = {}) => ({ manager: "m", authority: "m", epoch: 1, nodes, voters: [{ address: "127.0.0.1:1", node: "m", role: 2, linked: true }], ...more });

@@ -83,6 +83,7 @@ public sealed class ApiSpecs
 
         var server = (await GetAsync(node, "/api/v1/fleet")).GetProperty("nodes")[0];
         Assert.Equal(("node-1", "up"), (server.GetProperty("node").GetString(), server.GetProperty("state").GetString()));
+        Assert.True((await GetAsync(node, "/api/v1/data")).GetProperty("partial").GetBoolean());
 
         using var response = await node.SendAsync("POST", "/api/v1/servers/node-1/commands", """{"command":"drain"}""");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);

@@ -2,6 +2,7 @@ using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;
 using ClusterActors.Web.Api;
@@ -31,6 +32,7 @@ public sealed class OpenApiSpecs
             ("post", "/api/v1/session", $$"""{"secret":"{{Secret}}","name":"bo"}""", 200, "signedIn"),
             ("get", "/api/v1/fleet?events=100", null, 200, "voters"),
             ("get", "/api/v1/backups", null, 200, "origins"),
+            ("get", "/api/v1/data", null, 200, "localStores"),
             ("get", "/api/v1/history", null, 200, "times"),
             ("get", "/api/v1/log", null, 200, "manager"),
             ("post", "/api/v1/log", """{"part":"manager","level":"warning"}""", 200, "manager"),
@@ -75,6 +77,18 @@ public sealed class OpenApiSpecs
         Assert.Empty(Errors(document, schema, redacted));
         Assert.NotEmpty(Errors(document, schema, full.Replace("\"behindMs\":1", "\"behindMs\":\"1\"", StringComparison.Ordinal)));
         Assert.NotEmpty(Errors(document, schema, full.Replace("\"cpuUsage\"", "\"undocumented\"", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task The_schema_of_the_data_view_has_every_field_that_the_protocol_writes()
+    {
+        await using var node = await WebNode.StartAsync("clustersSwitch=0");
+        var store = Filled(new StoreView("fleet/0", OriginState.Degraded) { Acks = AckLevel.One, IsInCustody = true, Replicas = [new("b", true, 1, 1, true)] });
+        var view = Filled(new DataView("a") { LastBackupAt = DateTimeOffset.UnixEpoch, Partitions = [store], LocalStores = [store], Workers = [Filled(new DataWorkerView("a"))] });
+        var json = JsonSerializer.Serialize(DataJson.Of(view), ApiJson.Of<DataJson>());
+
+        Assert.True(JsonNode.DeepEquals(JsonNode.Parse(view.ToJson()), JsonNode.Parse(json)), json);
+        Assert.Empty(Errors(await DocumentAsync(node), JsonNode.Parse("""{"$ref":"#/components/schemas/Data"}""")!, json));
     }
 
     // Sets every optional string, number and flag, so that a field that is added to the protocol later is written too.

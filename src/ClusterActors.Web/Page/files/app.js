@@ -1,12 +1,13 @@
-// The dashboard: a status summary, the last hour, the servers and their events.
+// The dashboard: a status summary, the last hour, the servers, their data and their events.
 import { html, render, useEffect, useRef, useState } from "./lib/preact.js";
 import { get, remove, watch } from "./api.js";
 import { ActionDialog, actionsFor } from "./actions.js";
-import { bytes, count, duration, isStandalone, isLost, Level, number, rates, sentence, servers, totals, troubles } from "./fleet.js";
+import { Data, useData } from "./data.js";
+import { bytes, count, duration, isStandalone, isLost, Level, number, rates, sentence, servers, signs, totals, troubles } from "./fleet.js";
 import { History, Plot } from "./plots.js";
 import { SignIn } from "./signin.js";
+import { dataTroubles } from "./stores.js";
 
-const signs = ["●", "▲", "✕"];
 const headings = ["All is well", "Warning", "Error"];
 const maxNotices = 4;
 
@@ -19,6 +20,7 @@ function Page() {
   const [link, setLink] = useState({ state: "open" });
   const [action, setAction] = useState();
   const isDark = useIsDark();
+  const stored = useData(session?.maySee);
   const known = useRef({ rates: new Map(), history: new History() });
 
   const loadSession = async () => {
@@ -52,7 +54,7 @@ function Page() {
   const plot = { history: known.current.history, events: events.filter(event => marked.includes(event.kind)), isDark };
   return html`
     <${Top} session=${session} fleet=${fleet} onSession=${loadSession}/>
-    <${Summary} fleet=${fleet} rows=${rows} link=${link}/>
+    <${Summary} fleet=${fleet} rows=${rows} link=${link} stored=${stored}/>
     <${Totals} fleet=${fleet} rows=${rows}/>
     <div class="plots">
       <${Plot} title="Clients" what="clients" ...${plot}/>
@@ -60,6 +62,7 @@ function Page() {
       <${Plot} title="CPU" what="cpu" unit="%" ...${plot}/>
     </div>
     <${Servers} rows=${rows} events=${events} maySteer=${session.maySteer && !isStandalone(fleet)} onAct=${setAction}/>
+    <${Data} ...${stored} isStandalone=${isStandalone(fleet)}/>
     <${Events} events=${events} isHidden=${fleet.eventsHidden}/>
     ${action && html`<${ActionDialog} key=${action.id} ...${action} rows=${rows} onEnd=${() => setAction()}/>`}`;
 }
@@ -87,12 +90,12 @@ function Top({ session, fleet, onSession }) {
   </header>`;
 }
 
-function Summary({ fleet, rows, link }) {
+function Summary({ fleet, rows, link, stored }) {
   const found = link.state === "lost" ? [{ level: Level.trouble, text: "The dashboard server is not responding. The data shown is stale" }]
     : link.state === "unknown" ? [{ level: Level.trouble, text: `No manager is responding. The data shown is stale. ${link.why.replace(/\.$/, "")}` }]
-    : troubles(fleet, rows);
+    : troubles(fleet, rows, dataTroubles(stored, rows.flatMap(server => server.troubles)));
   const level = found[0]?.level ?? Level.fact;
-  const worst = level > Level.fact ? sentence(found[0]) : headings[Level.fact];
+  const worst = level > Level.fact ? sentence(found[0]) : stored.data ? headings[Level.fact] : "Checking the data …";
   const others = level > Level.fact ? found.slice(1) : found;
   useEffect(() => {
     document.title = `${signs[level]} ${level > Level.fact ? worst : "ClusterActors"}`;
@@ -104,7 +107,7 @@ function Summary({ fleet, rows, link }) {
       <strong>${worst}</strong>
       ${others.length > 0 && html`<ul>
         ${others.slice(0, maxNotices).map(other => html`<li>${sentence(other)}</li>`)}
-        ${others.length > maxNotices && html`<li>and ${number.format(others.length - maxNotices)} more (see Servers)</li>`}
+        ${others.length > maxNotices && html`<li>and ${number.format(others.length - maxNotices)} more (see Servers and Data)</li>`}
       </ul>`}
     </div>
   </section>`;

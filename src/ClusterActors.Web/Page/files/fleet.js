@@ -3,8 +3,9 @@
 /** Severity. The level fact is informational and keeps the fleet green. */
 export const Level = { fact: 0, warning: 1, trouble: 2 };
 
-/** A symbol for each server state, so that it does not depend on colour alone. */
-const signs = { unreachable: "✕", late: "▲", gone: "○", draining: "▽", up: "●" };
+/** A symbol for each level and each server state, so that they do not depend on colour alone. */
+export const signs = ["●", "▲", "✕"];
+const stateSigns = { unreachable: "✕", late: "▲", gone: "○", draining: "▽", up: "●" };
 
 const nearlyFullRatio = 0.9;
 const busyPercent = 90;
@@ -77,7 +78,7 @@ function leftGracefully(events) {
 function row(server, rate, workers) {
   const troubles = troublesOf(server, rate, workers);
   return {
-    ...server, sign: signs[server.state] ?? "▲", troubles, isWorker: true,
+    ...server, sign: stateSigns[server.state] ?? "▲", troubles, isWorker: true,
     level: Math.max(...troubles.map(trouble => trouble.level), Level.fact),
     cpu: rate.cpu ?? server.cpuUsage,
     rate: isLost(server) ? null : rate.messages,
@@ -87,7 +88,7 @@ function row(server, rate, workers) {
 function manager(voter) {
   const state = voter.linked ? "up" : "unreachable";
   const troubles = voter.linked ? [] : [{ level: Level.trouble, node: voter.node, text: "cannot be reached" }];
-  return { node: voter.node, state, sign: signs[state], troubles, isWorker: false, level: troubles.length ? Level.trouble : Level.fact, role: voter.role, address: voter.address };
+  return { node: voter.node, state, sign: stateSigns[state], troubles, isWorker: false, level: troubles.length ? Level.trouble : Level.fact, role: voter.role, address: voter.address };
 }
 
 function troublesOf(server, rate, workers) {
@@ -106,6 +107,7 @@ function troublesOf(server, rate, workers) {
   for (const origin of server.origins ?? []) {
     const store = origin.origin === server.node ? "its store" : `store ${origin.origin}`;
     const why = origin.why ? `: ${origin.why}` : "";
+    const add = (level, text) => found.push({ level, node: server.node, store: origin.origin, text });
     if (origin.state === "broken") add(Level.trouble, `does not serve ${store}, which is damaged${why}`);
     if (origin.state === "waiting") add(Level.trouble, `rejects writes to ${store}${why}`);
     if (origin.state === "restoring") add(Level.warning, `is restoring ${store}${progress(origin)}`);
@@ -128,8 +130,9 @@ export const isStandalone = fleet => fleet.nodes.length === 1 && fleet.nodes[0].
  * Returns the problems of the fleet, the most severe first. The fleet is healthy if there are only facts.
  * @param fleet The view.
  * @param rows Its servers.
+ * @param others Problems from other sources, such as the data view.
  */
-export function troubles(fleet, rows) {
+export function troubles(fleet, rows, others = []) {
   const found = rows.flatMap(server => server.troubles);
   const open = rows.filter(server => server.isWorker && server.state === "up");
   if (!fleet.authority && !fleet.holder && !isStandalone(fleet)) {
@@ -144,7 +147,7 @@ export function troubles(fleet, rows) {
   }
 
   // At the same level, fleet-wide problems come first.
-  return found.sort((one, other) => other.level - one.level || (one.node ? 1 : 0) - (other.node ? 1 : 0));
+  return [...found, ...others].sort((one, other) => other.level - one.level || (one.node ? 1 : 0) - (other.node ? 1 : 0));
 }
 
 export const sentence = trouble => trouble.node ? `${trouble.node} ${trouble.text}` : trouble.text;

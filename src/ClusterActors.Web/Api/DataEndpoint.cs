@@ -1,0 +1,70 @@
+using System.ComponentModel;
+using System.Text.Json;
+using ClusterActors.Client;
+using ClusterActors.Protocol.Inventory;
+using ClusterActors.Protocol.Messages;
+using Microsoft.AspNetCore.Routing;
+
+namespace ClusterActors.Web.Api;
+
+/// <summary>
+/// Serves the leader's view of all data. Concurrent callers share one request, because without a leader it occupies a client
+/// of the pool for a long time.
+/// </summary>
+internal sealed class DataEndpoint(ManagerPool managers)
+{
+    private Task<DataJson>? _request;
+
+    public void Map(IEndpointRouteBuilder routes, CancellationToken stop) => routes.MapQuery<DataJson>(
+        "/api/v1/data",
+        new("getData", "Lists all partitions and local stores with their replicas and problems, and the workers that hold them."),
+        async context => await ShareAsync(stop).WaitAsync(context.RequestAborted));
+
+    private Task<DataJson> ShareAsync(CancellationToken stop)
+    {
+        var running = Volatile.Read(ref _request);
+        if (running is { IsCompleted: false })
+            return running;
+        var own = new TaskCompletionSource<Task<DataJson>>();
+        var request = own.Task.Unwrap();
+        if (Interlocked.CompareExchange(ref _request, request, running) is var other && other != running)
+            return other!;
+        own.SetResult(AskAsync(stop));
+        return request;
+    }
+
+    private async Task<DataJson> AskAsync(CancellationToken stop)
+    {
+        try
+        {
+            if (managers.StandaloneView is null)
+                return DataJson.Of(await managers.AskAsync(client => client.DataAsync(stop), stop));
+        }
+        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
+        {
+            // The manager runs version 0.6 or older.
+        }
+
+        return DataJson.Of(ReportedData.Of(await managers.ViewAsync(events: 0, stop))) with { Partial = true };
+    }
+}
+
+internal sealed record DataJson(
+    [Description("Node id of the leader, or with partial of the server that replied.")] string Leader,
+    [Description("Whether all workers have had time to report to this leader.")] bool Settled,
+    [Description("Id of the fleet store, once it has been used.")] string? StoreId,
+    [Description("When the last backup of the whole fleet was completed, as Unix time in milliseconds.")] long? LastBackup,
+    WireArray Partitions,
+    WireArray LocalStores,
+    WireArray Workers,
+    [Description("True from a standalone server or a manager of version 0.6 or older, which report only the local stores of known workers.")]
+    bool? Partial = null)
+{
+    public static DataJson Of(DataView view)
+    {
+        var wire = JsonElement.Parse(view.ToJson());
+        return new(view.Leader, view.IsSettled, view.StoreId, view.LastBackupAt?.ToUnixTimeMilliseconds(), Copy("partitions"), Copy("localStores"), Copy("workers"));
+
+        WireArray Copy(string name) => new(wire.GetProperty(name).GetRawText());
+    }
+}
