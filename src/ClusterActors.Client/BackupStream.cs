@@ -1,6 +1,8 @@
 using System.Buffers;
+using System.Net;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Client;
 
@@ -29,7 +31,10 @@ internal sealed class BackupStream : IAsyncDisposable
                 var answer = await new ManagerLink(worker, connection).AskAsync(request, limited);
                 return answer.Reply.IsDone
                     ? new BackupStream(worker, connection, time)
-                    : throw new LinkException($"refused ({answer.Reply.Code}): {answer.Reply.Msg?.TrimEnd('.')}");
+                    : throw new LinkException($"refused ({answer.Reply.Code}): {answer.Reply.Msg?.TrimEnd('.')}")
+                    {
+                        Status = answer.Reply.Code == FailureCode.NotAuthorized ? (int)HttpStatusCode.Forbidden : null,
+                    };
             }
             catch
             {
@@ -73,7 +78,7 @@ internal sealed class BackupStream : IAsyncDisposable
         }
         catch (LinkException failure)
         {
-            throw new WorkerUnreachableException(worker, failure.Message);
+            throw new WorkerUnreachableException(worker, failure.Message) { Status = failure.Status };
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

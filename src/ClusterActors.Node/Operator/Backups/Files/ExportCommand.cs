@@ -102,7 +102,7 @@ internal static class ExportCommand
             return $"The file lacks {string.Join(", ", backup.Skipped)}, so it does not count as the fleet's last backup.";
         try
         {
-            await fleet.Managers.RecordBackupAsync(fleet.Console.By, cancellation);
+            await fleet.RecordBackupAsync(cancellation);
             return null;
         }
         catch (FleetException failure)
@@ -114,8 +114,8 @@ internal static class ExportCommand
     private static IEnumerable<string> Describe(FleetBackup backup)
     {
         var stores = backup.Stores.ToLookup(store => FleetPartitions.NumberOf(store.Origin) is not null);
-        yield return backup.Header.Partitions == 0
-            ? "fleet store: not in use"
+        yield return backup.IsFromOldManager ? "fleet store: not included, because the manager does not know it"
+            : backup.Header.Partitions == 0 ? "fleet store: not in use"
             : $"fleet store: {CommandLines.Entries(stores[true].Sum(store => store.Count))} in {CommandLines.Counted(stores[true].Count(), "partition")}";
         foreach (var store in stores[false])
             yield return $"local store {store.Origin}: {CommandLines.Entries(store.Count)}";

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Net;
 using ClusterActors.Client;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Data;
@@ -55,12 +56,16 @@ internal sealed record TransferFleet(ManagerClient Managers, ClientSettings Sett
         },
     };
 
+    /// <summary>Whether an attempt that failed in this way can succeed later.</summary>
+    public static bool IsTransient(FleetException failure) =>
+        failure is not (RequestRefusedException { Code: FailureCode.NotAuthorized } or WorkerUnreachableException { Status: (int)HttpStatusCode.Forbidden });
+
     /// <summary>Returns the leader's view of all data, or the local stores that an older manager knows.</summary>
     public async Task<DataView> DataAsync(CancellationToken cancellation)
     {
         try
         {
-            var view = await Managers.DataAsync(cancellation);
+            var view = await AskLeaderAsync(leader => leader.DataAsync(cancellation), cancellation);
             IsOld = false;
             return view;
         }
@@ -71,8 +76,14 @@ internal sealed record TransferFleet(ManagerClient Managers, ClientSettings Sett
         }
     }
 
-    /// <summary>Whether an attempt that failed in this way can succeed later.</summary>
-    public static bool IsTransient(FleetException failure) => failure is not RequestRefusedException { Code: FailureCode.NotAuthorized };
+    /// <summary>Records a complete backup at the leader.</summary>
+    public Task RecordBackupAsync(CancellationToken cancellation) => AskLeaderAsync(
+        async leader =>
+        {
+            await leader.RecordBackupAsync(Console.By, cancellation);
+            return true;
+        },
+        cancellation);
 
     /// <summary>Pauses before the next attempt. Returns false instead if <see cref="Wait"/> has passed since a timestamp.</summary>
     public async Task<bool> PauseAsync(long since, CancellationToken cancellation)
@@ -81,6 +92,23 @@ internal sealed record TransferFleet(ManagerClient Managers, ClientSettings Sett
             return false;
         await Task.Delay(Pause, Console.Time, cancellation);
         return true;
+    }
+
+    // During an upgrade the leader may be newer than the manager that replies, which cannot redirect an unknown request.
+    private async Task<T> AskLeaderAsync<T>(Func<ManagerClient, Task<T>> ask, CancellationToken cancellation)
+    {
+        try
+        {
+            return await ask(Managers);
+        }
+        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
+        {
+            var view = await Managers.ViewAsync(cancellation);
+            if (view.Authority == view.Manager || !ServerAddress.TryParse(view.Holder ?? "", out var address, out _))
+                throw;
+            await using var leader = new ManagerClient([address], Settings, Console.Time);
+            return await ask(leader);
+        }
     }
 }
 

@@ -91,6 +91,30 @@ public sealed class FleetExportSpecs : IAsyncLifetime, IDisposable
         Assert.Equal([.. From("a", "a"), .. From("b", "b")], await EntriesOfAsync(FilePath));
     }
 
+    [Fact]
+    public async Task A_newer_leader_is_asked_instead_of_a_manager_of_version_0_6()
+    {
+        await using var old = new MockFleet { IsOld = true, Leader = _fleet.Manager };
+
+        Assert.Equal(0, (await old.RunAsync("backup", "export", FilePath)).Code);
+
+        Assert.Equal([.. From("fleet/0", "a"), .. From("fleet/1", "b")], await EntriesOfAsync(FilePath));
+        Assert.Single(_fleet.Recorded);
+    }
+
+    [Fact]
+    public async Task A_missing_secret_is_reported_without_waiting()
+    {
+        await WriteFleetAsync(FilePath + "2", ("fleet/0", [("a", "1", 0)]));
+        _fleet.NeedsSecret = true;
+
+        var (export, import) = (await _fleet.RunAsync("backup", "export", FilePath), await _fleet.RunAsync("backup", "import", FilePath + "2"));
+
+        Assert.Equal((1, 1), (export.Code, import.Code));
+        Assert.EndsWith("refused (not-authorized): use --secret-file.\n", export.Errors, StringComparison.Ordinal);
+        Assert.StartsWith("Cannot import into the fleet store. The worker at ", import.Errors, StringComparison.Ordinal);
+    }
+
     private static StoreView Served(string name, string primary) => new(name, OriginState.Serving) { Primary = primary };
 
     // Each store has two pages, and its values name the worker that sent them.

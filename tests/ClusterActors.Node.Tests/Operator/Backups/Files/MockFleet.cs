@@ -31,6 +31,12 @@ internal sealed class MockFleet : IAsyncDisposable
     /// <summary>Whether the manager behaves like version 0.6. It then reports that each worker serves its own store.</summary>
     public bool IsOld { get; set; }
 
+    /// <summary>The leader, if it is another manager.</summary>
+    public ServerAddress? Leader { get; set; }
+
+    /// <summary>Whether the workers refuse links for lack of a secret.</summary>
+    public bool NeedsSecret { get; set; }
+
     public IReadOnlyList<StoreView> Partitions { get; set; } = [];
 
     public IReadOnlyList<StoreView> LocalStores { get; set; } = [];
@@ -125,6 +131,7 @@ internal sealed class MockFleet : IAsyncDisposable
         return request switch
         {
             InventoryRequest when IsOld => Reply.Failed(FailureCode.UnknownAction, "unknown action"),
+            BackupStreamRequest when NeedsSecret => Reply.Failed(FailureCode.NotAuthorized, "use --secret-file"),
             InventoryRequest.View => new DataView("manager")
             {
                 IsSettled = true,
@@ -132,11 +139,14 @@ internal sealed class MockFleet : IAsyncDisposable
                 LocalStores = LocalStores,
                 Workers = [.. _workers.Select(worker => new DataWorkerView(worker.Node) { Address = worker.Address.ToString(), IsLive = true })],
             }.ToReply(),
-            ViewRequest => new ViewReply(_workers.Count, "manager", 1, "manager", [.. _workers.Select(worker => new ServerView(
+            ViewRequest => new ViewReply(_workers.Count, Leader is null ? "manager" : "leader", 1, "manager", [.. _workers.Select(worker => new ServerView(
                 worker.Node, ServerState.Up, worker.Address.Host, worker.Address.Port, 1, 0, new ServerReport
                 {
                     Origins = IsOld ? [new OriginView(worker.Node, OriginState.Serving)] : [],
-                }))]).ToReply(),
+                }))])
+            {
+                Holder = (Leader ?? Manager).ToString(),
+            }.ToReply(),
             _ => Reply.Done(),
         };
     }
