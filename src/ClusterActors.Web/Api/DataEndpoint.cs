@@ -45,7 +45,8 @@ internal sealed class DataEndpoint(ManagerPool managers)
             // The manager runs version 0.6 or older.
         }
 
-        return DataJson.Of(ReportedData.Of(await managers.ViewAsync(events: 0, stop))) with { Partial = true };
+        var reported = ReportedData.Of(await managers.ViewAsync(events: 0, stop));
+        return DataJson.Of(reported with { Partitions = managers.OwnPartitions() }) with { Partial = true };
     }
 }
 
@@ -57,7 +58,7 @@ internal sealed record DataJson(
     WireArray Partitions,
     WireArray LocalStores,
     WireArray Workers,
-    [Description("True from a standalone server or a manager of version 0.6 or older, which report only the local stores of known workers.")]
+    [Description("True from a standalone server or a manager of version 0.6 or older, which know neither lost stores, nor free disk, nor the last backup.")]
     bool? Partial = null)
 {
     public static DataJson Of(DataView view)

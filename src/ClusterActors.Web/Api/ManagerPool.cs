@@ -5,6 +5,7 @@ using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Access;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Web.Api;
@@ -30,7 +31,11 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
         if (!settings.ClustersSwitch)
         {
             var server = node.System.ActorOf(StandaloneViewActor.Props(settings, MachineSampler.Create(time)), "http-view");
-            return new ManagerPool([], new ClientSettings(), time) { StandaloneView = cancellation => StandaloneViewActor.ViewAsync(server, cancellation) };
+            return new ManagerPool([], new ClientSettings(), time)
+            {
+                StandaloneView = cancellation => StandaloneViewActor.ViewAsync(server, cancellation),
+                OwnPartitions = () => StandalonePartitions.Of(node),
+            };
         }
 
         var loopback = settings.ClustersBindAddress.Equals(IPAddress.IPv6Loopback) ? "::1" : "127.0.0.1";
@@ -47,6 +52,9 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
 
     /// <summary>Returns the view of a standalone server. <see langword="null"/> in a fleet.</summary>
     public Func<CancellationToken, Task<ViewReply>>? StandaloneView { get; init; }
+
+    /// <summary>Returns the partitions of a standalone server. In a fleet it returns none.</summary>
+    public Func<IReadOnlyList<StoreView>> OwnPartitions { get; init; } = () => [];
 
     /// <summary>
     /// Returns the view of the fleet or of the standalone server, with up to <paramref name="events"/> recent events.

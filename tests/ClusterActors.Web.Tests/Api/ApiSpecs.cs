@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.WebSockets;
 using System.Text.Json;
 using ClusterActors.TestSupport;
 using ClusterActors.Web.Tests.Harness;
@@ -89,6 +90,20 @@ public sealed class ApiSpecs
         Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
         Assert.Contains("This server is standalone", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.Equal("ok\n", await node.Client.GetStringAsync(new Uri("/readyz", UriKind.Relative)));
+    }
+
+    [Fact]
+    public async Task A_server_without_a_fleet_shows_its_partitions()
+    {
+        await using var node = await WebNode.StartAsync(null, ["clustersSwitch=0", "worker.handler=store", "fleetStore.partitions=1"]);
+        using var client = new ClientWebSocket();
+        await client.ConnectAsync(new Uri($"ws://127.0.0.1:{await node.BusinessPortAsync()}/"), default);
+        await client.SendAsync("op=put&key=a&value=1"u8.ToArray(), WebSocketMessageType.Text, true, default);
+        await client.ReceiveAsync(new byte[256], default).WaitAsync(Eventually.Limit);
+
+        var partition = Assert.Single((await GetAsync(node, "/api/v1/data")).GetProperty("partitions").EnumerateArray());
+
+        Assert.Equal(("fleet/0", "node-1"), (partition.GetProperty("name").GetString(), partition.GetProperty("primary").GetString()));
     }
 
     [Fact]

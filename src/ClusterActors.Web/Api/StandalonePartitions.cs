@@ -1,0 +1,27 @@
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Protocol.Inventory;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Web.Api;
+
+/// <summary>Describes the partitions of a standalone server, which has no leader to report them to.</summary>
+internal static class StandalonePartitions
+{
+    /// <summary>Returns all partitions, or none until the fleet store is first used.</summary>
+    public static IReadOnlyList<StoreView> Of(RunningNode node)
+    {
+        var partitions = NodeParts.Of(node.System).Router.Partitions;
+        var (statuses, refusal) = (partitions.Statuses.Current.ToDictionary(status => status.Origin), Readiness.Of(node.System).StoreProblem);
+
+        // A store that cannot be opened has no table.
+        var count = partitions.Table.Store?.Partitions ?? (refusal is null ? 0 : node.Settings.FleetStore.Partitions);
+        return
+        [
+            .. Enumerable.Range(0, count).Select(FleetPartitions.NameOf).Select(name => statuses.GetValueOrDefault(name) is { } status
+                ? new StoreView(name, status.State) { Primary = node.Settings.Node, Acks = status.Acks, Sequence = status.Sequence, Problem = status.Why }
+                : new StoreView(name, OriginState.Waiting) { Primary = node.Settings.Node, Problem = refusal ?? "it is not open" }),
+        ];
+    }
+}
