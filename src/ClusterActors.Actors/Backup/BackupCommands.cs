@@ -1,0 +1,38 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+
+namespace ClusterActors.Actors.Backup;
+
+/// <summary>Commands for the <see cref="BackupActor"/>.</summary>
+internal static class BackupCommands
+{
+    /// <summary>Starts the stores once the gateway is available.</summary>
+    /// <param name="Gateway">Opens links and sends requests to the leader.</param>
+    public sealed record Begin(IActorRef Gateway) : INoSerializationVerificationNeeded;
+
+    /// <summary>This worker waits to stop, so its primaries must have a replica on a worker that stays.</summary>
+    /// <param name="Leaving">The workers that are leaving too.</param>
+    public sealed record Hurry(IReadOnlyList<string> Leaving) : INoSerializationVerificationNeeded;
+
+    /// <summary>The <see cref="IStoreLoop"/> is ready to run actors.</summary>
+    public sealed record StoreLoopReady : INoSerializationVerificationNeeded
+    {
+        public static StoreLoopReady Instance { get; } = new();
+    }
+}
+
+/// <summary>Events that the <see cref="BackupActor"/> sends to its primaries.</summary>
+internal static class BackupEvents
+{
+    /// <summary>The other workers that are currently known.</summary>
+    /// <param name="Peers">The live workers.</param>
+    /// <param name="IsSettled">Whether all workers have had time to register.</param>
+    public sealed record BackupPeersKnown(ImmutableArray<BackupPeer> Peers, bool IsSettled) : INoSerializationVerificationNeeded
+    {
+        /// <summary>Whether a replica must confirm writes even with <c>acks = local</c>, so that a takeover needs no force.</summary>
+        public bool MustConfirm { get; init; }
+
+        /// <summary>The workers that the planner has chosen for a partition, best first; null for a local store.</summary>
+        public ImmutableArray<string>? Holders { get; init; }
+    }
+}
