@@ -89,6 +89,7 @@ internal sealed class NodeStart
     {
         if (usesData)
             EntryStore.CheckLibrary();
+        RoomsStart.Find(system);
         var member = settings.JoinsAkkaCluster ? new MembershipSystem(system, settings, akka) : null;
         if (member is not null)
         {
@@ -133,6 +134,7 @@ internal sealed class NodeStart
         var membership = resources.Member is { } member ? StartMembership(member, gateway) : null;
         if (_commands is not null)
             StartReporter(gateway);
+        RoomsStart.Run(_node, cluster: null);
         Leave.Register(System, _node.Io, _leadership, gateway, _worker?.Leaving, membership, _node.Loops);
     }
 
