@@ -160,6 +160,8 @@ internal sealed class PrimaryReplicas : IDisposable
     {
         // A worker that is no longer listed may still be connected, so keep its address.
         _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
+        if (known.MustConfirm && State.Rules.Acks == AckLevel.Local)
+            State = State with { Rules = State.Rules with { Acks = AckLevel.One, Degrades = true } };
         var others = known.Peers.Where(peer => peer.Node != _options.Node);
         Step(new PrimaryInput.WorkersKnown(known.Holders?.Remove(_options.Node) ?? BackupPeerOrder.Of(_options.Origin, _options.Host, others, _preferred), known.IsSettled));
     }

@@ -7,6 +7,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Certificates;
+using ClusterActors.Actors.Inventory;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;
@@ -48,6 +49,7 @@ internal sealed class NodeStart
     private readonly LivingCluster _cluster = new();
     private StartedWorker? _worker;
     private IActorRef? _commands;
+    private IActorRef? _departure;
     private IActorRef? _leadership;
 
     private NodeStart(StartContext node, IActorRegistry registry)
@@ -143,7 +145,8 @@ internal sealed class NodeStart
         _registry.Register<WorkerActor>(_worker.Actor);
         if (!Settings.ClustersSwitch)
             return;
-        _commands = start.StartCommands(_worker, resources.ChangesFile, resources.Changes);
+        _departure = start.StartDeparture(_worker);
+        _commands = start.StartCommands(_worker, _departure, resources.ChangesFile, resources.Changes);
         _registry.Register<CommandActor>(_commands);
     }
 
@@ -165,14 +168,33 @@ internal sealed class NodeStart
         {
             Partitions = _worker?.Partitions,
             Planner = _leadership is null ? null : FleetStoreStart.StartPlanner(_node, _leadership),
+            Inventory = _leadership is null ? null : StartInventory(_leadership),
         };
         var gateway = System.ActorOf(GatewayActor.Props(options), "gateway");
         _registry.Register<GatewayActor>(gateway);
         _worker?.Backup?.Tell(new BackupCommands.Begin(gateway));
         _worker?.Exchange.Tell(new ExchangeCommands.Begin(gateway));
+        _departure?.Tell(new BackupCommands.Begin(gateway));
         if (_worker is not null)
             FleetStoreStart.Begin(_node, _worker.Partitions, gateway);
         return gateway;
+    }
+
+    private IActorRef StartInventory(IActorRef leadership)
+    {
+        var options = new InventoryOptions
+        {
+            Node = Settings.Node,
+            Gate = _node.Gate,
+            Leadership = leadership,
+            Manager = _manager,
+            Board = _node.Board,
+            Metrics = new InventoryMetrics(_node.Metrics.Meter, ManagerFigures.Of(System), _node.Time),
+            Lease = Settings.Authority.Lease,
+            Copies = Settings.Backup.Copies,
+            Time = _node.Time,
+        };
+        return System.ActorOf(InventoryActor.Props(options), "inventory");
     }
 
     private IActorRef StartMembership(MembershipSystem member, IActorRef gateway)

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Backup;
+using ClusterActors.Actors.Backup.Custody;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Exchange;
@@ -79,13 +80,23 @@ internal sealed class WorkerStart
     }
 
     /// <summary>Starts the actor that executes the commands of managers.</summary>
-    public IActorRef StartCommands(StartedWorker worker, WorkerChangesFile? file, WorkerChanges changes)
+    public IActorRef StartCommands(StartedWorker worker, IActorRef departure, WorkerChangesFile? file, WorkerChanges changes)
     {
         var rule = ResizeRule.ReaderWriters(SettingsMapping.ToLimits(Settings.Worker));
         var loops = System.ActorOf(ReaderWriterActor.Props(_node.Io, () => _node.Loops.Count, rule), "reader-writers");
         var props = CommandActor.Props(
-            new CommandSettings(Settings.Node), worker.Actor, loops, worker.Backup, worker.Exchange, worker.ClientSearch, file, changes, _node.Time, _node.Gate);
+            new CommandSettings(Settings.Node), worker.Actor, loops, worker.Backup, worker.Exchange, worker.ClientSearch, file, changes, _node.Time, _node.Gate,
+            worker.Partitions, departure);
         return System.ActorOf(props, "commands");
+    }
+
+    /// <summary>Starts the actor that decommissions the worker, and that hands over its local stores when it stops.</summary>
+    public IActorRef StartDeparture(StartedWorker worker)
+    {
+        var options = new DepartureOptions(Settings.Node, NodeFolder.PathOf(Settings.DataDirectory, Settings.Node, ""), worker.Actor, worker.Backup, worker.Partitions);
+        var departure = System.ActorOf(DepartureActor.Props(options), "departure");
+        Departure.DelayShutdown(System, FleetStoreStart.HandOverPhase, Settings.FleetStore.HandOverTimeout, departure);
+        return departure;
     }
 
     private IActorRef StartBackup()

@@ -64,6 +64,9 @@ internal sealed class MembershipSystem : IDisposable
             var log = ((ExtendedActorSystem)system).SystemActorOf(LogRelayActor.Props(_node), "log-relay");
             system.EventStream.Subscribe(log, typeof(LogEvent));
             system.ActorOf(membership, "membership");
+
+            // TestFleet needs the system to kill a worker without a goodbye.
+            _node.EventStream.Publish(system);
             return system;
         }
         catch (Exception failure)

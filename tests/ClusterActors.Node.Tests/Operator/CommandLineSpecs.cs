@@ -70,7 +70,7 @@ public class CommandLineSpecs
         { ["backup", "restore", "w-1", "--yes"], "--yes requires --force.\nRun 'clusteractors backup restore --help' for usage.\n" },
         { ["backup", "adopt", "w-1"], "Option '--by' is required.\nRun 'clusteractors backup adopt --help' for usage.\n" },
         { ["backup", "adopt", "w-1", "--by", ""], "--by '' is not a valid node id. It must have 1 to 128 bytes and no control characters.\nRun 'clusteractors backup adopt --help' for usage.\n" },
-        { ["backup", "export", "file"], "Option '--origin' is required.\nRun 'clusteractors backup export --help' for usage.\n" },
+        { ["backup", "export", "file", "--origin", "fleet/7"], "fleet/7 is a partition. Omit --origin to export the fleet store.\nRun 'clusteractors backup export --help' for usage.\n" },
         { ["backup", "import"], "Required argument 'FILE' missing for command: 'import'.\nRun 'clusteractors backup import --help' for usage.\n" },
         { ["allocate", "--origin", ""], "--origin '' is not a valid node id. It must have 1 to 128 bytes and no control characters.\nRun 'clusteractors allocate --help' for usage.\n" },
         { ["handover"], "Required argument 'NODE' missing for command: 'handover'.\nRun 'clusteractors handover --help' for usage.\n" },

@@ -62,7 +62,7 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
         Assert.Equal("Hello Bo", await FirstLineAsync("run", "--project", "corner-shop/corner-shop.Client", "--", node.Manager.ToString()));
 
         await DotnetAsync(["new", "clusteractors-client", "-o", "caller", .. ofTest]);
-        Assert.Equal("Hello Bo", await FirstLineAsync("run", "--project", "caller", "--", node.Manager.ToString()));
+        Assert.Equal("Hello Bo, this is visit 2", await FirstLineAsync("run", "--project", "caller", "--", node.Manager.ToString()));
 
         Skip.IfNot(Browser.IsThere, "needs chromium");
         await using (var browser = Browser.Start())
