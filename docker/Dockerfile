@@ -17,7 +17,7 @@ VOLUME /data
 # Client port, cluster port, HTTP port
 EXPOSE 9090 9292 9280
 USER $APP_UID
-# SIGTERM starts a graceful shutdown of at most 20 s. Allow 30 s (docker stop -t 30).
+# SIGTERM starts a graceful shutdown of at most 40 s. Allow 45 s (docker stop -t 45).
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["dotnet", "ClusterActors.Node.dll"]
 CMD ["run", "--config", "hocon/docker.hocon"]

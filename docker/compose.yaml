@@ -19,7 +19,7 @@ x-node: &node
   networks: [fleet]
   secrets: [fleet]
   restart: unless-stopped
-  stop_grace_period: 30s # a graceful shutdown takes at most 20 s
+  stop_grace_period: 45s # a graceful shutdown takes at most 40 s
 
 x-fleet: &fleet
   CLUSTERS_SERVER: manager-1:9292,manager-2:9292
