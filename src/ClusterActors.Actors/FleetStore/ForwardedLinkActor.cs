@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Backup;
@@ -10,6 +11,7 @@ namespace ClusterActors.Actors.FleetStore;
 /// Serves the requests that another worker or an operator forwards on one link (PROTOCOL.md section 4.14). It has one behavior,
 /// and stops when the link ends.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of it.")]
 internal sealed class ForwardedLinkActor : UntypedActor
 {
     /// <summary>A request that this worker routes for the sender.</summary>

@@ -18,6 +18,12 @@ namespace ClusterActors.Actors.Gateway;
 [EditorBrowsable(Never)]
 public sealed record GatewaySettings
 {
+    /// <summary>
+    /// How many links this node may dial for its stores: one per replica, and one to each worker that is the primary of a
+    /// partition. More indicate a leak.
+    /// </summary>
+    internal int MaxStoreLinks { get; init; } = 4096;
+
     /// <summary>Node id of this server.</summary>
     public required string Node { get; init; }
 

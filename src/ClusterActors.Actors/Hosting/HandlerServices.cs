@@ -38,7 +38,7 @@ internal static class HandlerServices
     public static HandlerSource Named(string name, IDataOrigins origins)
     {
         if (name == "store")
-            return new(typeof(StoreHandler), system => Task.FromResult(CreateStoreHandler(NodeParts.Of(system))));
+            return new(typeof(StoreHandler), system => Task.FromResult<IBusinessHandler>(CreateStoreHandler(NodeParts.Of(system))));
         var subject = $"worker.handler = \"{name}\": it";
         if (BusinessHandlers.FindWithServices(name) is { } type)
             return new(type, system => CreateWithOwnHostAsync(system, type, TimeProvider.System, configure: null, subject, RegisterInAssembly(type)));
@@ -76,7 +76,7 @@ internal static class HandlerServices
             $"the handler {typeof(THandler).FullName}",
             $"Register the service in the test: TestWorker.StartAsync<{typeof(THandler).Name}>(services => services.Add...)."));
 
-    private static IBusinessHandler CreateStoreHandler(NodeParts parts)
+    private static StoreHandler CreateStoreHandler(NodeParts parts)
     {
         parts.UseFleetStore();
         return new StoreHandler(parts.Router);

@@ -43,11 +43,10 @@ internal sealed record FleetFacts(string Leader, ImmutableSortedDictionary<strin
     public ImmutableArray<LocalStoreFacts> LocalStores()
     {
         var reports = (
-            from worker in Workers.Values
+            from worker in Workers.Values.OrderBy(worker => worker.Node, StringComparer.Ordinal)
             where worker.IsLive
             from origin in worker.Origins
             where origin.State != OriginState.Elsewhere
-            orderby worker.Node
             select new StoreReport(worker.Node, origin)).ToLookup(report => report.View.Origin, StringComparer.Ordinal);
         return
         [

@@ -279,8 +279,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
     {
         ImmutableArray<BackupPeer> peers =
         [
-            .. from worker in table.Addresses
-               orderby worker.Key
+            .. from worker in table.Addresses.OrderBy(worker => worker.Key, StringComparer.Ordinal)
                let peer = HostAndPort.TryParse(worker.Value, out var address) ? new BackupPeer(worker.Key, address) : null
                where peer is not null
                select peer,

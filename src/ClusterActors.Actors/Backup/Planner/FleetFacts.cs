@@ -69,8 +69,11 @@ internal sealed record SeenWorker(PartitionsReport Report, TimeSpan At, TimeSpan
 /// <param name="Copies">The number of replicas per partition.</param>
 internal sealed record PlannerRules(TimeSpan Lease, int Copies)
 {
-    /// <summary>How many replicas one worker builds concurrently, and how many primaries it hands over.</summary>
+    /// <summary>How many replicas one worker builds concurrently.</summary>
     public const int MaxMovesPerWorker = 4;
+
+    /// <summary>How many primaries one worker hands over concurrently. They share threads, so each lengthens the pause of the others.</summary>
+    public const int MaxHandOvers = 2;
 
     /// <summary>No move that only evens the load starts while this many partitions of the fleet are changing.</summary>
     public const int MaxBalancingMoves = 4;
@@ -96,8 +99,8 @@ internal sealed record PlannerRules(TimeSpan Lease, int Copies)
     /// <summary>The same for a primary whose worker still reports, for example with a stalled disk.</summary>
     public TimeSpan FailOverStalledAfter => Lease * 1.5;
 
-    /// <summary>How long a worker may be absent before its replicas are rebuilt elsewhere.</summary>
-    public TimeSpan ReplaceAfter => Lease * 2;
+    /// <summary>How long a worker may be absent before its replicas are rebuilt elsewhere. Its partitions lack a replica meanwhile.</summary>
+    public TimeSpan ReplaceAfter => Lease * 1.2;
 
     /// <summary>How long a worker must be live before partitions move to it to even the load.</summary>
     public TimeSpan BalanceAfter => Lease / 2;

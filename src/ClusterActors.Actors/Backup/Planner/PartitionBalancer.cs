@@ -72,7 +72,7 @@ internal sealed class PartitionBalancer(FleetFacts facts, PartitionDraft[] draft
         var moves = 0;
         foreach (var source in _workers.OrderByDescending(node => primaries[node]))
         {
-            while (moves < PlannerRules.MaxBalancingMoves && ChainFrom(source, steady, primaries) is { } chain)
+            while (moves < PlannerRules.MaxHandOvers && ChainFrom(source, steady, primaries) is { } chain)
             {
                 primaries[source]--;
                 primaries[chain[0].To]++;
@@ -89,7 +89,7 @@ internal sealed class PartitionBalancer(FleetFacts facts, PartitionDraft[] draft
     /// Finds the shortest chain of moves, last first, that takes one primary from a worker and gives one to a worker with at
     /// least two fewer. The workers in between keep their number.
     /// </summary>
-    private List<(PartitionDraft Draft, string To)>? ChainFrom(string source, PartitionDraft[] steady, Dictionary<string, int> primaries)
+    private static List<(PartitionDraft Draft, string To)>? ChainFrom(string source, PartitionDraft[] steady, Dictionary<string, int> primaries)
     {
         if (primaries[source] <= primaries.Values.Min() + 1)
             return null;

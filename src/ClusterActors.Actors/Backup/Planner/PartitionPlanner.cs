@@ -104,7 +104,7 @@ internal sealed class PartitionPlanner
     {
         if (FewestPrimaries(draft, _eligible.Where(node => _facts.Rules.Copies == 0 || Responds(draft, node))) is not { } successor)
             return;
-        if (_drafts.Count(other => other.IsPlanned && other.Primary == draft.Primary) < PlannerRules.MaxMovesPerWorker)
+        if (_drafts.Count(other => other.IsPlanned && other.Primary == draft.Primary) < PlannerRules.MaxHandOvers)
             draft.MovePrimaryTo(successor);
         else
             draft.Waits = $"{draft.Primary} is handing over other partitions first";

@@ -146,9 +146,6 @@ internal sealed class DialActor : UntypedActor, IWithTimers
 /// <summary>Dials other workers for replication or exchange. Each link has one child actor for its lifetime.</summary>
 internal sealed class PeerLinksActor : UntypedActor
 {
-    // One link per replica of a partition, and one to each worker that has a primary. More indicate a leak.
-    private const int MaxStoreLinks = 4096;
-
     // One link for the exchange and one for groups, to every known worker.
     private const int MaxExchangeLinks = 512;
 
@@ -181,7 +178,7 @@ internal sealed class PeerLinksActor : UntypedActor
                     dial.Address,
                     (connection, dialer) => PeerLinkActor.Props(connection, settings, dial, owner, dialer),
                     reason => owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason)),
-                    MaxStoreLinks,
+                    settings.MaxStoreLinks,
                     dial.IsForReserved);
                 break;
             case ExchangeLinkCommands.Dial dial:

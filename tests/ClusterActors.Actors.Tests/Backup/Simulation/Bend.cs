@@ -75,4 +75,9 @@ internal sealed record Bend(string Name)
     public bool SeedsUncommittedRecords { get; init; }
 
     public override string ToString() => Name;
+
+    /// <summary>Bends no rule: the origin is a partition, with the planner's orders and promotion in place.</summary>
+    public bool IsPartition { get; init; }
+
+    public bool PromotesUncommittedRecords { get; init; }
 }

@@ -39,6 +39,7 @@ public class BentRuleSpecs(ITestOutputHelper output)
         new("a release on an old link counts") { HeedsOldLinks = true, From = 550 },
         new("a tail that was found is not synced") { FoundTailIsNotSynced = true },
         new("a fenced primary seeds a replica with uncommitted records") { SeedsUncommittedRecords = true },
+        new("a replica is promoted with its uncommitted records") { IsPartition = true, PromotesUncommittedRecords = true },
     ];
 
     public static TheoryData<string> Names => [.. Bends.Select(bend => bend.Name)];

@@ -177,7 +177,7 @@ internal sealed class OwnerRole(Simulation world, SimulatedWorker worker, Simula
                 break;
             case PrimaryEffect.RenewOwnership:
                 worker.Owner = null;
-                world.At(worker, 1, () => world.Take(worker, true, false));
+                world.At(worker, 1, () => world.Take(worker, !world.Rules.IsPlaced, false));
                 break;
             case PrimaryEffect.End:
                 (worker.Owner, worker.Owned) = (null, null);

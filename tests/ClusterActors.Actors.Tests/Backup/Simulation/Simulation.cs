@@ -170,6 +170,7 @@ internal sealed class Simulation
         Replicas = Random.Next(1, Math.Min(3, Workers.Length)),
         Acks = (AckLevel)Random.Next(3),
         Degrades = Random.Next(2) == 0,
+        IsPlaced = Bend.IsPartition,
     };
 
     private void Restart(SimulatedWorker worker)

@@ -13,21 +13,26 @@ public class SimulationSpecs(ITestOutputHelper output)
 
     [Fact]
     public void Whatever_goes_wrong_no_acknowledged_write_is_lost_and_no_read_is_stale_and_service_returns() =>
-        Run(0, int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds);
+        Run(0, SeedCount, Bend.None);
+
+    [Fact]
+    public void A_partition_keeps_the_same_guarantees_with_ordered_takeovers_and_promotion_in_place() => Run(0, SeedCount, Bend.None with { IsPartition = true });
 
     /// <summary>The seeds that the other spec leaves out.</summary>
     [Fact]
     [Trait("Category", "Slow")]
-    public void Whatever_goes_wrong_no_acknowledged_write_is_lost_and_no_read_is_stale_and_service_returns_with_many_seeds() => Run(Seeds, SlowSeeds);
+    public void Whatever_goes_wrong_no_acknowledged_write_is_lost_and_no_read_is_stale_and_service_returns_with_many_seeds() => Run(Seeds, SlowSeeds, Bend.None);
 
-    private void Run(int first, int end)
+    private static int SeedCount => int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds;
+
+    private void Run(int first, int end, Bend bend)
     {
         var watch = System.Diagnostics.Stopwatch.StartNew();
         List<long> returned = [];
         for (var seed = first; seed < end; seed++)
         {
-            if (SimulationRun.Try(seed, Bend.None, returned) is { } violation)
-                Assert.Fail(SimulationRun.Retell(seed, Bend.None, violation));
+            if (SimulationRun.Try(seed, bend, returned) is { } violation)
+                Assert.Fail(SimulationRun.Retell(seed, bend, violation));
         }
 
         returned.Sort();

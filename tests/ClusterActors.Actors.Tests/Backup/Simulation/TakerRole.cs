@@ -23,6 +23,9 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
                 Store = worker.Owned?.Id,
                 IsOrdered = isOrdered,
                 IsForced = isForced,
+                Succession = world is { Rules.IsPlaced: true, IsQuiet: false, Register.Value.Active: { } active } && isOrdered && !isForced
+                    ? new Succession(active.Primary.Node, IsPlanned: world.Random.Next(2) == 0)
+                    : null,
                 YieldsUntil = !isOrdered && worker.Owned is { } owned && owned.File.Promised > owned.File.Term.Ownership ? Now + world.Rules.TakeoverTimeout : default,
             },
             Now));
@@ -145,7 +148,7 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
         {
             if (other.Owned?.Id != from.Store)
                 return;
-            var (owner, log) = (other.Owner, other.Owned.Log.Copy());
+            var (owner, log) = (other.Owner, InPlace(other.Owned.Log));
             world.Links.Post(other, worker, () =>
             {
                 if (!IsMeant())
@@ -165,12 +168,27 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
     private SimulatedLog Continue(SimulatedWorker other, ReplicaId from, SimulatedLog now)
     {
         if (_prepared is not { } prepared || prepared.From != from || !(world.Bend.ContinuesAnotherOwner || (prepared.Owner is not null && prepared.Owner == other.Owner)))
-            return now.Copy();
+            return InPlace(now);
         var log = prepared.Log.Copy();
         if (log.Index.Last.Sequence < now.Index.Base.Sequence)
             return now.Copy();
         for (var sequence = log.Index.Last.Sequence + 1; sequence <= now.Index.Last.Sequence; sequence++)
             log.Append(now.PointAt(sequence).Term, now.WriteAt(sequence));
+        return log.Copy();
+    }
+
+    /// <summary>Builds a partition from the applied entries of the replica on this worker, and the source's records after them.</summary>
+    private SimulatedLog InPlace(SimulatedLog source)
+    {
+        if (!world.Rules.IsPlaced || worker.Copied is not { } own || FailoverRules.LocalBase(_state)?.Store != own.Id)
+            return source.Copy();
+        var through = world.Bend.PromotesUncommittedRecords ? own.Log.Index.Last.Sequence : own.Log.Applied;
+        if (through < source.Index.Base.Sequence || through > source.Index.Last.Sequence)
+            return source.Copy();
+        var log = new SimulatedLog();
+        log.Load(own.Log.Through(through), source.PointAt(through));
+        for (var sequence = through + 1; sequence <= source.Index.Last.Sequence; sequence++)
+            log.Append(source.PointAt(sequence).Term, source.WriteAt(sequence));
         return log.Copy();
     }
 

@@ -78,16 +78,17 @@ public sealed class PeerDialSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task There_are_at_most_256()
+    public async Task The_number_of_links_is_limited()
     {
         using var silent = TcpPort.Open();
-        var asker = new ScriptedActor(_pair!.Owner.System, "asker");
-        for (var i = 0; i <= 256; i++)
+        await using var owner = await LinkHost.StartAsync(LinkHost.Settings with { MaxStoreLinks = 16 });
+        var asker = new ScriptedActor(owner.System, "asker");
+        for (var i = 0; i <= 16; i++)
         {
-            _pair.Owner.Gateway.Tell(
+            owner.Gateway.Tell(
                 new PeerLinkCommands.Dial(new HostAndPort("127.0.0.1", silent.Port), "w-0", default, "w-1"), asker.Ref);
         }
 
-        Assert.Contains("256 links", (await asker.NextAsync<PeerLinkEvents.Failed>()).Message.Reason, StringComparison.Ordinal);
+        Assert.Contains("16 links", (await asker.NextAsync<PeerLinkEvents.Failed>()).Message.Reason, StringComparison.Ordinal);
     }
 }

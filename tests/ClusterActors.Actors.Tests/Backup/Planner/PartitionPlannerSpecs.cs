@@ -1,0 +1,106 @@
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Actors.Tests.Backup.Planner;
+
+public class PartitionPlannerSpecs
+{
+    private const int Seeds = 40;
+
+    [Fact]
+    public void After_every_kill_stop_and_new_worker_the_partitions_are_replicated_and_even()
+    {
+        for (var seed = 0; seed < Seeds; seed++)
+        {
+            var random = new Random(seed);
+            var copies = random.Next(3);
+            var fleet = new PlannedFleet(seed, partitions: random.Next(1, 25), copies, workers: random.Next(copies + 2, 8));
+            fleet.Settle();
+            for (var round = 0; round < 4; round++)
+            {
+                var victim = fleet.Running.ElementAt(random.Next(fleet.Running.Count));
+                if (fleet.Running.Count <= copies + 1 || random.Next(3) == 0)
+                    fleet.Add();
+                else if (copies == 0 || random.Next(2) == 0)
+                    fleet.Leaving.Add(victim);
+                else
+                    fleet.Running.Remove(victim);
+                fleet.Run(PlannedFleet.Lease * random.NextDouble());
+                if (random.Next(2) == 0)
+                    fleet.ChangeLeader();
+                fleet.Settle();
+                AssertEven(fleet, copies, $"seed {seed}, round {round}");
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(16, 20)]
+    [InlineData(64, 20)]
+    public void A_store_that_began_on_one_worker_spreads_evenly_over_many(int partitions, int workers)
+    {
+        var fleet = new PlannedFleet(seed: 1, partitions, copies: 1, workers: 1);
+        fleet.Settle();
+        for (var i = 1; i < workers; i++)
+            fleet.Add();
+
+        fleet.Settle();
+
+        AssertEven(fleet, copies: 1, $"{workers} workers");
+    }
+
+    [Fact]
+    public void Replicas_are_on_other_machines_than_their_primaries()
+    {
+        var fleet = new PlannedFleet(seed: 1, partitions: 16, copies: 1, workers: 3, hosts: 1);
+        fleet.Settle();
+        fleet.Add("10.9.9.9");
+
+        fleet.Settle();
+
+        Assert.All(fleet.Members, members => Assert.Equal(2, members.DistinctBy(fleet.HostOf).Count()));
+    }
+
+    [Fact]
+    public void A_quick_restart_and_a_new_leader_move_no_primary_and_no_replica_elsewhere()
+    {
+        var fleet = new PlannedFleet(seed: 1, partitions: 16, copies: 1, workers: 4);
+        fleet.Settle();
+        string[][] before = [.. fleet.Members];
+
+        fleet.Running.Remove("w1");
+        fleet.Run(PlannedFleet.Lease * 0.4);
+        fleet.Running.Add("w1");
+        fleet.Settle();
+        fleet.ChangeLeader();
+        fleet.Settle();
+
+        Assert.Equal(before, fleet.Members);
+    }
+
+    [Fact]
+    public void A_partition_that_lost_all_its_workers_is_not_created_again_and_says_what_to_do()
+    {
+        var fleet = new PlannedFleet(seed: 1, partitions: 1, copies: 1, workers: 3);
+        fleet.Settle();
+        var lost = fleet.Members.Single();
+
+        fleet.Running.ExceptWith(lost);
+        fleet.ChangeLeader();
+        fleet.Settle();
+
+        var status = Assert.Single(fleet.Plan.Statuses);
+        Assert.Equal((OriginState.Waiting, lost[0]), (status.State, status.Primary));
+        Assert.Contains($"start {lost[0]} or {lost[1]} with its disk", status.Why, StringComparison.Ordinal);
+        Assert.Contains($"backup adopt fleet/0 --by {fleet.Running.Single()} --force", status.Why, StringComparison.Ordinal);
+    }
+
+    private static void AssertEven(PlannedFleet fleet, int copies, string when)
+    {
+        Assert.True(fleet.Members.All(members => members.Length == copies + 1 && members.All(fleet.Running.Contains)), $"{when}: a replica is missing");
+        Assert.DoesNotContain(fleet.Running, fleet.Leaving.Contains);
+        int[] held = [.. fleet.Running.Select(node => fleet.Members.Count(members => members.Contains(node)))];
+        int[] primaries = [.. fleet.Running.Select(node => fleet.Members.Count(members => members[0] == node))];
+        Assert.True(held.Max() - held.Min() <= 1, $"{when}: partitions {string.Join(' ', held)}");
+        Assert.True(primaries.Max() - primaries.Min() <= 1, $"{when}: primaries {string.Join(' ', primaries)}");
+    }
+}
