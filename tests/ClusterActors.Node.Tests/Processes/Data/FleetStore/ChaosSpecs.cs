@@ -38,8 +38,8 @@ public sealed class ChaosSpecs(ITestOutputHelper output)
         var random = new Random(seed);
         await using var network = await IsolatedNetwork.CreateAsync(Nodes);
         using var files = new TemporaryFiles();
-        await using var fleet = new StoreFleet(
-            output, $"security.secretFile={files.Write("fleet.secret", "the secret of these nodes")}", "links.timeout=2s", "akkaMember=off", "http.enabled=off");
+        var secret = files.Write("fleet.secret", "the secret of these nodes");
+        await using var fleet = new StoreFleet(output, $"security.secretFile={secret}", "links.timeout=2s", "akkaMember=off", "http.enabled=off");
         var nodes = network.Hosts.Select((host, index) => fleet.Add($"node-{index + 1}", role: 3, host)).ToList();
         foreach (var (index, node) in nodes.Index())
             node.Outer = network.Within(index);
@@ -51,7 +51,10 @@ public sealed class ChaosSpecs(ITestOutputHelper output)
             await RecoversAsync(fleet, nodes, load);
             foreach (var fault in Faults(rounds, random))
             {
-                await SufferAsync(fault, random.Next(Nodes), fleet, nodes, network, random);
+                var victim = random.Next(Nodes);
+                await SufferAsync(fault, victim, fleet, nodes, network, random);
+                if (fault == Fault.LoseDisk)
+                    await ReadmitAsync(nodes[victim], nodes[(victim + 1) % Nodes], secret);
                 await RecoversAsync(fleet, nodes, load);
             }
         }
@@ -100,6 +103,21 @@ public sealed class ChaosSpecs(ITestOutputHelper output)
                 await network.MendAsync();
                 break;
         }
+    }
+
+    /// <summary>A voter that has lost its ballot votes again only on command. Its partitions need none.</summary>
+    private static async Task ReadmitAsync(FleetMember voter, FleetMember manager, string secret)
+    {
+        var printed = "";
+        await Fleet.HoldsAsync(
+            async () =>
+            {
+                await using var call = NodeProcess.Start("readmit", voter.Node, "--manager", manager.Address.ToString(), "--secret-file", secret);
+                var code = await call.EndAsync();
+                printed = call.Output;
+                return code == 0;
+            },
+            () => $"{voter.Node} is readmitted: {printed}");
     }
 
     /// <summary>Waits until the fleet can survive another fault: all voters vote, and every partition has a replica.</summary>
