@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
+using Akka.Remote;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
@@ -14,6 +15,7 @@ namespace ClusterActors.Testing;
 internal sealed class FleetNode
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan TransportTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly Config Quiet = ConfigurationFactory.ParseString("akka { stdout-loglevel = OFF, loggers = [] }");
@@ -91,16 +93,19 @@ internal sealed class FleetNode
         System.Abort();
         await Task.WhenAll(System.WhenTerminated, membership).ConfigureAwait(false);
         await AbortMembershipAsync().ConfigureAwait(false);
+
+        // The node's own host is not disposed: that would wait for a graceful leave that no actor can complete.
         await StopHandlerHostAsync().ConfigureAwait(false);
-        _host.Dispose();
     }
 
     private async Task AbortMembershipAsync()
     {
-        if (_membership is not { WhenTerminated.IsCompleted: false } membership)
+        if (Interlocked.Exchange(ref _membership, null) is not { WhenTerminated.IsCompleted: false } membership)
             return;
 
-        // An aborted system neither leaves the cluster nor flushes its connections.
+        // Otherwise remote watchers would be told about each actor that stops.
+        if (membership.Provider is IRemoteActorRefProvider remote)
+            await remote.Transport.Shutdown().WaitAsync(TransportTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         membership.Abort();
         await membership.WhenTerminated.WaitAsync(AbortTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
