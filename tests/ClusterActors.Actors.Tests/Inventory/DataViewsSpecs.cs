@@ -5,6 +5,7 @@ using ClusterActors.Actors.Inventory;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Tests.Inventory.Facts;
+using FleetFacts = ClusterActors.Actors.Inventory.FleetFacts;
 
 namespace ClusterActors.Actors.Tests.Inventory;
 
