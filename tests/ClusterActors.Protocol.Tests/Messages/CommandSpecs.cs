@@ -31,7 +31,7 @@ public class CommandSpecs
         { "action=10&on=", "on '' must be 0 or 1" },
         { "action=11&force=1", "action 11 needs what, and origin to adopt" },
         { "action=11&what=adopt", "action 11 needs what, and origin to adopt" },
-        { "action=11&what=Scrub", "what 'Scrub' must be scrub, restore or adopt" },
+        { "action=11&what=Scrub", "what 'Scrub' must be scrub, restore, adopt, keep or discard" },
         { "action=11&what=scrub&force=yes", "force 'yes' must be 0 or 1" },
         { "action=11&what=scrub&origin=", "origin '' must be 1-128 bytes of UTF-8 without control characters" },
         { "action=13&reason=x", "action 13 needs client, address or user" },                                  // never everybody

@@ -141,7 +141,7 @@ public class MessageSpecs
             { "action=-1&seq=5", "bad-request", "5", "action '-1' must be a number" },
             { "action=1000000000", "bad-request", null, "action '1000000000' must be a number" },
             { "action=99999999999999999999", "bad-request", null, "must be a number" },
-            { "action=77&seq=5", "unknown-action", "5", "action 77 is not known here" },
+            { "action=97&seq=5", "unknown-action", "5", "action 97 is not known here" },
             { "seq=5&action=33&count=1", "unknown-action", "5", "action 33 is not known here" },
             { "action=0&seq=5&", "bad-request", "5", "'' is not name=value" },                                // trailing &
             { "action=0&&seq=5", "bad-request", "5", "'' is not name=value" },                                // empty part
@@ -193,7 +193,7 @@ public class MessageSpecs
             { "action=1&coreCount=x&coreCount=1", "bad-request", null, "parameter 'coreCount' appears twice" },
             { "action=1&coreCount=x&seq=%fe", "bad-request", null, "seq '%fe' must be at most" },             // so does the seq
             { "coreCount=x&action=1&seq=5", "bad-request", "5", "coreCount 'x' must be" },
-            { "coreCount=x&action=77&seq=5", "unknown-action", "5", "action 77 is not known here" },
+            { "coreCount=x&action=97&seq=5", "unknown-action", "5", "action 97 is not known here" },
         };
 
         [Theory]

@@ -134,7 +134,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     {
         var (worker, _, link) = await ReportingAsync();
         using var __ = worker;
-        await worker.SendAsync(Wire.Text("action=1000&seq=t_1"), Wire.Text("action=77")); // before anything was asked
+        await worker.SendAsync(Wire.Text("action=1000&seq=t_1"), Wire.Text("action=97")); // before anything was asked
         await worker.ReadTextAsync();
         link.Tell(new LinkCommands.Send(AddTwo), Host.Manager.Ref);
         await worker.ReadTextAsync();

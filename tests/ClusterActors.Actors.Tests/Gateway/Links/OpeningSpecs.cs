@@ -51,7 +51,7 @@ public sealed class OpeningSpecs(ManagerFixture manager) : IClassFixture<Manager
             .. Wire.Frame(Wire.TextOpcode, "action=1"u8, fin: false), // a message in fragments, with a ping between them
             .. Wire.Frame(Wire.PingOpcode, ""u8),
             .. Wire.Frame(0, "&seq=parts"u8),
-            .. Wire.Text("action=77&seq=q"),
+            .. Wire.Text("action=97&seq=q"),
             .. Wire.Close(1000, "bye"),
         ];
 
@@ -64,7 +64,7 @@ public sealed class OpeningSpecs(ManagerFixture manager) : IClassFixture<Manager
             .. Wire.Text("action=1000&seq=masked"),
             .. Wire.Frame(Wire.PongOpcode, ""u8),
             .. Wire.Text("action=1000&seq=parts"),
-            .. Wire.Text("action=2000&seq=q&code=unknown-action&msg=action 77 is not known here"),
+            .. Wire.Text("action=2000&seq=q&code=unknown-action&msg=action 97 is not known here"),
             .. Wire.Close(1000),
         ];
         Assert.Equal(expected, await peer.Tcp.ReadToEndAsync());
