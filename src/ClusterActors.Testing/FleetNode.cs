@@ -21,6 +21,7 @@ internal sealed class FleetNode
     private static readonly Config Quiet = ConfigurationFactory.ParseString("akka { stdout-loglevel = OFF, loggers = [] }");
 
     private readonly IHost _host;
+    private readonly Task _released;
     private volatile ExtendedActorSystem? _membership;
 
     private FleetNode(LoadedConfiguration configuration, Startup startup, HandlerSource? handler, WorkerLog log)
@@ -36,6 +37,11 @@ internal sealed class FleetNode
             .AddHocon(Quiet, HoconAddMode.Prepend));
         _host = builder.Build();
         System = (ExtendedActorSystem)_host.Services.GetRequiredService<ActorSystem>();
+
+        // WhenTerminated does not wait for these callbacks. The first one runs last, after the data directory is unlocked.
+        var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        System.RegisterOnTermination(released.SetResult);
+        _released = released.Task;
     }
 
     public ExtendedActorSystem System { get; }
@@ -71,6 +77,7 @@ internal sealed class FleetNode
     public async Task StopAsync()
     {
         await System.Terminate().ConfigureAwait(false);
+        await _released.ConfigureAwait(false);
         await AbortMembershipAsync().ConfigureAwait(false);
         await _host.StopAsync().ConfigureAwait(false);
         _host.Dispose();
@@ -91,7 +98,7 @@ internal sealed class FleetNode
 
         // Abort skips the coordinated shutdown, and with it the hand-over.
         System.Abort();
-        await Task.WhenAll(System.WhenTerminated, membership).ConfigureAwait(false);
+        await Task.WhenAll(System.WhenTerminated, _released, membership).ConfigureAwait(false);
         await AbortMembershipAsync().ConfigureAwait(false);
 
         // The node's own host is not disposed: that would wait for a graceful leave that no actor can complete.

@@ -48,7 +48,7 @@ public class MistakeSpecs
             "worker.limits.bytesPerSecond=35089",
             "a message of 1028KiB (connection.maxMessageBytes) would take more than 30s; expected 0 for no limit, or at least 35090.")]
         [InlineData("worker.page=on", "only the chat handler has a built-in page; expected off, the path of an HTML file, or handler = chat.")]
-        [InlineData("worker.handler=ecko", "the format is invalid; expected data, chat, echo, broadcast or an assembly-qualified type name such as \"Shop.Orders, Shop\".")]
+        [InlineData("worker.handler=ecko", "the format is invalid; expected data, store, chat, echo, broadcast or an assembly-qualified type name such as \"Shop.Orders, Shop\".")]
         [InlineData("worker.execution=fast", "it is not a valid option; expected auto or threads.")]
         [InlineData("allocation.leaseTime=11m", "it is out of range; expected a duration from 1s to 10m.")]
         [InlineData("manager.forgetAfter=0s", "it is out of range; expected a duration from 1s to 1d.")]

@@ -77,7 +77,7 @@ public class BusinessHandlersSpecs
 
         Assert.Contains($"worker.handler = \"{name}\": ", failure.Message, StringComparison.Ordinal);
         Assert.Contains(why, failure.Message, StringComparison.Ordinal);
-        Assert.Contains("use data, chat, echo, broadcast, or ", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("use data, store, chat, echo, broadcast, or ", failure.Message, StringComparison.Ordinal);
     }
 
     [Theory]

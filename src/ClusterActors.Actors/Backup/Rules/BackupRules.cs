@@ -65,6 +65,9 @@ internal sealed record BackupRules
     /// <summary>How long a fenced primary waits for the takeover to complete.</summary>
     public TimeSpan TakeoverTimeout => Lease * (IsPlaced ? 2 : 6);
 
+    /// <summary>How long a takeover yields to a later one. It exceeds <see cref="NothingAfter"/>, so that a forced one can finish.</summary>
+    public TimeSpan YieldTimeout => Lease * 6;
+
     /// <summary>
     /// How long a new primary waits for all replicas to catch up before it starts with those that have. A replica may refuse
     /// it for up to L after the old primary's last append. After a loss, a partition waits only for replicas that fill quickly.

@@ -60,7 +60,7 @@ internal static class FailoverRules
     // Do not disturb a later takeover by issuing yet another number.
     private static FailoverStep Yield(FailoverState state, TimeSpan now) => state.IsOrdered
         ? GiveUp(state, "another worker has since started a takeover", state.Register.Active!)
-        : Retry(state with { YieldsUntil = now + state.Rules.TakeoverTimeout }, now);
+        : Retry(state with { YieldsUntil = now + state.Rules.YieldTimeout }, now);
 
     private static FailoverStep Wait(FailoverState state, TimeSpan now)
     {
@@ -177,7 +177,7 @@ internal static class FailoverRules
         }
 
         if (active.Primary.Node != state.Node)
-            return state.IsOrdered ? null : $"{active.Primary.Node} is the primary for the data of this server";
+            return state.IsOrdered ? null : $"{active.Primary.Node} is the primary{(state.Rules.IsPlaced ? "" : " for the data of this server")}";
         return active.Set.Needed > 0 || state.HasAll || state.IsForced
             ? null
             : $"its writes were confirmed only by the disk of {active.Primary.Node}, and that store is gone. A replica may lack the last writes, so using one requires --force. If another server is also named {state.Node}, rename this one (node)";
