@@ -1,10 +1,27 @@
 using ClusterActors.Actors.FleetStore;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Testing;
 
 namespace ClusterActors.Actors.Tests.FleetStore;
 
 public class FleetStoreFailureSpecs
 {
+    private sealed class Counter(IFleetStore store) : IAsyncBusinessHandler
+    {
+        public async ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation) =>
+            client.Send($"{await store.AddAsync(message.Text, 1, cancellation)}");
+    }
+
+    [Fact]
+    public async Task A_standalone_server_serves_the_store_without_any_other_node()
+    {
+        await using var worker = await TestWorker.StartAsync<Counter>(settings: ["clustersSwitch=0", "fleetStore.partitions=2", "fleetStore.timeout=2m"]);
+        await using var client = await worker.ConnectAsync();
+
+        Assert.Equal("1", await client.AskAsync("visits", Eventually.Limit));
+        Assert.Equal("2", await client.AskAsync("visits", Eventually.Limit));
+    }
+
     [Fact]
     [Trait("Category", "Slow")]
     public async Task A_stopping_worker_hands_over_without_a_failed_call_and_watchers_are_told_to_read_again()

@@ -1,3 +1,5 @@
+using ClusterActors.Actors.Backup.Planner;
+using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Tests.Backup.Planner;
@@ -92,6 +94,18 @@ public class PartitionPlannerSpecs
         Assert.Equal((OriginState.Waiting, lost[0]), (status.State, status.Primary));
         Assert.Contains($"start {lost[0]} or {lost[1]} with its disk", status.Why, StringComparison.Ordinal);
         Assert.Contains($"backup adopt fleet/0 --by {fleet.Running.Single()} --force", status.Why, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, false, "w1")]
+    [InlineData(false, true, null)]
+    [InlineData(true, false, null)]
+    public void A_partition_without_a_register_is_created_only_if_it_cannot_have_existed(bool isRecovered, bool hasReplica, string? creator)
+    {
+        var facts = new FleetFacts { Rules = new PlannerRules(PlannedFleet.Lease, 1), StartedAt = default, Registers = [OriginRegister.Empty], IsRecovered = isRecovered }
+            .With(new PartitionsReport("w1", "10.0.0.1:7000") { Replicas = hasReplica ? [new ReplicaReport(0, "store", 0)] : [] });
+
+        Assert.Equal(creator, PartitionPlanner.Plan(facts, []).Rows.Single().Successor);
     }
 
     private static void AssertEven(PlannedFleet fleet, int copies, string when)

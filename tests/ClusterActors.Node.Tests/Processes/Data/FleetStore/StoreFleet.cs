@@ -115,6 +115,11 @@ internal sealed class StoreFleet(ITestOutputHelper output, params string[] setti
         var present = read.Where(deed => deed.End == DeedEnd.Done).Select(deed => deed.Key).Concat(Probes).Order(StringComparer.Ordinal).ToList();
         var listed = await ListAsync(workers[0]);
 
+        // A write with an unknown outcome may take effect between the reads and the list. The history check covers the second read.
+        List<string> differing = [.. present.Except(listed).Concat(listed.Except(present))];
+        var reread = (await ReadAsync(workers[0], differing)).Where(deed => deed.End == DeedEnd.Done).Select(deed => deed.Key);
+        present = [.. present.Except(differing).Concat(reread).Order(StringComparer.Ordinal)];
+
         List<string> faults = [.. Linearizability.Check(History.Deeds)];
         foreach (var key in History.Deeds.GroupBy(deed => deed.Key))
             new KeyCheck(key, faults).Run();
