@@ -59,7 +59,7 @@ public class SettingsPageSpecs
     private static string Render(Entry[] entries)
     {
         Entry[] sections = [.. entries.Where(entry => entry.Default is null)];
-        var links = sections.Select(section => $"[{section.Path}](#{section.Path.Replace(".", "", StringComparison.Ordinal)})");
+        var links = sections.Select(section => $"[{section.Path}](#{section.Path.Replace(".", "", StringComparison.Ordinal).ToLowerInvariant()})");
         string[] blocks =
         [
             Introduction.ReplaceLineEndings("\n"),
