@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
+using Akka.Remote;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
@@ -14,11 +15,13 @@ namespace ClusterActors.Testing;
 internal sealed class FleetNode
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan TransportTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly Config Quiet = ConfigurationFactory.ParseString("akka { stdout-loglevel = OFF, loggers = [] }");
 
     private readonly IHost _host;
+    private readonly Task _released;
     private volatile ExtendedActorSystem? _membership;
 
     private FleetNode(LoadedConfiguration configuration, Startup startup, HandlerSource? handler, WorkerLog log)
@@ -34,6 +37,11 @@ internal sealed class FleetNode
             .AddHocon(Quiet, HoconAddMode.Prepend));
         _host = builder.Build();
         System = (ExtendedActorSystem)_host.Services.GetRequiredService<ActorSystem>();
+
+        // WhenTerminated does not wait for these callbacks. The first one runs last, after the data directory is unlocked.
+        var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        System.RegisterOnTermination(released.SetResult);
+        _released = released.Task;
     }
 
     public ExtendedActorSystem System { get; }
@@ -69,6 +77,7 @@ internal sealed class FleetNode
     public async Task StopAsync()
     {
         await System.Terminate().ConfigureAwait(false);
+        await _released.ConfigureAwait(false);
         await AbortMembershipAsync().ConfigureAwait(false);
         await _host.StopAsync().ConfigureAwait(false);
         _host.Dispose();
@@ -89,18 +98,21 @@ internal sealed class FleetNode
 
         // Abort skips the coordinated shutdown, and with it the hand-over.
         System.Abort();
-        await Task.WhenAll(System.WhenTerminated, membership).ConfigureAwait(false);
+        await Task.WhenAll(System.WhenTerminated, _released, membership).ConfigureAwait(false);
         await AbortMembershipAsync().ConfigureAwait(false);
+
+        // The node's own host is not disposed: that would wait for a graceful leave that no actor can complete.
         await StopHandlerHostAsync().ConfigureAwait(false);
-        _host.Dispose();
     }
 
     private async Task AbortMembershipAsync()
     {
-        if (_membership is not { WhenTerminated.IsCompleted: false } membership)
+        if (Interlocked.Exchange(ref _membership, null) is not { WhenTerminated.IsCompleted: false } membership)
             return;
 
-        // An aborted system neither leaves the cluster nor flushes its connections.
+        // Otherwise remote watchers would be told about each actor that stops.
+        if (membership.Provider is IRemoteActorRefProvider remote)
+            await remote.Transport.Shutdown().WaitAsync(TransportTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         membership.Abort();
         await membership.WhenTerminated.WaitAsync(AbortTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
