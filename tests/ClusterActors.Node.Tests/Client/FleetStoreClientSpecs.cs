@@ -46,7 +46,7 @@ public class FleetStoreClientSpecs
             await connection.SendTextAsync("ok=0&seq=1&code=unavailable&msg=later");
             Assert.Equal((0x82, "op=put&seq=2&key=k\nv"), await connection.ReadFrameAsync());
         });
-        await using var manager = ScriptedServer.Start(connection => Managers.Allocate(connection, worker.Address));
+        await using var manager = ScriptedServer.Start(connection => Managers.AllocateUntilClosed(connection, worker.Address));
         await using var managers = new ManagerClient([manager.Address]);
         await using var store = new FleetClient(managers).OpenStore(Eventually.Limit);
 

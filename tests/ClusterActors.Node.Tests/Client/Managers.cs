@@ -8,7 +8,16 @@ internal static class Managers
 {
     /// <summary>Answers one allocation with a worker.</summary>
     public static Task Allocate(ScriptedConnection connection, ServerAddress worker) =>
-        Reply(connection, string.Create(CultureInfo.InvariantCulture, $"action=1000&ip={worker.Host}&port={worker.Port}&node=alpha&lease=tok_1&expires=10"));
+        Reply(connection, Allocation(worker));
+
+    /// <summary>Answers allocations until the close, for a client that reconnects by itself.</summary>
+    public static async Task AllocateUntilClosed(ScriptedConnection connection, ServerAddress worker)
+    {
+        await connection.AcceptAsync();
+        while ((await connection.ReadFrameAsync()).First != 0x88)
+            await connection.SendTextAsync(Allocation(worker));
+        await connection.SendAsync([0x88, 0x00]);
+    }
 
     /// <summary>Answers one request with each of these, and then the close.</summary>
     public static async Task Reply(ScriptedConnection connection, params string[] replies)
@@ -22,4 +31,7 @@ internal static class Managers
 
         await connection.FinishAsync();
     }
+
+    private static string Allocation(ServerAddress worker) =>
+        string.Create(CultureInfo.InvariantCulture, $"action=1000&ip={worker.Host}&port={worker.Port}&node=alpha&lease=tok_1&expires=10");
 }
