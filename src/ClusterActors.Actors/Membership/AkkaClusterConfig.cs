@@ -5,6 +5,7 @@ using Akka.Configuration;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Configuration.Hocon;
 using ClusterActors.Actors.Gateway.Remote;
+using ClusterActors.Actors.Membership.Leases;
 
 namespace ClusterActors.Actors.Membership;
 
@@ -71,6 +72,59 @@ internal static class AkkaClusterConfig
         }
         """;
 
+    private static readonly string Leases = $$"""
+        akka.actor {
+          serializers.member-lease = "{{typeof(LeaseSerializer).FullName}}, ClusterActors.Actors"
+          serialization-bindings { "{{typeof(ILeaseMessage).FullName}}, ClusterActors.Actors" = member-lease }
+        }
+        """;
+
+    // The short heartbeat pause is safe, because a member is downed only when its lease has run out too (see Downing).
+    // A downed member has then stopped its actors, so no removal margin is needed. Zero would select stable-after.
+    // A new shard coordinator must be found within the second for which a graceful stop may pause a room.
+    private const string OfHosts = """
+        akka {
+          scheduler.tick-duration = 20ms
+          remote.watch-failure-detector {
+            heartbeat-interval = 250ms
+            acceptable-heartbeat-pause = 3s
+            expected-response-after = 250ms
+            unreachable-nodes-reaper-interval = 250ms
+          }
+          cluster {
+            gossip-interval = 250ms
+            leader-actions-interval = 250ms
+            unreachable-nodes-reaper-interval = 250ms
+            down-removal-margin = 1ms
+            failure-detector {
+              heartbeat-interval = 500ms
+              acceptable-heartbeat-pause = 2s
+            }
+            singleton {
+              hand-over-retry-interval = 250ms
+              min-number-of-hand-over-retries = 120
+            }
+            singleton-proxy.singleton-identification-interval = 250ms
+            sharding {
+              state-store-mode = ddata
+              distributed-data.durable.keys = []
+              retry-interval = 100ms
+              rebalance-interval = 500ms
+              handoff-timeout = 10s
+              shard-start-timeout = 1s
+              waiting-for-state-timeout = 500ms
+              updating-state-timeout = 1s
+              coordinator-failure-backoff = 1s
+              least-shard-allocation-strategy {
+                rebalance-absolute-limit = 16
+                rebalance-relative-limit = 0.2
+              }
+            }
+          }
+          coordinated-shutdown.phases.cluster-sharding-shutdown-region.timeout = 5s
+        }
+        """;
+
     // With this transport, addresses begin with akka.ssl.tcp://.
     private static readonly string Proven = $"""
 
@@ -106,7 +160,16 @@ internal static class AkkaClusterConfig
     /// <summary>
     /// Builds a member's configuration. With authentication, the actor system's setup also needs a <see cref="FleetTls"/>.
     /// </summary>
-    public static Config Of(NodeSettings settings)
+    public static Config Of(NodeSettings settings) => IdentityOf(settings).WithFallback(Defaults());
+
+    /// <summary>The settings of every member.</summary>
+    public static Config Defaults() => ConfigurationFactory.ParseString($"{Fixed}\n{Leases}");
+
+    /// <summary>The faster timings of a member that runs rooms or users' actors. They cost more CPU when idle.</summary>
+    public static Config HostDefaults() => ConfigurationFactory.ParseString(OfHosts);
+
+    /// <summary>The address, transport and roles of a member.</summary>
+    public static Config IdentityOf(NodeSettings settings)
     {
         var bind = ListenAddress.Endpoint(settings.ClustersBindAddress, settings.AkkaPort);
         var role = ((int)settings.ClustersRole).ToString(CultureInfo.InvariantCulture);
@@ -118,7 +181,7 @@ internal static class AkkaClusterConfig
             }
             akka.cluster.roles = ["{{NodeRolePrefix}}{{settings.Node}}", "role:{{role}}"]
             """);
-        return ConfigurationFactory.ParseString(settings.Security.AsksForProof ? own + Proven : own).WithFallback(ConfigurationFactory.ParseString(Fixed));
+        return ConfigurationFactory.ParseString(settings.Security.AsksForProof ? own + Proven : own);
     }
 
     /// <summary>The node id that a member carries, or null when it carries none.</summary>

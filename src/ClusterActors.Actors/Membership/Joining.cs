@@ -31,6 +31,11 @@ internal static class Joining
     /// </summary>
     public static readonly TimeSpan ApartFor = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// The same for a cluster with hosts that has no lease from the leader. It covers the time that heartbeats need to resume.
+    /// </summary>
+    public static readonly TimeSpan ApartFromLeaderFor = TimeSpan.FromSeconds(3);
+
     /// <summary>Records the start of a round of queries to the managers.</summary>
     public static MembershipState Asked(MembershipState state, IEnumerable<HostAndPort> managers, TimeSpan now) =>
         state with { Asked = [.. managers], AskedAt = now };
@@ -51,8 +56,8 @@ internal static class Joining
         if (next.HasEnded)
             return (next, null);
         if (!next.IsMember)
-            return TryJoin(next, addresses, now);
-        return now - since >= ApartFor && ShouldYield(next.Book.Living, addresses)
+            return TryJoin(next, OfLeader(next) ?? addresses, now);
+        return ShouldYield(next, source, addresses, now - since)
             ? (next with { HasEnded = true }, new MembershipEffect.GiveUp(next.Book.Living.Count, addresses.Length))
             : (next, null);
     }
@@ -79,7 +84,7 @@ internal static class Joining
 
     private static (MembershipState State, MembershipEffect? Effect) Move(MembershipState state, TimeSpan now)
     {
-        var largest = state.Reports.OrderBy(report => report.Key, StringComparer.Ordinal).Select(report => report.Value).MaxBy(report => report.Members.Length)?.Members ?? [];
+        var largest = OfLeader(state) ?? state.Reports.OrderBy(report => report.Key, StringComparer.Ordinal).Select(report => report.Value).MaxBy(report => report.Members.Length)?.Members ?? [];
         if (Others(largest, state.Self).Any())
             return TryJoin(state, largest, now);
         return MayForm(state, now) && !IsTrying(state, now)
@@ -92,7 +97,7 @@ internal static class Joining
     /// </summary>
     private static bool MayForm(MembershipState state, TimeSpan now) =>
         state.IsLeader
-        && now >= FormAfter
+        && (now >= FormAfter || state is { HasHosts: true, IsFirstLeader: true })
         && state.Asked is { } asked
         && asked.All(manager => state.Reports.GetValueOrDefault(manager.ToString()) is { } report && report.At >= state.AskedAt)
         && state.Reports.Values.All(report => !report.Forming && !Others(report.Members, state.Self).Any());
@@ -107,10 +112,27 @@ internal static class Joining
 
     private static bool IsTrying(MembershipState state, TimeSpan now) => state.TriedAt is { } at && now - at < JoinTimeout;
 
+    /// <summary>The leader's cluster, if this node has to join that one and knows it.</summary>
+    private static ImmutableArray<Address>? OfLeader(MembershipState state) =>
+        state is { HasHosts: true, Leader: { } leader } && state.Reports.TryGetValue(leader, out var report) && Others(report.Members, state.Self).Any()
+            ? report.Members
+            : null;
+
+    private static bool ShouldYield(MembershipState state, string source, ImmutableArray<Address> others, TimeSpan? apart)
+    {
+        if (state.HasHosts && (state.IsLeader || state.HasGrant))
+            return false;
+
+        // A leader that has not yielded to a larger cluster in twice the usual time has hosts, and never will.
+        if (source == state.Leader && apart >= (state.HasHosts ? ApartFromLeaderFor : ApartFor * 2))
+            return true;
+        return apart >= ApartFor && IsSmaller(state.Book.Living, others);
+    }
+
     /// <summary>
     /// The smaller cluster yields, which disturbs fewer clients. On a tie, the one with the lowest address stays.
     /// </summary>
-    private static bool ShouldYield(IReadOnlyList<string> own, ImmutableArray<Address> others) =>
+    private static bool IsSmaller(IReadOnlyList<string> own, ImmutableArray<Address> others) =>
         others.Length != own.Count
             ? others.Length > own.Count
             : string.CompareOrdinal(others.Select(member => member.ToString()).Min(StringComparer.Ordinal), own.Min(StringComparer.Ordinal)) < 0;

@@ -4,6 +4,7 @@ using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;
+using ClusterActors.Actors.Membership.Leases;
 using ClusterActors.Protocol.Messages;
 using Cluster = Akka.Cluster.Cluster;
 
@@ -31,19 +32,21 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
     private readonly IActorRef _gateway;
     private readonly ManagerOnDemand _manager;
     private readonly LivingCluster _published;
-    private readonly Func<bool> _isLeader;
+    private readonly Func<LeaderView> _leader;
+    private readonly MemberLease _lease;
     private readonly TimeProvider _time;
     private readonly long _startedAt;
     private MembershipState _state;
     private IActorRef? _notifiedManager;
     private bool _hasWarned;
 
-    public MembershipActor(IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<bool> isLeader, TimeProvider time)
+    public MembershipActor(IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<LeaderView> leader, MemberLease lease, TimeProvider time)
     {
         _gateway = gateway;
         _manager = manager;
         _published = published;
-        _isLeader = isLeader;
+        _leader = leader;
+        _lease = lease;
         _time = time;
         _startedAt = time.GetTimestamp();
         _state = new MembershipState(_cluster.SelfAddress, KeyOf(_cluster.SelfUniqueAddress));
@@ -56,11 +59,12 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
     /// <param name="gateway">Queries the managers on <see cref="GatewayCommands.AskCluster"/>.</param>
     /// <param name="manager">This node's manager, if it has one. Receives <see cref="ManagerEvents.IMemberEvent"/>.</param>
     /// <param name="published">Receives the running cluster.</param>
-    /// <param name="isLeader">Returns whether this node may act as leader now.</param>
+    /// <param name="leader">Returns the current state of the election.</param>
+    /// <param name="lease">This member's lease.</param>
     /// <param name="time">Clock; only the timestamp is used.</param>
     public static Props Props(
-        IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<bool> isLeader, TimeProvider time) =>
-        Akka.Actor.Props.Create(() => new MembershipActor(gateway, manager, published, isLeader, time));
+        IActorRef gateway, ManagerOnDemand manager, LivingCluster published, Func<LeaderView> leader, MemberLease lease, TimeProvider time) =>
+        Akka.Actor.Props.Create(() => new MembershipActor(gateway, manager, published, leader, lease, time));
 
     protected override void PreStart()
     {
@@ -114,7 +118,7 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
         }
     }
 
-    private static string KeyOf(UniqueAddress member) => $"{member.Address}#{member.Uid}";
+    private static string KeyOf(UniqueAddress member) => MemberRoles.KeyOf(member);
 
     private static MemberBook Put(MemberBook book, Member member) => book.Put(
         KeyOf(member.UniqueAddress), member.Address.ToString(), AkkaClusterConfig.NodeOf(member.Roles), PhaseOf(member.Status));
@@ -130,16 +134,30 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
     private void OnTick()
     {
         NotifyNewManager();
-        var (next, effects) = Joining.Tick(_state with { IsLeader = _isLeader() }, Now);
+        var (next, effects) = Joining.Tick(Current(), Now);
         Apply(next);
         foreach (var effect in effects)
             Do(effect);
     }
 
+    /// <summary>The state with what the election and the lease know now.</summary>
+    private MembershipState Current()
+    {
+        var leader = _leader();
+        return _state with
+        {
+            IsLeader = leader.Epoch is not null,
+            IsFirstLeader = leader.Epoch == 1,
+            Leader = leader.Address,
+            HasGrant = _lease.IsGranted,
+            HasHosts = _cluster.SelfRoles.Contains(MemberRoles.Host) || _cluster.State.Members.Any(member => member.HasRole(MemberRoles.Host)),
+        };
+    }
+
     private void HandleReport(string source, IReadOnlyList<string> members, bool forming)
     {
         WarnOfOthers(source, members);
-        var (next, effect) = Joining.HandleReport(_state, source, members, forming, Now);
+        var (next, effect) = Joining.HandleReport(Current(), source, members, forming, Now);
         Apply(next);
         if (effect is not null)
             Do(effect);
@@ -180,6 +198,11 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
             case MembershipEffect.Form:
                 _log.Info("no reachable server knows a running Akka.Cluster: forming one as {Remote}", _cluster.SelfAddress);
                 _cluster.Join(_cluster.SelfAddress);
+                break;
+            case MembershipEffect.GiveUp when _state.HasHosts:
+                // A graceful leave would wait for hand-offs that cannot complete.
+                _log.Warning("this node is not in the Akka.Cluster that runs the fleet's rooms and actors: leaving this one to join it");
+                _cluster.Down(_cluster.SelfAddress);
                 break;
             case MembershipEffect.GiveUp away:
                 _log.Warning(

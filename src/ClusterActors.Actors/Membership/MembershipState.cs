@@ -19,6 +19,21 @@ internal sealed record MembershipState(Address Self, string SelfKey)
     /// <summary>Whether this node is the leader.</summary>
     public bool IsLeader { get; init; }
 
+    /// <summary>
+    /// Whether this node or another member of its cluster runs rooms or users' actors. They run only in the leader's cluster,
+    /// so that cluster is kept whatever its size.
+    /// </summary>
+    public bool HasHosts { get; init; }
+
+    /// <summary>Whether the leader has recently renewed this member's lease.</summary>
+    public bool HasGrant { get; init; }
+
+    /// <summary>The source of the leader's reports, if a leader is known.</summary>
+    public string? Leader { get; init; }
+
+    /// <summary>Whether this node leads at the first epoch, so that no earlier leader can have formed a cluster.</summary>
+    public bool IsFirstLeader { get; init; }
+
     /// <summary>Whether this node has left or is leaving its cluster. It then joins no other.</summary>
     public bool HasEnded { get; init; }
 

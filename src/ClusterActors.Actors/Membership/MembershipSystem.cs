@@ -1,11 +1,12 @@
 using System.Net;
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway.Remote;
+using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Membership.Leases;
 
 namespace ClusterActors.Actors.Membership;
 
@@ -35,8 +36,7 @@ internal sealed class MembershipSystem : IDisposable
         _config = ConfigurationFactory.ParseString($"akka.loglevel = {node.Settings.LogLevel}")
             .WithFallback(akka)
             .WithFallback(AkkaClusterConfig.SetInCode(node))
-            .WithFallback(AkkaClusterConfig.Of(settings))
-            .WithFallback(AkkaReference.Read());
+            .WithFallback(AkkaClusterConfig.IdentityOf(settings));
         var address = IPAddress.TryParse(_config.GetString($"{Tcp}.hostname"), out var named) ? named : settings.ClustersBindAddress;
         _configured = ListenAddress.Endpoint(address, _config.GetInt($"{Tcp}.port"));
         _held = AkkaPort.Hold(_configured);
@@ -48,25 +48,51 @@ internal sealed class MembershipSystem : IDisposable
     /// <summary>Releases the port if no system was ever created.</summary>
     public void Dispose() => _held.Dispose();
 
-    /// <summary>Creates the system and starts the membership actor in it. Blocks for a few tenths of a second.</summary>
-    /// <param name="membership">The actor that joins the cluster.</param>
+    /// <summary>Creates the system and starts its actors. Blocks for a few tenths of a second.</summary>
+    /// <param name="membership">Returns the actor that joins the cluster.</param>
+    /// <param name="leader">Returns the current state of the election.</param>
+    /// <param name="workload">The rooms and actors of this node, if it has any.</param>
     /// <exception cref="StartupException">The system cannot be created. The message is human-readable.</exception>
-    public ActorSystem Create(Props membership)
+    public async Task<ActorSystem> CreateAsync(Func<MemberLease, Props> membership, Func<LeaderView> leader, MemberWorkload? workload)
     {
         _held.Dispose();
         _held = HoldAgain();
         _held.Dispose();
-        var setup = ActorSystemSetup.Create(
-            BootstrapSetup.Create().WithConfig(ConfigurationFactory.ParseString(FormattableString.Invariant($"{Tcp}.port = {Port}")).WithFallback(_config)));
+        var lease = new MemberLease(BootClock.Instance);
+        var system = CreateSystem(lease, workload);
         try
         {
-            var system = ActorSystem.Create(NodeRegistration.SystemName, _tls is null ? setup : setup.And(_tls));
             var log = ((ExtendedActorSystem)system).SystemActorOf(LogRelayActor.Props(_node), "log-relay");
             system.EventStream.Subscribe(log, typeof(LogEvent));
-            system.ActorOf(membership, "membership");
+            system.ActorOf(LeaseActor.Props(lease, leader), LeaseActor.Name);
+            if (workload is not null)
+                await workload.Start(system).ConfigureAwait(false);
+            system.ActorOf(membership(lease), "membership");
+
+            // TestFleet needs the system to end it without a goodbye.
+            _node.EventStream.Publish(system);
             return system;
         }
         catch (Exception failure)
+        {
+            await system.Terminate().ConfigureAwait(false);
+            throw new StartupException($"its rooms or actors cannot start: {failure.GetBaseException().Message}");
+        }
+    }
+
+    private ActorSystem CreateSystem(MemberLease lease, MemberWorkload? workload)
+    {
+        var defaults = AkkaClusterConfig.Defaults().WithFallback(AkkaReference.Read());
+        var setup = new MemberSetup(
+            ConfigurationFactory.ParseString(FormattableString.Invariant($"{Tcp}.port = {Port}")).WithFallback(_config),
+            workload is null ? defaults : workload.Defaults.WithFallback(AkkaClusterConfig.HostDefaults()).WithFallback(defaults),
+            workload is null ? [MemberRoles.Leases] : [MemberRoles.Leases, MemberRoles.Host, .. workload.Roles],
+            _tls is null ? [lease] : [lease, _tls]);
+        try
+        {
+            return workload is null ? setup.CreateSystem() : workload.CreateSystem(setup);
+        }
+        catch (Exception failure) when (failure is not StartupException)
         {
             throw new StartupException(AkkaPort.Explain(failure, new IPEndPoint(_configured.Address, Port)));
         }
@@ -88,8 +114,8 @@ internal sealed class MembershipSystem : IDisposable
 /// <summary>Forwards the membership system's log to the node's own loggers, so that all lines have the same format.</summary>
 /// <remarks>
 /// <see cref="MembershipActor"/> logs one line when a member dies. Akka.Remote adds several per second, with stack traces,
-/// until the member is removed. So its endpoints' lines are forwarded only at DEBUG level, and its own once a minute. This
-/// actor has no children and no state.
+/// until the member is removed. So its endpoints' lines are forwarded only at DEBUG level, and its own once a minute. Sharding
+/// and singletons report each of their retries, and are treated likewise. This actor has no children and no state.
 /// </remarks>
 internal sealed class LogRelayActor : UntypedActor
 {
@@ -98,11 +124,13 @@ internal sealed class LogRelayActor : UntypedActor
 
     private readonly ActorSystem _node;
     private readonly ILoggingAdapter _remoting;
+    private readonly ILoggingAdapter _sharding;
 
     public LogRelayActor(ActorSystem node)
     {
         _node = node;
         _remoting = Logging.GetLogger(node, Remoting);
+        _sharding = Logging.GetLogger(node, "sharding");
     }
 
     public static Props Props(ActorSystem node) => Akka.Actor.Props.Create(() => new LogRelayActor(node));
@@ -123,9 +151,18 @@ internal sealed class LogRelayActor : UntypedActor
                 var text = line.Message.ToString()!;
                 LogThrottle.Of(_node).Log(_remoting, LogLevel.WarningLevel, text, "{Text}", text);
                 break;
+            case Info line when IsOfPlacement(line):
+                break;
+            case LogEvent line when IsOfPlacement(line) && line.Cause is null:
+                var template = (line.Message as LogMessage)?.Format ?? line.LogClass.Name;
+                LogThrottle.Of(_node).Log(_sharding, LogLevel.WarningLevel, template, "{Text}", line.Message.ToString()!);
+                break;
             default:
                 _node.EventStream.Publish(message);
                 break;
         }
     }
+
+    private static bool IsOfPlacement(LogEvent line) =>
+        line.LogClass?.Namespace is "Akka.Cluster.Sharding" or "Akka.Cluster.Tools.Singleton" or "Akka.DistributedData";
 }

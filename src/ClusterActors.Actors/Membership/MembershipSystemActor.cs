@@ -51,14 +51,14 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Startup _startup;
-    private readonly Func<ActorSystem> _create;
+    private readonly Func<Task<ActorSystem>> _create;
     private readonly TimeProvider _time;
     private RedialBackoff _backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
     private ActorSystem? _system;
     private Action? _left;
     private long _startedAt;
 
-    public MembershipSystemActor(Startup startup, Func<ActorSystem> create, TimeProvider time)
+    public MembershipSystemActor(Startup startup, Func<Task<ActorSystem>> create, TimeProvider time)
     {
         _startup = startup;
         _create = create;
@@ -71,7 +71,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
     /// <param name="startup">Signals when the node is ready.</param>
     /// <param name="create">Creates the system. May block, and throws on failure.</param>
     /// <param name="time">Clock; only the timestamp is used.</param>
-    public static Props Props(Startup startup, Func<ActorSystem> create, TimeProvider time) =>
+    public static Props Props(Startup startup, Func<Task<ActorSystem>> create, TimeProvider time) =>
         Akka.Actor.Props.Create(() => new MembershipSystemActor(startup, create, time));
 
     protected override void PreStart()
@@ -107,23 +107,24 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         }
     }
 
-    [SuppressMessage("Design", "CA1031", Justification = "The node keeps running without the system after any start failure.")]
     private void Start()
     {
         var self = Self;
-        new Thread(() =>
-        {
-            try
-            {
-                self.Tell(new Started(_create()), ActorRefs.NoSender);
-            }
-            catch (Exception failure)
-            {
-                self.Tell(new NotStarted(failure.Message), ActorRefs.NoSender);
-            }
-        })
-        { IsBackground = true, Name = "membership" }.Start();
+        new Thread(() => _ = CreateAsync(self)) { IsBackground = true, Name = "membership" }.Start();
         Become(Starting);
+    }
+
+    [SuppressMessage("Design", "CA1031", Justification = "The node keeps running without the system after any start failure.")]
+    private async Task CreateAsync(IActorRef self)
+    {
+        try
+        {
+            self.Tell(new Started(await _create().ConfigureAwait(false)), ActorRefs.NoSender);
+        }
+        catch (Exception failure)
+        {
+            self.Tell(new NotStarted(failure.Message), ActorRefs.NoSender);
+        }
     }
 
     private void Starting(object message)

@@ -25,6 +25,12 @@ internal sealed class JoiningDriver(string name = "m")
         return this;
     }
 
+    public JoiningDriver With(Func<MembershipState, MembershipState> change)
+    {
+        State = change(State);
+        return this;
+    }
+
     /// <summary>Seconds pass; every one of these managers is asked each time, and none answers.</summary>
     public JoiningDriver Pass(int seconds, params HostAndPort[] managers)
     {

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Membership;
+using ClusterActors.Actors.Membership.Leases;
 using ClusterActors.Actors.Tests.Configuration;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
@@ -38,7 +39,7 @@ public abstract class MembershipKit : TestKit
         Gateway = CreateTestProbe();
         Manager = CreateTestProbe();
         Duty = new ManagerOnDemand(() => Manager);
-        Membership = Sys.ActorOf(MembershipActor.Props(Gateway, Duty, Published, () => _holds, _time), "membership");
+        Membership = Sys.ActorOf(MembershipActor.Props(Gateway, Duty, Published, () => new LeaderView(_holds ? 1 : null, TimeSpan.FromSeconds(5)), new MemberLease(_time), _time), "membership");
     }
 
     private protected ManagerOnDemand Duty { get; }

@@ -22,7 +22,7 @@ public sealed class MembershipSystemActorSpecs : TestKit
 
     public MembershipSystemActorSpecs()
         : base("akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [\"Akka.TestKit.TestEventListener, Akka.TestKit\"], test.filter-leeway = 30s }") =>
-        _membership = Sys.ActorOf(MembershipSystemActor.Props(_startup, Create, TimeProvider.System));
+        _membership = Sys.ActorOf(MembershipSystemActor.Props(_startup, () => Task.FromResult(Create()), TimeProvider.System));
 
     private ActorSystem Create()
     {

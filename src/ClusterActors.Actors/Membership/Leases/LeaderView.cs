@@ -1,0 +1,31 @@
+using ClusterActors.Actors.Leadership;
+
+namespace ClusterActors.Actors.Membership.Leases;
+
+/// <summary>What the membership needs to know about the election, at one moment.</summary>
+/// <param name="Epoch">The epoch at which this node may act as leader; null if it may not.</param>
+/// <param name="Lease">The length of a member's lease.</param>
+internal sealed record LeaderView(long? Epoch, TimeSpan Lease)
+{
+    /// <summary>The cluster address of the newest known leader.</summary>
+    public string? Address { get; init; }
+
+    /// <summary>If this node is a voter that has supported no leader for so long that none can act, the size of a majority; otherwise 0.</summary>
+    public int LeaderlessQuorum { get; init; }
+
+    /// <summary>Reads the current view.</summary>
+    public static LeaderView Of(LeadershipGate gate)
+    {
+        if (gate.Newest?.State is not { } state)
+            return new LeaderView(null, LeaseState.MaxDuration);
+        var (now, settings) = (gate.Now, state.Settings);
+
+        // LeaseUntil is one lease after the last renewal arrived, and a leader acts for Validity after it sent one (A2).
+        var isLeaderless = state.Voter is { } voter && now >= voter.SilentUntil && now >= voter.LeaseUntil - settings.Lease + settings.Validity;
+        return new LeaderView(gate.Epoch, settings.Lease < LeaseState.MaxDuration ? settings.Lease : LeaseState.MaxDuration)
+        {
+            Address = state.Leader?.Node,
+            LeaderlessQuorum = isLeaderless ? state.Voters.Majority : 0,
+        };
+    }
+}

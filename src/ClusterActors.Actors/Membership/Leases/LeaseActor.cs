@@ -1,0 +1,259 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
+using Akka.Remote;
+using ClusterActors.Actors.Logs;
+using Cluster = Akka.Cluster.Cluster;
+
+namespace ClusterActors.Actors.Membership.Leases;
+
+/// <summary>
+/// Renews this member's lease, replies to the other members' requests, and on the leader downs lost members. It applies the
+/// decisions of <see cref="LeaseState"/> and <see cref="Downing"/>.
+/// </summary>
+/// <remarks>
+/// It is silent while the cluster has no host of rooms or actors. Akka's split-brain resolver then downs members alone, as it
+/// also does when there is no leader. It has no children and one behavior.
+/// </remarks>
+internal sealed class LeaseActor : UntypedActor, IWithTimers
+{
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static Tick Instance { get; } = new();
+    }
+
+    /// <summary>The actor's name, which is the same on all members.</summary>
+    public const string Name = "lease";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+
+    // A member asks the leader after a tenth of the lease, and all members if a fifth passes without a grant.
+    private const int RenewalsPerLease = 10;
+    private const int OverdueRenewalsPerLease = 5;
+
+    private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(15);
+
+    private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly Dictionary<string, Member> _members = [];
+    private readonly MemberLease _lease;
+    private readonly Func<LeaderView> _leader;
+    private readonly string _self;
+    private ImmutableHashSet<string> _otherHosts = [];
+    private LeaseState _state = LeaseState.None;
+    private Downing _downing;
+    private TimeSpan? _warnAt;
+    private bool _isHeld;
+    private bool _hasLapsed;
+    private bool _isOut;
+
+    public LeaseActor(MemberLease lease, Func<LeaderView> leader)
+    {
+        _lease = lease;
+        _leader = leader;
+        _self = MemberRoles.KeyOf(_cluster.SelfUniqueAddress);
+        _downing = new Downing(_self);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private bool IsHost => _cluster.SelfRoles.Contains(MemberRoles.Host);
+
+    private long Uid => _cluster.SelfUniqueAddress.Uid;
+
+    /// <param name="lease">Receives this member's lease.</param>
+    /// <param name="leader">Returns the current state of the election.</param>
+    public static Props Props(MemberLease lease, Func<LeaderView> leader) => Akka.Actor.Props.Create(() => new LeaseActor(lease, leader));
+
+    protected override void PreStart()
+    {
+        _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.ReachabilityEvent));
+        Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
+        _warnAt = _lease.Now + WarnAfter;
+        StartOrStopTicking();
+    }
+
+    protected override void PostStop()
+    {
+        _cluster.Unsubscribe(Self);
+        _lease.Set(LeaseState.None);
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Tick when !_isOut:
+                OnTick();
+                break;
+            case LeaseRequest request when !_isOut && KeyOfSender(request) is { } member:
+                Reply(member, request);
+                break;
+            case LeaseReply reply when !_isOut && KeyOfSender(reply) is { } member:
+                HandleReply(member, reply);
+                break;
+            case ClusterEvent.IMemberEvent changed:
+                Change(changed.Member);
+                break;
+            case ClusterEvent.ReachabilityEvent changed:
+                _downing = _downing.Mark(MemberRoles.KeyOf(changed.Member.UniqueAddress), changed is ClusterEvent.ReachableMember, _lease.Now);
+                break;
+
+            // A member that was paused while it was removed gets no gossip. With a grant, the other side is the one that is out.
+            case ThisActorSystemQuarantinedEvent quarantined when Timers.IsTimerActive(nameof(Tick)) && !_lease.IsGranted && _leader().Epoch is null:
+                DownSelf($"{quarantined.RemoteAddress} has removed it");
+                break;
+            case Tick or ILeaseMessage or ThisActorSystemQuarantinedEvent:
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    /// <summary>Returns null unless the sender is a member that has not been downed.</summary>
+    private string? KeyOfSender(ILeaseMessage message)
+    {
+        var key = MemberRoles.KeyOf(Sender.Path.Address.HasGlobalScope ? Sender.Path.Address : _cluster.SelfAddress, message.Uid);
+        return _members.ContainsKey(key) ? key : null;
+    }
+
+    private void Change(Member member)
+    {
+        var key = MemberRoles.KeyOf(member.UniqueAddress);
+        var isHost = member.HasRole(MemberRoles.Host);
+        if (member.Status is MemberStatus.Down or MemberStatus.Removed)
+        {
+            Forget(key);
+            if (key == _self)
+                End();
+        }
+        else
+        {
+            _members[key] = member;
+            _downing = _downing.Add(key, isHost);
+            if (member.Status == MemberStatus.Exiting)
+                (_state, _otherHosts) = (_state.Left(key), _otherHosts.Remove(key));
+            else if (isHost && key != _self)
+                (_state, _otherHosts) = (_state.HostJoined(key), _otherHosts.Add(key));
+        }
+
+        StartOrStopTicking();
+    }
+
+    private void Forget(string key)
+    {
+        // Gossip can skip the status Exiting.
+        if (_members.Remove(key, out var last) && last.Status == MemberStatus.Leaving && _downing.Members.GetValueOrDefault(key) is { UnreachableSince: null })
+            _state = _state.Left(key);
+        (_downing, _otherHosts) = (_downing.Remove(key), _otherHosts.Remove(key));
+    }
+
+    private void StartOrStopTicking()
+    {
+        if (_isOut || !(IsHost || _otherHosts.Count > 0))
+            Timers.Cancel(nameof(Tick));
+        else if (!Timers.IsTimerActive(nameof(Tick)))
+            Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TimeSpan.Zero, Interval);
+    }
+
+    private void OnTick()
+    {
+        NoteLapse();
+        RequestLease();
+        var leader = _leader();
+        (_downing, var lost) = _downing.Tick(leader.Epoch, leader.Lease, _lease.Now);
+        foreach (var key in lost)
+        {
+            var member = _members[key];
+            _log.Warning(
+                "Removing member {Node} at {Remote} from the Akka.Cluster: its lease of {Seconds:0.#} s has run out",
+                AkkaClusterConfig.NodeOf(member.Roles), member.Address, leader.Lease.TotalSeconds);
+            Forget(key);
+            _cluster.Down(member.Address);
+        }
+    }
+
+    private void RequestLease()
+    {
+        var now = _lease.Now;
+        if (now < _state.GrantedAt + (_state.Duration / RenewalsPerLease))
+            return;
+        var suspects = _members.Values.Count(member => !_cluster.FailureDetector.IsAvailable(member.Address));
+        var request = new LeaseRequest(Uid, now, suspects);
+        var isOverdue = now >= _state.GrantedAt + (_state.Duration / OverdueRenewalsPerLease);
+        foreach (var (key, member) in _members)
+        {
+            if ((isOverdue || key == _state.Leader) && member.HasRole(MemberRoles.Leases))
+                Context.ActorSelection(new RootActorPath(member.Address) / "user" / Name).Tell(request, Self);
+        }
+    }
+
+    private void Reply(string member, LeaseRequest request)
+    {
+        var leader = _leader();
+        if (leader.Epoch is null)
+        {
+            var kind = _lease.IsHeld ? LeaseReplyKind.LeasedMember : LeaseReplyKind.Member;
+            Sender.Tell(new LeaseReply(Uid, request.SentAt, kind, _state.Duration, leader.LeaderlessQuorum));
+            return;
+        }
+
+        _downing = _downing.Grant(member, request.Suspects, _lease.Now);
+        Sender.Tell(new LeaseReply(Uid, request.SentAt, _downing.Members[member].IsRevoked ? LeaseReplyKind.Revoked : LeaseReplyKind.Granted, leader.Lease, 0));
+    }
+
+    private void HandleReply(string member, LeaseReply reply)
+    {
+        if (reply.Kind == LeaseReplyKind.Revoked)
+        {
+            DownSelf("it and other members cannot reach each other. Check that akkaPort is open between all nodes");
+            return;
+        }
+
+        // A reply that is meant for an earlier system at this address can carry any time.
+        if (reply.SentAt > _lease.Now)
+            return;
+        NoteLapse();
+        _state = _state.Handle(member, reply, _otherHosts);
+        _lease.Set(_state);
+        if (_isHeld || !_lease.IsHeld)
+            return;
+        if (IsHost && (_hasLapsed || _warnAt is null))
+            _log.Info("This node has a lease and runs its rooms and actors");
+        (_isHeld, _hasLapsed, _warnAt) = (true, false, null);
+    }
+
+    private void NoteLapse()
+    {
+        if (_lease.IsHeld || !IsHost)
+            return;
+        _lease.NotifyLost();
+        if (_isHeld)
+        {
+            (_isHeld, _hasLapsed) = (false, true);
+            _log.Warning("This node could not renew its lease, so it may have been removed from the Akka.Cluster. Its rooms and actors are stopped");
+        }
+        else if (_lease.Now >= _warnAt)
+        {
+            _warnAt = null;
+            _log.Warning(
+                "This node has no lease yet, so it runs no rooms or actors. The fleet needs a leader that runs version 0.7 or later with akkaMember = on, and whose akkaPort is reachable");
+        }
+    }
+
+    private void DownSelf(string reason)
+    {
+        _log.Warning("This node leaves the Akka.Cluster, because {Reason}", reason);
+        End();
+        _cluster.Down(_cluster.SelfAddress);
+    }
+
+    private void End()
+    {
+        _isOut = true;
+        _lease.Set(_state = LeaseState.None);
+        Timers.CancelAll();
+    }
+}

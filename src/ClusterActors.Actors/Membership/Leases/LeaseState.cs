@@ -1,0 +1,97 @@
+using System.Collections.Immutable;
+
+namespace ClusterActors.Actors.Membership.Leases;
+
+/// <summary>
+/// Decides until when this member has certainly not been downed. Members are named by address and incarnation. Times are on
+/// this node's boot clock.
+/// </summary>
+/// <remarks>
+/// The leader downs a member only after it has not renewed the member's lease for a whole <see cref="Duration"/> (see
+/// <see cref="Downing"/>). The member trusts 80 % of that time, counted from its request. Three things renew the lease:
+/// <list type="bullet">
+/// <item>The leader grants it.</item>
+/// <item>A majority of the voters knows of no acting leader, and the lease has not lapsed. The next leader waits a whole
+/// duration first. So an election does not interrupt the rooms.</item>
+/// <item>All other hosts confirm this member, so none of them runs its rooms. So the rooms survive while a fleet's only
+/// manager is down.</item>
+/// </list>
+/// </remarks>
+internal sealed record LeaseState
+{
+    public static readonly LeaseState None = new();
+
+    /// <summary>The longest lease. It must end before the split-brain resolver can act, which takes 15 seconds.</summary>
+    public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(10);
+
+    private const double TrustedShare = 0.8;
+
+    /// <summary>When the lease ends.</summary>
+    public TimeSpan Until { get; private init; } = TimeSpan.MinValue;
+
+    /// <summary>When the last lease that the leader granted ends.</summary>
+    public TimeSpan GrantedUntil { get; private init; } = TimeSpan.MinValue;
+
+    /// <summary>When this member sent the last request that the leader granted.</summary>
+    public TimeSpan GrantedAt { get; private init; } = TimeSpan.MinValue;
+
+    /// <summary>The member that granted it.</summary>
+    public string? Leader { get; private init; }
+
+    /// <summary>The length of a lease, as the leader last reported it.</summary>
+    public TimeSpan Duration { get; private init; }
+
+    /// <summary>
+    /// The other hosts that could run this member's rooms; null until it is known to be in the leader's cluster. A host that
+    /// was downed counts until the leader's next grant, because it may be on the leader's side of a partition.
+    /// </summary>
+    private ImmutableHashSet<string>? Witnesses { get; init; }
+
+    /// <summary>The time of the newest request that each member has confirmed.</summary>
+    private ImmutableDictionary<string, TimeSpan> Confirmed { get; init; } = ImmutableDictionary<string, TimeSpan>.Empty;
+
+    /// <summary>The time of the newest request, and the voters that replied to it that there is no leader.</summary>
+    private (TimeSpan SentAt, ImmutableHashSet<string> Voters) Leaderless { get; init; } = (TimeSpan.MinValue, []);
+
+    /// <summary>Records a host that has joined.</summary>
+    public LeaseState HostJoined(string host) => this with { Witnesses = Witnesses?.Add(host) };
+
+    /// <summary>Records a member that has stopped its actors and left gracefully.</summary>
+    public LeaseState Left(string member) => this with { Witnesses = Witnesses?.Remove(member), Confirmed = Confirmed.Remove(member) };
+
+    /// <summary>Handles a reply. A member also sends each request to itself.</summary>
+    /// <param name="from">The member that replied.</param>
+    /// <param name="reply">Its reply.</param>
+    /// <param name="hosts">The other hosts of this member's cluster that are neither down nor exiting.</param>
+    public LeaseState Handle(string from, LeaseReply reply, ImmutableHashSet<string> hosts)
+    {
+        var duration = reply.Duration < MaxDuration ? reply.Duration : MaxDuration;
+        if (reply.Kind == LeaseReplyKind.Granted)
+        {
+            var granted = (this with { Duration = duration, Leader = from, Witnesses = hosts, Confirmed = Confirmed.Clear() }).RenewedAt(reply.SentAt);
+            return reply.SentAt < GrantedAt ? this : granted with { GrantedAt = reply.SentAt, GrantedUntil = granted.EndOf(reply.SentAt) };
+        }
+
+        var next = this with { Confirmed = Confirmed.SetItem(from, reply.SentAt) };
+        if (Witnesses is null && reply.Kind == LeaseReplyKind.LeasedMember)
+            next = next with { Witnesses = hosts, Duration = duration };
+        if (reply.Quorum > 0 && reply.SentAt >= Leaderless.SentAt)
+            next = next with { Leaderless = (reply.SentAt, (reply.SentAt == Leaderless.SentAt ? Leaderless.Voters : []).Add(from)) };
+
+        var wasHeld = reply.SentAt < Until;
+        if (wasHeld && reply.Quorum > 0 && next.Leaderless.SentAt == reply.SentAt && next.Leaderless.Voters.Count >= reply.Quorum)
+            return next.RenewedAt(reply.SentAt);
+        return next.Witnesses switch
+        {
+            null => next,
+
+            // A lone host that was paused cannot know whether another one has joined meanwhile.
+            { IsEmpty: true } => wasHeld ? next.RenewedAt(reply.SentAt) : next,
+            var witnesses => witnesses.All(next.Confirmed.ContainsKey) ? next.RenewedAt(witnesses.Min(host => next.Confirmed[host])) : next,
+        };
+    }
+
+    private TimeSpan EndOf(TimeSpan sentAt) => sentAt + (Duration * TrustedShare);
+
+    private LeaseState RenewedAt(TimeSpan sentAt) => EndOf(sentAt) > Until ? this with { Until = EndOf(sentAt) } : this;
+}

@@ -1,0 +1,63 @@
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Cluster;
+using Akka.Configuration;
+
+namespace ClusterActors.Actors.Membership;
+
+/// <summary>What a node runs in each of its membership systems: rooms, users' actors or both. Such a node is a host.</summary>
+/// <param name="Roles">Additional Akka.Cluster roles.</param>
+/// <param name="Defaults">Additional Akka settings. The user's settings override them.</param>
+/// <param name="Start">Starts the actors in a new system, before it joins the cluster. May block and throw.</param>
+internal sealed record MemberWorkload(IReadOnlyList<string> Roles, Config Defaults, Func<ActorSystem, Task> Start)
+{
+    /// <summary>Creates the system. Users' actors replace this, so that Akka.Hosting can add its settings.</summary>
+    public Func<MemberSetup, ActorSystem> CreateSystem { get; init; } = static setup => setup.CreateSystem();
+
+    /// <summary>Adds another workload to the system that this one creates.</summary>
+    public MemberWorkload And(MemberWorkload other) => this with
+    {
+        Roles = [.. Roles, .. other.Roles],
+        Defaults = Defaults.WithFallback(other.Defaults),
+        Start = async system =>
+        {
+            await other.Start(system).ConfigureAwait(false);
+            await Start(system).ConfigureAwait(false);
+        },
+    };
+}
+
+/// <summary>Everything that a membership system is created from.</summary>
+/// <param name="Required">The node's address and the user's file. They override settings made in code.</param>
+/// <param name="Defaults">All other settings.</param>
+/// <param name="Roles">The member's roles.</param>
+/// <param name="Setups">Objects that Akka.NET's plug-ins look up.</param>
+internal sealed record MemberSetup(Config Required, Config Defaults, IReadOnlyList<string> Roles, IReadOnlyList<Setup> Setups)
+{
+    /// <summary>Returns the settings that override those made in code. Roles are combined instead of replaced.</summary>
+    public Config Over(Config code)
+    {
+        const string Path = "akka.cluster.roles";
+        var roles = Required.GetStringList(Path).Concat(code.GetStringList(Path, [])).Concat(Roles).Distinct();
+        return ConfigurationFactory.ParseString($"{Path} = [{string.Join(", ", roles.Select(role => $"\"{role}\""))}]").WithFallback(Required);
+    }
+
+    public ActorSystem CreateSystem() => ActorSystem.Create(
+        NodeRegistration.SystemName, ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(Over(Config.Empty).WithFallback(Defaults)), .. Setups]));
+}
+
+/// <summary>The Akka.Cluster roles that tell what a member can do.</summary>
+internal static class MemberRoles
+{
+    /// <summary>The member takes part in the lease protocol. Members of version 0.6 do not.</summary>
+    public const string Leases = "fleet:leases";
+
+    /// <summary>The member runs rooms or users' actors.</summary>
+    public const string Host = "fleet:host";
+
+    /// <summary>Names a member by its address and its incarnation.</summary>
+    public static string KeyOf(UniqueAddress member) => KeyOf(member.Address, member.Uid);
+
+    /// <inheritdoc cref="KeyOf(UniqueAddress)"/>
+    public static string KeyOf(Address address, long uid) => FormattableString.Invariant($"{address}#{uid}");
+}

@@ -1,0 +1,232 @@
+using System.Buffers;
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
+using ClusterActors.Actors.Logs;
+using Cluster = Akka.Cluster.Cluster;
+
+namespace ClusterActors.Actors.Rooms.Sharding;
+
+/// <summary>Carries this worker's requests to their rooms, and the replies of its rooms back to other workers.</summary>
+/// <remarks>
+/// <para>
+/// Akka.Cluster.Sharding decides where a room lives, but sends each message on its own, which costs several times as much as the
+/// call. So this actor remembers which worker last replied for each shard, and sends that worker whatever has accumulated in
+/// the mailbox as one batch. The receiver passes the requests to its own region, which forwards them if the shard has moved.
+/// </para>
+/// <para>It has no children and one behavior. A supervisor may resume it, because callers resend what was lost.</para>
+/// </remarks>
+internal sealed class RoomLinkActor : UntypedActor
+{
+    /// <summary>Names the shard region once it has started.</summary>
+    public sealed record UseRegion(IActorRef Region) : INoSerializationVerificationNeeded;
+
+    /// <summary>The region is about to hand off its shards. It can stop only when no request waits in it.</summary>
+    public sealed record Leaving : INoSerializationVerificationNeeded
+    {
+        public static Leaving Instance { get; } = new();
+    }
+
+    private sealed record Flush : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static Flush Instance { get; } = new();
+    }
+
+    /// <summary>Another worker with rooms.</summary>
+    private sealed class Peer(ICanTell link)
+    {
+        /// <summary>Its link actor: a path until it has sent a batch, and then the reference, which is cheaper.</summary>
+        public ICanTell Link { get; set; } = link;
+
+        public ArrayBufferWriter<byte> Batch { get; } = new();
+
+        public bool IsUp { get; set; }
+
+        public bool IsReachable { get; set; } = true;
+    }
+
+    /// <summary>The actor's name, which is the same on all workers.</summary>
+    public const string Name = "rooms";
+
+    // An item adds less than 16 KB to its JSON, and Akka.Remote's frames hold 128,000 bytes.
+    private const int MaxBatchBytes = 100_000;
+
+    private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly Dictionary<Address, Peer> _peers = [];
+    private readonly Peer?[] _homes = new Peer?[RoomShards.Count];
+    private readonly List<Peer> _unflushed = [];
+    private readonly IRoomReplyTarget _replies;
+    private readonly Func<RoomRequest, bool> _tryDeliver;
+    private readonly Action _resendAll;
+    private IActorRef? _region;
+    private bool _isLeaving;
+
+    public RoomLinkActor(IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action resendAll)
+    {
+        _replies = replies;
+        _tryDeliver = tryDeliver;
+        _resendAll = resendAll;
+    }
+
+    /// <param name="replies">Receives the replies to this worker's calls.</param>
+    /// <param name="tryDeliver">Passes a request to its room if that is running on this worker.</param>
+    /// <param name="resendAll">Sends this worker's unanswered calls again.</param>
+    public static Props Props(IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action resendAll) =>
+        Akka.Actor.Props.Create(() => new RoomLinkActor(replies, tryDeliver, resendAll));
+
+    protected override void PreStart()
+    {
+        _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.ReachabilityEvent));
+        Context.System.EventStream.Subscribe(Self, typeof(AllDeadLetters));
+    }
+
+    protected override void PostStop()
+    {
+        Context.System.EventStream.Unsubscribe(Self);
+        _cluster.Unsubscribe(Self);
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case RoomRequest request:
+                Route(request);
+                break;
+            case ReturnPath path:
+                Return(path);
+                break;
+            case LinkBatch batch:
+                Unpack(batch);
+                break;
+            case Flush:
+                _unflushed.ForEach(Send);
+                _unflushed.Clear();
+                break;
+            case AllDeadLetters dropped:
+                Bounce(WrappedMessage.Unwrap(dropped.Message));
+                break;
+            case ClusterEvent.IMemberEvent changed:
+                Change(changed.Member, peer => peer.IsUp = changed.Member.Status == MemberStatus.Up);
+                break;
+            case ClusterEvent.ReachabilityEvent changed:
+                Change(changed.Member, peer => peer.IsReachable = changed is ClusterEvent.ReachableMember);
+                break;
+            case UseRegion use:
+                _region = use.Region;
+                break;
+            case Leaving:
+                _isLeaving = true;
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    private static void Refuse(RoomRequest request, RoomStatus status, string reason) => request.ReplyTo?.OnReply(RoomReply.Of(request, status, reason));
+
+    private void Route(RoomRequest request)
+    {
+        var home = _homes[RoomShards.Of(request.Room)] ?? (_isLeaving ? _peers.Values.FirstOrDefault(peer => peer is { IsUp: true, IsReachable: true }) : null);
+        if (home is not null)
+            RoomCodec.Write(BatchFor(home, request.Json.Length), request, wantsReply: request.ReplyTo is not null);
+        else if (_isLeaving)
+            Refuse(request, RoomStatus.Refused, "this worker is shutting down, and no other worker runs rooms");
+        else
+            Deliver(new RoutedRequest(request, request.ReplyTo is null ? null : _cluster.SelfAddress));
+    }
+
+    private void Deliver(RoutedRequest routed)
+    {
+        if (_region is null || _isLeaving)
+            Refuse(RoomShards.Replyable(routed, Self), RoomStatus.Retry, "the room's worker is starting or leaving");
+        else
+            _region.Tell(routed, ActorRefs.NoSender);
+    }
+
+    private void Return(ReturnPath path)
+    {
+        if (_peers.TryGetValue(path.Origin, out var peer))
+        {
+            RoomCodec.Write(BatchFor(peer, path.Reply!.Json.Length), path.Shard, path.Reply);
+        }
+        else if (path.Origin.Equals(_cluster.SelfAddress))
+        {
+            // Another worker has sent this worker's request back, so the shard has moved here.
+            _homes[path.Shard] = null;
+            _replies.OnReply(path.Reply!);
+        }
+    }
+
+    private void Unpack(LinkBatch batch)
+    {
+        var origin = Sender.Path.Address;
+        if (_peers.TryGetValue(origin, out var peer))
+            peer.Link = Sender;
+        try
+        {
+            foreach (var item in RoomCodec.Read(batch.Bytes, origin))
+            {
+                if (item is RoomCodec.ShardReply(var shard, var reply))
+                {
+                    _homes[shard] = reply.Status != RoomStatus.Retry && peer is { IsUp: true, IsReachable: true } ? peer : null;
+                    _replies.OnReply(reply);
+                }
+                else if (item is RoutedRequest routed && (routed.Origin is null || !_tryDeliver(RoomShards.Replyable(routed, Self))))
+                {
+                    Deliver(routed);
+                }
+            }
+        }
+        catch (SerializationException failure)
+        {
+            LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, Name, "Dropped room calls from {Remote}: {Reason}", origin, failure.Message);
+        }
+    }
+
+    /// <summary>Sharding drops requests during a hand-off and when its buffer is full. Their callers need not wait to resend them.</summary>
+    private void Bounce(object message)
+    {
+        if ((message is RoutedRequest routed ? RoomShards.Replyable(routed, Self) : message as RoomRequest) is { } request)
+            Refuse(request, RoomStatus.Retry, "the room is moving, or its worker cannot be reached");
+    }
+
+    private void Change(Member member, Action<Peer> change)
+    {
+        if (!member.HasRole(ShardedRooms.Role) || member.Address.Equals(_cluster.SelfAddress))
+            return;
+        if (!_peers.TryGetValue(member.Address, out var peer))
+            _peers[member.Address] = peer = new Peer(Context.ActorSelection(new RootActorPath(member.Address) / "user" / Name));
+        change(peer);
+        if (peer is not { IsUp: true, IsReachable: true })
+            _homes.AsSpan().Replace(peer, null);
+        if (member.Status == MemberStatus.Removed && _peers.Remove(member.Address) && !peer.IsReachable)
+            _resendAll();
+    }
+
+    /// <summary>Returns the batch to which to append an item. It is sent after the messages that are in the mailbox now.</summary>
+    private ArrayBufferWriter<byte> BatchFor(Peer peer, int jsonBytes)
+    {
+        if (peer.Batch.WrittenCount == 0)
+        {
+            if (_unflushed.Count == 0)
+                Self.Tell(Flush.Instance);
+            _unflushed.Add(peer);
+        }
+        else if (peer.Batch.WrittenCount + jsonBytes > MaxBatchBytes)
+        {
+            Send(peer);
+        }
+
+        return peer.Batch;
+    }
+
+    private void Send(Peer peer)
+    {
+        peer.Link.Tell(new LinkBatch(peer.Batch.WrittenSpan.ToArray()), Self);
+        peer.Batch.ResetWrittenCount();
+    }
+}

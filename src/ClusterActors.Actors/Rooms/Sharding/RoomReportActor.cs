@@ -1,0 +1,115 @@
+using System.Buffers;
+using System.Text;
+using Akka.Actor;
+using ClusterActors.Actors.Membership.Leases;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Rooms;
+using ClusterActors.Rooms;
+
+namespace ClusterActors.Actors.Rooms.Sharding;
+
+/// <summary>Reports this worker's rooms to a <see cref="RoomSurveyActor"/> on any member. It has no children and no state.</summary>
+/// <remarks>
+/// Managers have no serializer for rooms, so both directions use byte arrays. A query is one byte that asks for the stored
+/// state, followed by action 80. The report is JSON in parts of <see cref="PartBytes"/>, of which the last is shorter.
+/// </remarks>
+internal sealed class RoomReportActor : UntypedActor
+{
+    private sealed record Ready(IActorRef To, RoomsView View) : INoSerializationVerificationNeeded;
+
+    /// <summary>The actor's name, which is the same on all workers.</summary>
+    public const string Name = "room-reports";
+
+    /// <summary>Fits into a frame of Akka.Remote.</summary>
+    public const int PartBytes = 100_000;
+
+    private readonly RoomRuntime _runtime;
+    private readonly string _node;
+
+    public RoomReportActor(RoomRuntime runtime, string node)
+    {
+        _runtime = runtime;
+        _node = node;
+    }
+
+    public static Props Props(RoomRuntime runtime, string node) => Akka.Actor.Props.Create(() => new RoomReportActor(runtime, node));
+
+    /// <summary>Encodes a query.</summary>
+    public static byte[] Query(RoomsRequest request, bool readsStore)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        output.Write([readsStore ? (byte)1 : (byte)0]);
+        MessageWriter.Write(output, request);
+        return output.WrittenSpan.ToArray();
+    }
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case byte[] { Length: > 1 } query when MessageReader.TryRead(query.AsSpan(1), out var read, out _) && read is RoomsRequest request:
+                var sender = Sender;
+                RoomReports.OfAsync(_runtime, _node, MemberLease.Of(Context.System).IsHeld, request, readsStore: query[0] == 1)
+                    .PipeTo(Self, success: view => new Ready(sender, view));
+                break;
+            case Ready ready:
+                var json = Encoding.UTF8.GetBytes(ready.View.ToJson());
+                for (var start = 0; start <= json.Length; start += PartBytes)
+                    ready.To.Tell(json[start..Math.Min(start + PartBytes, json.Length)]);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+}
+
+/// <summary>Describes the rooms of this worker for operators.</summary>
+internal static class RoomReports
+{
+    // Less than the time for which a survey waits.
+    private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Returns this worker's part of the reply. It starts no room.</summary>
+    /// <param name="runtime">The worker's rooms.</param>
+    /// <param name="node">The worker's node id.</param>
+    /// <param name="hasLease">Whether it may run rooms now.</param>
+    /// <param name="request">What to report.</param>
+    /// <param name="readsStore">Whether this worker is the one that reads the requested room's state.</param>
+    public static async Task<RoomsView> OfAsync(RoomRuntime runtime, string node, bool hasLease, RoomsRequest request, bool readsStore)
+    {
+        var types = runtime.Counts()
+            .Where(counts => request.Type is null || counts.Type == request.Type)
+            .Select(counts => new RoomTypeFigures(counts.Type, counts.Live, counts.Calls, counts.Failures, counts.Duration.TotalMilliseconds));
+        var worker = new RoomWorker(node, hasLease, runtime.OverdueAlarms, [.. types]);
+        if (request is { Type: { } type, Id: { } id })
+        {
+            var key = new RoomKey(type, id);
+            return new RoomsView(
+                [worker], [], runtime.IsLive(key) ? [new RunningRoom(type, id, node)] : [], readsStore ? await ReadAsync(runtime, key).ConfigureAwait(false) : null);
+        }
+
+        var running = (request.Count == 0 ? [] : runtime.LiveRooms)
+            .Where(room => request.Type is null || room.Type == request.Type)
+            .OrderBy(room => room.Type, StringComparer.Ordinal)
+            .ThenBy(room => room.Id, StringComparer.Ordinal)
+            .Take(request.Count);
+        return new RoomsView([worker], [], [.. running.Select(room => new RunningRoom(room.Type, room.Id, node))]);
+    }
+
+    private static async Task<SavedRoom?> ReadAsync(RoomRuntime runtime, RoomKey key)
+    {
+        using var timeout = new CancellationTokenSource(StoreTimeout);
+        try
+        {
+            return await runtime.InspectAsync(key, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false) is { } stored
+                ? new SavedRoom(Encoding.UTF8.GetBytes(stored.State ?? ""), stored.Alarms, stored.Problem)
+                : null;
+        }
+        catch (Exception failure)
+        {
+            var reason = timeout.IsCancellationRequested ? $"no reply within {StoreTimeout.TotalSeconds} s" : failure.Message;
+            return new SavedRoom(default, new Dictionary<string, DateTimeOffset>(), $"The room store cannot be read: {reason}");
+        }
+    }
+}

@@ -1,0 +1,73 @@
+using System.Globalization;
+using System.Text;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Protocol.Rooms;
+
+/// <summary>
+/// Action 80: asks any server about the rooms of its fleet (PROTOCOL.md section 4.16). Without parameters, it asks only for
+/// the counts. The reply is <see cref="RoomsView"/>.
+/// </summary>
+[EditorBrowsable(Never)]
+public sealed record RoomsRequest : Message
+{
+    /// <summary>The maximum of <see cref="Count"/>.</summary>
+    public const int MaxCount = 500;
+
+    internal const int Action = 80;
+
+    private const int MaxTypeBytes = 64;
+    private const int MaxIdBytes = 256;
+
+    /// <summary>Parameter <c>type</c>: selects one room type.</summary>
+    public string? Type { get; init; }
+
+    /// <summary>Parameter <c>id</c>: asks where this room runs and what it has stored. Requires <see cref="Type"/>.</summary>
+    public string? Id { get; init; }
+
+    /// <summary>Parameter <c>count</c>: how many running rooms to list.</summary>
+    public int Count { get; init; }
+
+    /// <summary>Whether the reply contains ids or state, which only operators may see.</summary>
+    public bool RevealsRooms => Id is not null || Count > 0;
+
+    /// <summary>Returns why the request is invalid, or null.</summary>
+    public string? WhyNot() => this switch
+    {
+        { Type: { } type } when !IsName(type, MaxTypeBytes) => $"a room type must have 1 to {MaxTypeBytes} bytes and no control characters",
+        { Id: { } id } when !IsName(id, MaxIdBytes) => $"a room id must have 1 to {MaxIdBytes} bytes and no control characters",
+        { Id: not null, Type: null } => "a room id needs a room type",
+        { Count: < 0 or > MaxCount } => $"count must be a whole number from 0 to {MaxCount}",
+        _ => null,
+    };
+
+    /// <summary>Parses a well-formed payload. Returns the message or a human-readable error.</summary>
+    internal static (Message? Message, string? Reason) Read(ReadOnlySpan<byte> payload)
+    {
+        var (request, position) = (new RoomsRequest(), 0);
+        while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
+        {
+            if (name.SequenceEqual("type"u8))
+                request = request with { Type = PercentCoding.DecodeText(value) ?? "" };
+            else if (name.SequenceEqual("id"u8))
+                request = request with { Id = PercentCoding.DecodeText(value) ?? "" };
+            else if (name.SequenceEqual("count"u8))
+                request = request with { Count = int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : -1 };
+        }
+
+        return request.WhyNot() is { } wrong ? (null, wrong) : (request, null);
+    }
+
+    /// <summary>Writes the parameters after action and seq.</summary>
+    internal void Write(ParameterWriter parameters)
+    {
+        if (Type is not null)
+            parameters.Add("type"u8, Type);
+        if (Id is not null)
+            parameters.Add("id"u8, Id);
+        if (Count > 0)
+            parameters.Add("count"u8, Count);
+    }
+
+    private static bool IsName(string text, int maxBytes) => text.Length > 0 && Encoding.UTF8.GetByteCount(text) <= maxBytes && !text.Any(char.IsControl);
+}

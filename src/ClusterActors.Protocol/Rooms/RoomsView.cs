@@ -1,0 +1,102 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Protocol.Rooms;
+
+/// <summary>The rooms of one worker or of a fleet. It is the parameter <c>rooms</c> of the reply to action 80, as JSON.</summary>
+/// <param name="Workers">The workers that have rooms and replied, ordered by node id.</param>
+/// <param name="Silent">The node ids of those that did not reply.</param>
+/// <param name="Running">The requested running rooms, ordered by type and id.</param>
+/// <param name="Stored">What the requested room has stored; null if nothing.</param>
+[EditorBrowsable(Never)]
+public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<string> Silent, IReadOnlyList<RunningRoom> Running, SavedRoom? Stored = null)
+{
+    private const string Name = "rooms";
+
+    /// <summary>The view of a fleet without rooms.</summary>
+    public static RoomsView Empty { get; } = new([], [], []);
+
+    /// <summary>The node id of the worker that assigns rooms to workers; null if there is none.</summary>
+    public string? Coordinator { get; init; }
+
+    /// <summary>Combines the views of several workers.</summary>
+    /// <param name="views">The views.</param>
+    /// <param name="silent">The workers that sent none.</param>
+    /// <param name="request">The request to which they replied.</param>
+    public static RoomsView Merge(IReadOnlyCollection<RoomsView> views, IEnumerable<string> silent, RoomsRequest request)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        var running = views.SelectMany(view => view.Running).OrderBy(room => room.Type, StringComparer.Ordinal).ThenBy(room => room.Id, StringComparer.Ordinal);
+        return new RoomsView(
+            [.. views.SelectMany(view => view.Workers).OrderBy(worker => worker.Node, StringComparer.Ordinal)],
+            [.. silent.Order(StringComparer.Ordinal)],
+            [.. request.Id is null ? running.Take(request.Count) : running],
+            views.Select(view => view.Stored).FirstOrDefault(stored => stored is not null));
+    }
+
+    /// <summary>Parses the JSON form; returns null if it is malformed.</summary>
+    public static RoomsView? Parse(string? json)
+    {
+        try
+        {
+            return json is null ? null : JsonSerializer.Deserialize(json, RoomsJsonContext.Default.RoomsView);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Reads a successful reply; returns null if it is malformed.</summary>
+    public static RoomsView? Read(Reply reply)
+    {
+        ArgumentNullException.ThrowIfNull(reply);
+        return Parse(reply.Find(Name));
+    }
+
+    /// <summary>Returns the JSON form.</summary>
+    public string ToJson() => JsonSerializer.Serialize(this, RoomsJsonContext.Default.RoomsView);
+
+    /// <summary>Converts this view to a reply.</summary>
+    public Reply ToReply() => Reply.Done(new Parameter(Name, ToJson()));
+}
+
+/// <summary>The rooms of one worker.</summary>
+/// <param name="Node">The worker's node id.</param>
+/// <param name="HasLease">Whether it may run rooms now.</param>
+/// <param name="OverdueAlarms">The alarms in its part of the alarm index that are late.</param>
+/// <param name="Types">Its figures for each room type.</param>
+[EditorBrowsable(Never)]
+public sealed record RoomWorker(string Node, bool HasLease, long OverdueAlarms, IReadOnlyList<RoomTypeFigures> Types);
+
+/// <summary>The figures of one room type on one worker. All but <paramref name="Live"/> count from the worker's start.</summary>
+/// <param name="Type">The room type.</param>
+/// <param name="Live">The rooms in memory.</param>
+/// <param name="Calls">The calls that have run.</param>
+/// <param name="Failures">Those of them that failed.</param>
+/// <param name="DurationMs">Their total duration in milliseconds.</param>
+[EditorBrowsable(Never)]
+public sealed record RoomTypeFigures(string Type, long Live, long Calls, long Failures, double DurationMs);
+
+/// <summary>A room that is in memory.</summary>
+/// <param name="Type">The room's type.</param>
+/// <param name="Id">The room's id.</param>
+/// <param name="Node">The worker that runs it.</param>
+[EditorBrowsable(Never)]
+public sealed record RunningRoom(string Type, string Id, string Node);
+
+/// <summary>What a room has saved.</summary>
+/// <param name="State">The state's JSON in UTF-8; empty if there is none. It is base64 on the wire, which bounds its size there.</param>
+/// <param name="Alarms">When each alarm is due.</param>
+/// <param name="Problem">Why the record or the store cannot be read.</param>
+[EditorBrowsable(Never)]
+public sealed record SavedRoom(ReadOnlyMemory<byte> State, IReadOnlyDictionary<string, DateTimeOffset> Alarms, string? Problem = null);
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(RoomsView))]
+internal sealed partial class RoomsJsonContext : JsonSerializerContext;

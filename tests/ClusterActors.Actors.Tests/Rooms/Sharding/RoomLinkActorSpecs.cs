@@ -1,0 +1,104 @@
+using System.Buffers;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.TestKit;
+using Akka.TestKit.Xunit2;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Actors.Rooms.Sharding;
+using ClusterActors.Rooms;
+using ClusterActors.TestSupport;
+using Cluster = Akka.Cluster.Cluster;
+
+namespace ClusterActors.Actors.Tests.Rooms.Sharding;
+
+/// <summary>A link in a real cluster of two. The test plays the region, and the link of the other worker.</summary>
+public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarget
+{
+    private static readonly Config Member = ConfigurationFactory.ParseString(
+        $$"""
+        akka {
+          loglevel = OFF, stdout-loglevel = OFF, actor.provider = cluster
+          remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+          cluster { roles = ["{{ShardedRooms.Role}}"], gossip-interval = 50ms, leader-actions-interval = 50ms, periodic-tasks-initial-delay = 10ms }
+          cluster.failure-detector.acceptable-heartbeat-pause = 5m
+          coordinated-shutdown { run-by-clr-shutdown-hook = off, run-by-actor-system-terminate = off }
+          test.single-expect-default = 2m
+        }
+        """).WithFallback(ShardedRooms.Serializers());
+
+    private static readonly RoomKey Room = new("counter", "1");
+
+    private readonly ActorSystem _other = ActorSystem.Create("fleet", Member.WithFallback(DefaultConfig));
+    private readonly TestProbe _region;
+    private readonly TestProbe _peer;
+    private readonly IActorRef _link;
+
+    public RoomLinkActorSpecs()
+        : base(Member, "fleet")
+    {
+        (_region, _peer) = (CreateTestProbe(), CreateTestProbe(_other));
+        _link = Sys.ActorOf(RoomLinkActor.Props(this, _ => false, () => { }), RoomLinkActor.Name);
+        _link.Tell(new RoomLinkActor.UseRegion(_region));
+    }
+
+    public async Task InitializeAsync()
+    {
+        var (own, other) = (Cluster.Get(Sys), Cluster.Get(_other));
+        own.Subscribe(TestActor, Akka.Cluster.ClusterEvent.InitialStateAsEvents, typeof(Akka.Cluster.ClusterEvent.MemberUp));
+        await own.JoinAsync(own.SelfAddress).WaitAsync(Eventually.Limit);
+        other.Join(own.SelfAddress);
+        await ReceiveNAsync(2, Eventually.Limit).ToListAsync();
+    }
+
+    public Task DisposeAsync() => _other.Terminate();
+
+    void IRoomReplyTarget.OnReply(RoomReply reply) => TestActor.Tell(reply);
+
+    [Fact]
+    public async Task Requests_follow_the_last_reply_in_batches_that_fit_a_frame_until_that_worker_refuses_one()
+    {
+        _link.Tell(RequestOf(0));
+        await _region.ExpectMsgAsync<RoutedRequest>();
+        await ReplyFromPeerAsync(RoomStatus.Done);
+
+        for (var number = 0; number < 20; number++)
+            _link.Tell(RequestOf(number) with { Json = new byte[number % 5 == 0 ? 100_000 : 30_000] });
+        List<long> received = [];
+        while (received.Count < 20)
+            received.AddRange(RoomCodec.Read((await _peer.ExpectMsgAsync<LinkBatch>()).Bytes, null).Select(item => ((RoutedRequest)item).Request.Id.Sequence));
+        Assert.Equal(Enumerable.Range(0, 20).Select(number => (long)number), received);
+
+        await ReplyFromPeerAsync(RoomStatus.Retry);
+        _link.Tell(RequestOf(20));
+        Assert.Equal(20, (await _region.ExpectMsgAsync<RoutedRequest>()).Request.Id.Sequence);
+    }
+
+    [Fact]
+    public async Task A_request_that_sharding_drops_is_refused_at_once_also_to_another_worker()
+    {
+        Sys.EventStream.Publish(new UnhandledMessage(RequestOf(1), TestActor, _region));
+        await ExpectMsgAsync<RoomReply>(reply => reply is { Status: RoomStatus.Retry, Id.Sequence: 1 });
+
+        SendFromPeer(batch => RoomCodec.Write(batch, RequestOf(2), wantsReply: true));
+        Sys.DeadLetters.Tell(new Dropped(await _region.ExpectMsgAsync<RoutedRequest>(), "hand-off", _region));
+
+        var item = Assert.Single(RoomCodec.Read((await _peer.ExpectMsgAsync<LinkBatch>()).Bytes, null));
+        Assert.True(item is RoomCodec.ShardReply { Reply: { Status: RoomStatus.Retry, Id.Sequence: 2 } }, $"{item}");
+    }
+
+    private RoomRequest RequestOf(int sequence) => new(Room, RoomRequestKind.Call, "add", new RoomCallId(1, 0, sequence), [], 0, 0) { ReplyTo = this };
+
+    private async Task ReplyFromPeerAsync(RoomStatus status)
+    {
+        SendFromPeer(batch => RoomCodec.Write(batch, RoomShards.Of(Room), RoomReply.Of(RequestOf(0), status)));
+        await ExpectMsgAsync<RoomReply>(reply => reply.Status == status);
+    }
+
+    private void SendFromPeer(Action<ArrayBufferWriter<byte>> write)
+    {
+        var batch = new ArrayBufferWriter<byte>();
+        write(batch);
+        _other.ActorSelection(_link.Path.ToStringWithAddress(Cluster.Get(Sys).SelfAddress)).Tell(new LinkBatch(batch.WrittenSpan.ToArray()), _peer);
+    }
+}
