@@ -1,0 +1,40 @@
+// Turns two successive replies of /api/v1/rooms into the rows and warnings of the rooms panel. It uses no DOM.
+import { compareNames, count, Level } from "./fleet.js";
+
+const sum = (rows, field) => rows.reduce((total, row) => total + (row[field] ?? 0), 0);
+
+/** Adds up rows. The rates are per second, and undefined until a row has two samples. */
+export function total(rows) {
+  const rate = field => rows.some(row => row[field] !== undefined) ? sum(rows, field) : undefined;
+  const [calls, failures, busyMs] = ["calls", "failures", "busyMs"].map(rate);
+  return { live: sum(rows, "live"), calls, failures, busyMs, meanMs: calls > 0 ? busyMs / calls : undefined };
+}
+
+/** Returns one entry per room type, with its total and one row per worker. */
+export function roomTypes(now, before, seconds) {
+  const rows = now.hosts.flatMap(host => host.types.map(figures => {
+    const earlier = before?.hosts.find(other => other.node === host.node)?.types.find(other => other.type === figures.type);
+
+    // A worker that has restarted counts from zero again.
+    const rate = field => earlier && seconds > 0 && figures.calls >= earlier.calls ? (figures[field] - earlier[field]) / seconds : undefined;
+    const row = { live: figures.live, calls: rate("calls"), failures: rate("failures"), busyMs: rate("durationMs") };
+    return { type: figures.type, node: host.node, ...total([row]) };
+  }));
+  return [...new Set(rows.map(row => row.type))].sort(compareNames).map(type => {
+    const workers = rows.filter(row => row.type === type).sort((one, other) => compareNames(one.node, other.node));
+    return { type, workers, ...total(workers) };
+  });
+}
+
+export const overdueAlarms = view => sum(view.hosts, "overdueAlarms");
+
+/** Returns lines for the summary at the top of the page. */
+export function roomTroubles(view) {
+  if (!view) return [];
+  const overdue = overdueAlarms(view);
+  return [
+    ...view.hosts.filter(host => !host.hasLease).map(host => ({ level: Level.trouble, text: `${host.node} has no lease from the leader and runs no rooms` })),
+    ...view.silent.map(node => ({ level: Level.warning, text: `The rooms on ${node} are not responding` })),
+    ...overdue > 0 ? [{ level: Level.warning, text: `${count(overdue, "alarm of a room is", "alarms of rooms are")} overdue` }] : [],
+  ];
+}

@@ -1,0 +1,75 @@
+// The rooms panel: running rooms, call rates, durations and failures by type and worker.
+import { html, useEffect, useState } from "./lib/preact.js";
+import { get } from "./api.js";
+import { count, number } from "./fleet.js";
+import { overdueAlarms, roomTypes, total } from "./roomfigures.js";
+
+const pollMs = 2000;
+
+// Most fleets have no rooms.
+const idlePollMs = 10000;
+
+const rate = value => value === undefined ? "–" : number.format(value < 10 ? Math.round(value * 10) / 10 : Math.round(value));
+const milliseconds = value => value === undefined ? "–" : `${number.format(Number(value.toPrecision(2)))} ms`;
+const hasRooms = view => view.hosts.length + view.silent.length > 0;
+
+/** Polls the rooms. Returns the last reply as "view", its rows as "types", and "why" while it is stale. */
+export function useRooms(isAllowed) {
+  const [known, setKnown] = useState({});
+  useEffect(() => {
+    if (!isAllowed) return;
+    let timer, ended, last;
+    const poll = async () => {
+      try {
+        const [view, at] = [await get("rooms"), performance.now()];
+        const types = roomTypes(view, last?.view, (at - last?.at) / 1000);
+        last = { view, at };
+        if (!ended) setKnown({ view, types });
+      } catch (error) {
+        if (!ended) setKnown(known => ({ ...known, why: error.message }));
+      }
+
+      if (!ended) timer = setTimeout(poll, last && !hasRooms(last.view) ? idlePollMs : pollMs);
+    };
+    poll();
+    return () => {
+      ended = true;
+      clearTimeout(timer);
+    };
+  }, [isAllowed]);
+  return known;
+}
+
+export function Rooms({ view, types, why }) {
+  const [open, setOpen] = useState();
+  if (!view || !hasRooms(view)) return null;
+  const all = total(types);
+  return html`<section class="card data rooms ${why ? "stale" : ""}">
+    <header>
+      <h2>Rooms</h2>
+      <span class="quiet">${why ? "This view is stale." : view.silent.length > 0 ? `No reply from ${view.silent.join(", ")}.` : ""}</span>
+    </header>
+    <dl class="totals">
+      <div><dt>Running rooms</dt><dd class="number">${number.format(all.live)}</dd></div>
+      <div><dt>Calls per second</dt><dd class="number">${rate(all.calls)}</dd></div>
+      <div><dt>Failures per second</dt><dd class="number">${rate(all.failures)}</dd></div>
+      <div><dt>Overdue alarms</dt><dd class="number">${number.format(overdueAlarms(view))}</dd></div>
+    </dl>
+    <table class="fleet">
+      <thead><tr>
+        <th>Type</th><th>Workers</th><th class="right">Running</th><th class="right">Calls/s</th><th class="right">Failures/s</th><th class="right">Mean duration</th>
+      </tr></thead>
+      <tbody>${types.map(row => html`
+        <tr key=${row.type}>
+          <td>${row.type}</td>
+          <td><button aria-expanded=${open === row.type} onClick=${() => setOpen(open === row.type ? undefined : row.type)}>${count(row.workers.length, "worker")}</button></td>
+          <${Figures} ...${row}/>
+        </tr>
+        ${open === row.type && row.workers.map(worker => html`<tr key=${`${row.type} ${worker.node}`} class="quiet"><td></td><td>${worker.node}</td><${Figures} ...${worker}/></tr>`)}`)}
+      </tbody>
+    </table>
+  </section>`;
+}
+
+const Figures = ({ live, calls, failures, meanMs }) => [number.format(live), rate(calls), rate(failures), milliseconds(meanMs)]
+  .map(text => html`<td class="right number">${text}</td>`);
