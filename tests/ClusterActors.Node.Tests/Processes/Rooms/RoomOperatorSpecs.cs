@@ -1,0 +1,89 @@
+using System.Text.Json;
+using ClusterActors.Node.Tests.Operator;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Rooms;
+
+namespace ClusterActors.Node.Tests.Processes.Rooms;
+
+/// <summary>Rooms and users' actors in a fleet whose manager runs no user code.</summary>
+[Trait("Category", "Slow")]
+public sealed class RoomOperatorSpecs
+{
+    // It runs without ASP.NET Core, whose parts are not beside these tests, so it is started where it was built.
+    private static readonly string Tickets =
+        Path.Combine(NodeProcess.Root, "samples/Tickets/bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, "net10.0/Tickets.dll");
+
+    [Fact]
+    public async Task Operators_see_rooms_without_starting_them_and_rooms_outlive_the_only_manager()
+    {
+        await using var fleet = new RoomFleet(["m", "w1", "w2"]);
+        await Task.WhenAll(fleet.Members.Select(member => member.StartAsync()));
+        await fleet.IsWholeAsync();
+        var load = new CounterLoad(fleet.Members.Skip(1), rooms: 8, TimeSpan.FromMilliseconds(50));
+        await using (load)
+        {
+            await Fleet.HoldsAsync(() => Task.FromResult(load.UnservedSince(0) == 0), () => $"all rooms reply\n{fleet.Output}");
+            Assert.Matches(@"counter +room-7 +w[12]", (await RunAsync(0, "list", "counter")).Output);
+            Assert.Matches(@"counter/room-7  running on w[12]", (await RunAsync(0, "show", "counter", "room-7")).Output);
+            Assert.Contains("is not running and has saved nothing", (await RunAsync(1, "show", "counter", "other")).Errors, StringComparison.Ordinal);
+            Assert.Contains("No worker reports the room type 'nope'", (await RunAsync(1, "list", "nope")).Errors, StringComparison.Ordinal);
+            Assert.Contains("A room id must have", (await RunAsync(2, "show", "counter", new string('x', 257))).Errors, StringComparison.Ordinal);
+
+            // Calls that are sent after the last lease from the manager has run out.
+            await fleet["m"].KillAsync();
+            var lapsed = System.Diagnostics.Stopwatch.GetTimestamp() + (5 * System.Diagnostics.Stopwatch.Frequency);
+            await Fleet.HoldsAsync(() => Task.FromResult(load.UnservedSince(lapsed) == 0), () => $"all rooms reply without a leader\n{fleet.Output}");
+            await fleet["m"].StartAsync();
+        }
+
+        await fleet.IsWholeAsync();
+        var show = new RoomsRequest { Type = "counter", Id = "room-7" };
+        await Fleet.HoldsAsync(async () => await fleet.AskAsync(show) is { Running: [], Stored.Alarms.Count: 0 }, () => $"the room stops\n{fleet.Output}");
+        var shown = JsonElement.Parse((await RunAsync(0, "show", "counter", "room-7", "--json")).Output);
+        Assert.Equal(load.Acknowledged()[7].Count(), shown.GetProperty("state").GetProperty("value").GetInt32());
+        Assert.Equal(JsonValueKind.Null, shown.GetProperty("node").ValueKind);
+
+        async Task<(string Output, string Errors)> RunAsync(int exitCode, params string[] arguments)
+        {
+            var console = new CapturedConsole();
+            var actual = await console.RunAsync(["rooms", .. arguments, "--manager", fleet["m"].Address.ToString()]);
+            Assert.True(actual == exitCode, $"exit code {actual}: {console.Output}{console.Errors}");
+            return (console.Output, console.Errors);
+        }
+    }
+
+    [Fact]
+    public async Task The_sample_Tickets_has_one_board_and_one_desk_per_name_also_after_a_worker_has_died()
+    {
+        // The manager is the oldest member, which is where Akka.NET would put a singleton that has no role.
+        await using var manager = await NodeProcess.RunManagerAsync();
+        await using var first = await RunAsync("t1");
+        await using var ann = await TextClient.ConnectAsync(first);
+        Assert.Equal("Ticket 1 for post, from t1", await AskAsync(ann, "take post"));
+        await using var second = await RunAsync("t2");
+        await using var bo = await TextClient.ConnectAsync(second);
+        Assert.Equal("The board on t1 shows: post 1", await AskAsync(bo, "board"));
+        Assert.Equal("Ticket 2 for post, from t1", await AskAsync(bo, "take post"));
+
+        await first.PauseAsync();
+        await Fleet.HoldsAsync(() => Task.FromResult(second.Output.Contains("is gone from the Akka.Cluster", StringComparison.Ordinal)), () => $"t1 is removed\n{second.Output}");
+        Assert.Equal("Ticket 1 for post, from t2", await AskAsync(bo, "take post"));
+
+        // The frozen worker rejoins with a new actor system, behind the same handles.
+        first.Send(Signal.Continue);
+        Assert.StartsWith("The board on t2", await AskAsync(ann, "board"), StringComparison.Ordinal);
+        await Fleet.SeesAsync(manager.Manager, "t1", ServerState.Up);
+        first.Send(Signal.Terminate);
+        Assert.Equal(0, await first.EndAsync());
+
+        Task<NodeProcess> RunAsync(string node) => NodeProcess.RunHostAsync(
+            Tickets, $"node={node}", "port=[0]", "clustersRole=1", "clustersPort=0", $"clustersServer=[\"{manager.Manager}\"]");
+
+        static async Task<string> AskAsync(TextClient client, string command)
+        {
+            var reply = "";
+            await Fleet.HoldsAsync(async () => (reply = await client.AskAsync(command)) != "No reply. Try again.", () => $"a reply to {command}");
+            return reply;
+        }
+    }
+}
