@@ -1,0 +1,52 @@
+using ClusterActors.Actors.Worker;
+using ClusterActors.Rooms;
+
+namespace ClusterActors.Benchmarks.Rooms;
+
+/// <summary>Returns the id of the process in which the room runs.</summary>
+public sealed record Ping(int Value) : IRoomCall<int>;
+
+public sealed record SetAlarm(DateTimeOffset Due) : IRoomCall;
+
+public sealed record Counter(DateTimeOffset Due = default);
+
+[Room("counter")]
+public sealed class CounterRoom : Room<Counter>, IHandle<Ping, int>, IHandle<SetAlarm>
+{
+    /// <summary>How late each alarm of this process was, in seconds.</summary>
+    public static System.Collections.Concurrent.ConcurrentQueue<double> Delays { get; } = [];
+
+    public ValueTask<int> HandleAsync(Ping call, CancellationToken cancel) => new(Environment.ProcessId);
+
+    public ValueTask HandleAsync(SetAlarm call, CancellationToken cancel)
+    {
+        Save(new Counter(call.Due));
+        Alarms.Set("due", call.Due);
+        return default;
+    }
+
+    protected override Counter Initial() => new();
+
+    protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel)
+    {
+        Delays.Enqueue((Now - State.Due).TotalSeconds);
+        return default;
+    }
+}
+
+public sealed class IdleHandler : IBusinessHandler
+{
+    public void OnMessage(IClient client, in ClientMessage message)
+    {
+    }
+}
+
+public interface ICounterGrain : IGrainWithStringKey
+{
+    ValueTask<int> Ping(int value);
+}
+
+public sealed class CounterGrain : Grain, ICounterGrain
+{
+    public ValueTask<int> Ping(int value) => new(Environment.ProcessId);
+}

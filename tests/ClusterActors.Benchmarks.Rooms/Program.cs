@@ -1,0 +1,119 @@
+using System.Diagnostics;
+using ClusterActors.Benchmarks.Rooms;
+using static ClusterActors.Benchmarks.Rooms.Servers;
+
+if (args is ["worker" or "silo", ..])
+{
+    await Server.RunAsync(args);
+    return 0;
+}
+
+var (seconds, missed) = (Setting("SECONDS_EACH", 4), false);
+Dictionary<string, Func<Task>> parts = new() { ["calls"] = CallsAsync, ["kill"] = KillAsync, ["moves"] = MovesAsync, ["memory"] = MemoryAsync, ["alarms"] = AlarmsAsync };
+foreach (var name in args.Length > 0 ? args : [.. parts.Keys])
+{
+    try
+    {
+        await parts[name]();
+    }
+    catch (Exception failure)
+    {
+        Console.Error.WriteLine($"{name} could not be measured (the parts are {string.Join(", ", parts.Keys)}): {failure.Message}");
+        return 2;
+    }
+}
+
+return missed ? 1 : 0;
+
+static int Setting(string name, int usual) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, null) : usual;
+
+// The columns are those of the table of run.sh.
+void Report(string detail, double figure, double limit, string unit)
+{
+    missed |= !(figure <= limit);
+    Console.WriteLine($"rooms|{detail}|{figure:0.##}{unit}|<= {limit}{unit}|{(figure <= limit ? "met" : "missed")}");
+}
+
+async Task CallsAsync()
+{
+    using Servers ours = new(), orleans = new();
+    Process[] workers = [ours.Worker(0, voters: 1), ours.Worker(1, voters: 1)], silos = [await orleans.SiloAsync(0), await orleans.SiloAsync(1)];
+    foreach (var (where, host, limit) in new[] { ("another worker", 1, 1.5), ("the same worker", 0, 1.0) })
+    {
+        await AskAsync(workers[0], "target", workers[host].Id);
+        await AskAsync(silos[0], "target", silos[host].Id);
+        List<(double Ours, double Orleans)> pairs = [];
+        for (var pair = 0; pair <= Setting("PAIRS", 3); pair++)
+            pairs.Add((await MicrosecondsAsync(ours, workers[0]), await MicrosecondsAsync(orleans, silos[0])));
+
+        // The first pair warms up the just-in-time compiler.
+        var median = pairs.Skip(1).OrderBy(pair => pair.Ours / pair.Orleans).ElementAt((pairs.Count - 1) / 2);
+        Report($"CPU per call to {where}, 64 in flight, ours/Orleans us: {median.Ours:0.0}/{median.Orleans:0.0}", median.Ours / median.Orleans, limit, "x");
+    }
+
+    async Task<double> MicrosecondsAsync(Servers servers, Process caller)
+    {
+        var before = servers.Cpu;
+        var load = await AskAsync(caller, "load", seconds);
+        return load[1] > 0 ? double.NaN : (servers.Cpu - before).TotalMicroseconds / load[0];
+    }
+}
+
+async Task KillAsync()
+{
+    foreach (var isLeader in new[] { false, true })
+    {
+        using var servers = new Servers();
+        Process[] workers = [.. Enumerable.Range(0, 3).Select(index => servers.Worker(index, voters: 3))];
+        foreach (var worker in workers)
+            await AskAsync(workers[0], "target", worker.Id);
+        var victim = (await servers.LeaderAsync() + (isLeader ? 0 : 1)) % 3;
+        var caller = workers[(victim + 1) % 3];
+
+        // The fleet store needs its replicas, and the shards must have settled.
+        await Task.Delay(TimeSpan.FromSeconds(10));
+        await AskAsync(caller, "target", workers[victim].Id);
+        var watch = Stopwatch.StartNew();
+        workers[victim].Kill();
+        await workers[victim].WaitForExitAsync();
+        await AskAsync(caller, "first");
+        Report($"kill -9 of {(isLeader ? "the leader" : "a worker")} to the first reply", watch.Elapsed.TotalSeconds, isLeader ? 15 : 10, " s");
+    }
+}
+
+async Task MovesAsync()
+{
+    using var servers = new Servers();
+    var (caller, other) = (servers.Worker(0, voters: 1), servers.Worker(1, voters: 1));
+    await AskAsync(caller, "target", other.Id);
+    await AskAsync(caller, "load", seconds);
+    await MeasureAsync("an added worker", () => servers.Worker(2, voters: 1));
+    await MeasureAsync("a graceful stop", () => other.StandardInput.WriteLine("stop"));
+
+    async Task MeasureAsync(string change, Action begin)
+    {
+        var loading = AskAsync(caller, "load", seconds * 5);
+        begin();
+        var load = await loading;
+        Report($"{change}: failed calls of {load[0]}", load[1], 0, "");
+        Report($"{change}: longest call", load[2], 1, " s");
+    }
+}
+
+async Task MemoryAsync()
+{
+    using var servers = new Servers();
+    var (worker, count) = (servers.Worker(0, voters: 1), Setting("LIVE_ROOMS", 100_000));
+    await AskAsync(worker, "target");
+    Report($"heap per room, {count} live", (await AskAsync(worker, "live", count))[0] / 1024, 4, " KB");
+}
+
+async Task AlarmsAsync()
+{
+    using var servers = new Servers();
+    var (worker, count) = (servers.Worker(0, voters: 1, idleSeconds: 1), Setting("STORED_ROOMS", 1_000_000));
+    await AskAsync(worker, "target");
+    var figures = await AskAsync(worker, "stored", count);
+    Report($"heap per room, {count} stored with alarms", figures[0], 50, " B");
+    Report("longest delay of 1000 alarms", figures[1], 2, " s");
+}

@@ -1,0 +1,123 @@
+using System.Diagnostics;
+using ClusterActors.Actors;
+using ClusterActors.Rooms;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterActors.Benchmarks.Rooms;
+
+/// <summary>A worker or an Orleans silo that makes calls on command. It answers each line of input with a line of numbers.</summary>
+internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IRooms? rooms)
+{
+    private const int InFlight = 64;
+
+    private Func<ValueTask<int>>[] _targets = [];
+
+    public static async Task RunAsync(string[] args)
+    {
+        var builder = Host.CreateApplicationBuilder(args[2..]);
+        builder.Logging.SetMinimumLevel(LogLevel.Error);
+        var number = int.Parse(args[1], null);
+        if (args[0] == "silo")
+        {
+            var primary = new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, int.Parse(builder.Configuration["primary"]!, null));
+            builder.UseOrleans(silo => silo.UseLocalhostClustering(number, gatewayPort: 0, primary));
+            builder.Services.AddSingleton<Orleans.Runtime.PlacementStrategy, Orleans.Runtime.RandomPlacement>();
+        }
+        else
+        {
+            builder.Services.AddClusterActors<IdleHandler>(builder.Configuration).AddRoom<CounterRoom>();
+            builder.Services.Configure<RoomOptions>(options => options.IdleTimeout = TimeSpan.FromSeconds(number));
+        }
+
+        using var host = builder.Build();
+        await host.StartAsync();
+        var (rooms, grains) = (host.Services.GetService<IRooms>(), host.Services.GetService<IGrainFactory>());
+        var server = new Server(PingOf, rooms);
+        while (await Console.In.ReadLineAsync() is { } line and not "stop")
+            Console.WriteLine($"=> {string.Join(' ', await server.RunAsync(line.Split(' ')[0], int.Parse(line.Split(' ')[1], null)))}");
+        await host.StopAsync();
+
+        Func<ValueTask<int>> PingOf(string id)
+        {
+            var (room, grain) = (rooms?.Get<CounterRoom>(id), grains?.GetGrain<ICounterGrain>(id));
+            return room is null ? () => grain!.Ping(1) : () => new(room.CallAsync(new Ping(1)));
+        }
+    }
+
+    private static Task ForAsync(int count, Func<int, Task> work) =>
+        Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 256 }, async (index, _) => await work(index));
+
+    private async Task<double[]> RunAsync(string command, int number) => command switch
+    {
+        "target" => [await TargetAsync(number)],
+        "load" => await LoadAsync(TimeSpan.FromSeconds(number)),
+        "first" => [await Task.WhenAny(_targets.Select(ping => ping().AsTask())).Unwrap()],
+        "live" => [await HeapPerRoomAsync(number, index => pingOf($"live-{index}")().AsTask(), TimeSpan.Zero)],
+        "stored" => await AlarmsAsync(number),
+        _ => [],
+    };
+
+    /// <summary>Selects 64 rooms that run in a process, or with 0 in any, for the next commands.</summary>
+    private async Task<double> TargetAsync(int process)
+    {
+        List<Func<ValueTask<int>>> found = [];
+        for (var index = 0; found.Count < InFlight; index++)
+        {
+            var ping = pingOf($"room-{index % 4096}");
+            if (await ping() == process || process == 0)
+                found.Add(ping);
+        }
+
+        _targets = [.. found];
+        return found.Count;
+    }
+
+    /// <summary>Returns the number of calls, the number of failures and the longest call in seconds.</summary>
+    private async Task<double[]> LoadAsync(TimeSpan duration)
+    {
+        var watch = Stopwatch.StartNew();
+        var loops = await Task.WhenAll(_targets.Select(ping => Task.Run(async () =>
+        {
+            var (calls, failures, longest) = (0.0, 0.0, 0.0);
+            for (var began = watch.Elapsed; began < duration; began = watch.Elapsed, calls++)
+            {
+                try
+                {
+                    await ping();
+                }
+                catch (RoomException)
+                {
+                    failures++;
+                }
+
+                longest = Math.Max(longest, (watch.Elapsed - began).TotalSeconds);
+            }
+
+            return (calls, failures, longest);
+        })));
+        return [loops.Sum(loop => loop.calls), loops.Sum(loop => loop.failures), loops.Max(loop => loop.longest)];
+    }
+
+    private static async Task<double> HeapPerRoomAsync(int count, Func<int, Task> create, TimeSpan settle)
+    {
+        var before = GC.GetTotalMemory(forceFullCollection: true);
+        await ForAsync(count, create);
+        await Task.Delay(settle);
+        return (GC.GetTotalMemory(forceFullCollection: true) - before) / (double)count;
+    }
+
+    /// <summary>Returns the heap bytes per stored room, and the longest delay of 1,000 further alarms that fire over 10 seconds.</summary>
+    private async Task<double[]> AlarmsAsync(int count)
+    {
+        const int Firing = 1000;
+        var bytes = await HeapPerRoomAsync(count, index => SetAsync($"stored-{index}", TimeSpan.FromDays(1)), TimeSpan.FromSeconds(10));
+        await ForAsync(Firing, index => SetAsync($"firing-{index}", TimeSpan.FromSeconds(10 + (index * 10.0 / Firing))));
+        for (var waited = 0; CounterRoom.Delays.Count < Firing && waited < 90; waited++)
+            await Task.Delay(1000);
+        return [bytes, CounterRoom.Delays.Count < Firing ? double.PositiveInfinity : CounterRoom.Delays.Max()];
+
+        Task SetAsync(string id, TimeSpan delay) => rooms!.Get<CounterRoom>(id).CallAsync(new SetAlarm(DateTimeOffset.UtcNow + delay));
+    }
+}

@@ -1,0 +1,79 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+
+namespace ClusterActors.Benchmarks.Rooms;
+
+/// <summary>Starts <see cref="Server"/> processes on loopback, and ends them.</summary>
+internal sealed class Servers : IDisposable
+{
+    private readonly List<Process> _processes = [];
+    private readonly string _folder = Directory.CreateTempSubdirectory("rooms-bench-").FullName;
+    private readonly int[] _ports = [.. Enumerable.Range(0, 4).Select(_ => FreePort())];
+
+    /// <summary>The CPU time of all servers so far.</summary>
+    public TimeSpan Cpu => _processes.Aggregate(TimeSpan.Zero, (sum, process) => sum + Process.GetProcessById(process.Id).TotalProcessorTime);
+
+    public static async Task<double[]> AskAsync(Process server, string command, int number = 0)
+    {
+        await server.StandardInput.WriteLineAsync($"{command} {number}");
+        while (await server.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(command == "stored" ? 120 : 10)) is { } line)
+        {
+            if (line.StartsWith("=>", StringComparison.Ordinal))
+                return [.. line.Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1).Select(word => double.Parse(word, null))];
+            Console.Error.WriteLine(line);
+        }
+
+        throw new IOException($"The server ended during the command {command}.");
+    }
+
+    /// <summary>Starts a worker. The first <paramref name="voters"/> are managers too, and the first of them is normally elected.</summary>
+    public Process Worker(int index, int voters, int idleSeconds = 3600)
+    {
+        string[] settings =
+        [
+            $"node=n{index}", "port=[0]", "akkaPort=0", $"dataDirectory={_folder}", $"clustersPort={_ports[index]}", $"clustersRole={(index < voters ? 3 : 1)}",
+            $"clustersServer=[{string.Join(',', _ports.Take(voters).Select(port => $"\"127.0.0.1:{port}\""))}]",
+        ];
+        return Start(["worker", $"{idleSeconds}", .. settings.Select(setting => $"--ClusterActors:{setting}")]);
+    }
+
+    public async Task<Process> SiloAsync(int index)
+    {
+        var silo = Start(["silo", $"{_ports[index]}", $"--primary={_ports[0]}"]);
+        await AskAsync(silo, "ready");
+        return silo;
+    }
+
+    /// <summary>Returns the index of the leader.</summary>
+    public async Task<int> LeaderAsync()
+    {
+        await using var client = new Client.ManagerClient([new Client.ServerAddress("127.0.0.1", _ports[0])]);
+        return (await client.ViewAsync()).Authority![1] - '0';
+    }
+
+    public void Dispose()
+    {
+        foreach (var process in _processes)
+        {
+            process.Kill();
+            process.WaitForExit();
+            process.Dispose();
+        }
+
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private static int FreePort()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        return ((IPEndPoint)listener.LocalEndpoint).Port;
+    }
+
+    private Process Start(string[] arguments)
+    {
+        _processes.Add(Process.Start(new ProcessStartInfo("dotnet", [typeof(Servers).Assembly.Location, .. arguments]) { RedirectStandardInput = true, RedirectStandardOutput = true })!);
+        return _processes[^1];
+    }
+}
