@@ -91,10 +91,10 @@ internal sealed class MemberStart(StartContext node, MembershipSystem member)
         return scope?.ServiceProvider.GetService<FleetActorHost>();
     }
 
-    private Task HandOffAsync()
+    private async Task HandOffAsync()
     {
         if (Interlocked.Exchange(ref _isLeaving, 1) == 0)
             _membership.Tell(new MembershipSystemActor.Leave(() => _left.TrySetResult(Done.Instance)), ActorRefs.NoSender);
-        return Task.WhenAny(_handedOff.Task, _left.Task);
+        await Task.WhenAny(_handedOff.Task, _left.Task).ConfigureAwait(false);
     }
 }
