@@ -240,6 +240,10 @@ public sealed class ManagerClient : IAsyncDisposable
         return AskForWorkerAsync(new AllocateRequest(key) { Origin = origin, Avoid = avoid }, cancellation);
     }
 
+    /// <summary>Asks any manager about the fleet's rooms.</summary>
+    internal Task<Protocol.Rooms.RoomsView> RoomsAsync(Protocol.Rooms.RoomsRequest request, CancellationToken cancellation) =>
+        AskAsync(new ManagerCall(request, _settings.CommandTimeout), Replies.ReadRooms, cancellation);
+
     private static void CheckKey(string? key)
     {
         if (key is { Length: 0 or > AllocateRequest.MaxKeyLength })

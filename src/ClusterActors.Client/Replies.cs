@@ -38,6 +38,12 @@ internal static class Replies
         return ViewReply.TryRead(answer.Reply, out var view, out var reason) ? view! : throw Unreadable(reason);
     }
 
+    public static Protocol.Rooms.RoomsView ReadRooms(ManagerReply answer)
+    {
+        ThrowIfRefused(answer);
+        return Protocol.Rooms.RoomsView.Read(answer.Reply) ?? throw Unreadable("rooms is missing or malformed");
+    }
+
     /// <summary>Reads a reply to a command. Missing or malformed values are treated as unknown.</summary>
     public static CommandOutcome ReadOutcome(ManagerReply answer, CommandRequest request)
     {

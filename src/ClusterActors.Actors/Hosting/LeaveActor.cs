@@ -4,7 +4,6 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Membership;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Loops;
@@ -304,11 +303,9 @@ internal sealed record LeavingWorker(
 internal static class Leave
 {
     public static void Register(
-        ActorSystem system, IActorRef io, IActorRef? authority, IActorRef gateway, LeavingWorker? worker, IActorRef? membership, LoopGroup loops)
+        ActorSystem system, IActorRef io, IActorRef? authority, IActorRef gateway, LeavingWorker? worker, LoopGroup loops)
     {
         Add(system, "leave", done => system.ActorOf(LeaveActor.Props(io, authority, gateway, worker, loops, done), "leave"));
-        if (membership is not null)
-            Add(system, "leave-akka-cluster", done => membership.Tell(new MembershipSystemActor.Leave(done)));
     }
 
     // The tasks of a phase run concurrently.

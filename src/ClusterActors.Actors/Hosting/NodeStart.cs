@@ -89,6 +89,9 @@ internal sealed class NodeStart
     {
         if (usesData)
             EntryStore.CheckLibrary();
+        RoomsStart.Find(system);
+        if (!settings.JoinsAkkaCluster)
+            MemberStart.CheckNotNeeded(system);
         var member = settings.JoinsAkkaCluster ? new MembershipSystem(system, settings, akka) : null;
         if (member is not null)
         {
@@ -130,10 +133,13 @@ internal sealed class NodeStart
         if (Settings.RunsManager)
             _registry.Register<ManagerActor>(_manager.Begin());
         var gateway = StartGateway();
-        var membership = resources.Member is { } member ? StartMembership(member, gateway) : null;
+        var member = resources.Member is null ? null : new MemberStart(_node, resources.Member);
+        RoomsStart.Run(_node, member is null ? null : member.HostRooms);
+        if (member is not null)
+            _registry.Register<MembershipSystemActor>(member.Start(gateway, _manager, _cluster));
         if (_commands is not null)
             StartReporter(gateway);
-        Leave.Register(System, _node.Io, _leadership, gateway, _worker?.Leaving, membership, _node.Loops);
+        Leave.Register(System, _node.Io, _leadership, gateway, member?.LeaveWith(_worker?.Leaving) ?? _worker?.Leaving, _node.Loops);
     }
 
     private void StartWorker(IBusinessHandler handler, Resources resources)
@@ -173,14 +179,6 @@ internal sealed class NodeStart
         if (_worker is not null)
             FleetStoreStart.Begin(_node, _worker.Partitions, gateway);
         return gateway;
-    }
-
-    private IActorRef StartMembership(MembershipSystem member, IActorRef gateway)
-    {
-        var joining = MembershipActor.Props(gateway, _manager, _cluster, () => _node.Gate.Epoch is not null, _node.Time);
-        var membership = System.ActorOf(MembershipSystemActor.Props(_node.Startup, () => member.Create(joining), _node.Time), "membership");
-        _registry.Register<MembershipSystemActor>(membership);
-        return membership;
     }
 
     private void StartReporter(IActorRef gateway)

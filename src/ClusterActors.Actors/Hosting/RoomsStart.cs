@@ -23,7 +23,7 @@ internal static class RoomsStart
         try
         {
             var runtime = services?.GetService<RoomRuntime>();
-            runtime?.Services.GetService<IRoomStore>();
+            _ = (object?)runtime?.Services.GetService<IRoomStore>() ?? runtime?.Services.GetService<IFleetStore>();
             return runtime;
         }
         catch (Exception failure)

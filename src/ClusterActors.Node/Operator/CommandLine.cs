@@ -94,6 +94,7 @@ internal static class CommandLine
         root.Add(ClientsCommand.CreateList(console));
         root.Add(ClientsCommand.CreateDisconnect(console));
         root.Add(BackupCommand.Create(console));
+        root.Add(RoomsCommand.Create(console));
         root.Add(ExchangeCommand.Create(console));
         root.Add(HandoverCommand.CreateHandover(console));
         root.Add(HandoverCommand.CreateTakeover(console));

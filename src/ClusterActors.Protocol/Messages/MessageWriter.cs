@@ -44,6 +44,9 @@ public static class MessageWriter
             case BackupStreamRequest stream:
                 stream.Write(Begin(writer, BackupStreamRequest.Action, stream.Seq));
                 break;
+            case Rooms.RoomsRequest rooms:
+                rooms.Write(Begin(writer, Rooms.RoomsRequest.Action, rooms.Seq));
+                break;
             case AuthenticateRequest authenticate:
                 authenticate.Write(Begin(writer, AuthenticateRequest.Action, authenticate.Seq));
                 break;

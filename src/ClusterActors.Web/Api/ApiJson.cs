@@ -24,5 +24,6 @@ internal static class ApiJson
 [JsonSerializable(typeof(HandoverBody)), JsonSerializable(typeof(LogLevelBody)), JsonSerializable(typeof(SignInBody))]
 [JsonSerializable(typeof(SessionJson)), JsonSerializable(typeof(HistoryJson)), JsonSerializable(typeof(LostJson))]
 [JsonSerializable(typeof(Problem)), JsonSerializable(typeof(JsonNode))]
+[JsonSerializable(typeof(RoomsJson))]
 [JsonSerializable(typeof(Dictionary<string, string>)), JsonSerializable(typeof(WireArrays))]
 internal sealed partial class ApiJsonContext : JsonSerializerContext;

@@ -65,6 +65,7 @@ internal static class WebServer
         routes.MapLog(options.Node);
         options.History.Map(routes);
         stream.Map(routes, stop);
+        routes.MapRooms(options.Managers, options.Node);
         OpenApiDocument.Map(routes, sessions);
     }
 

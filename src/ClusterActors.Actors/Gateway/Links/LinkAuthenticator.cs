@@ -67,6 +67,8 @@ internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPN
     {
         AllocateRequest { Explain: false } or Reply => AccessScope.Anonymous,
 
+        Protocol.Rooms.RoomsRequest rooms => rooms.RevealsRooms ? AccessScope.Operator : Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
+
         // Events reveal the sender and source address of commands.
         ViewRequest { Events: > 0 } => AccessScope.Viewer,
         AllocateRequest or ViewRequest => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
@@ -159,7 +161,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     {
         _ when IsOrder(message) && !context.IsClusterPort => "commands are not accepted on a client port; send them to the cluster port of a manager",
         _ when IsOrder(message) && _isCshBBrain => "an existing CshBBrain server may send reports and receive commands, but may not send commands",
-        ClusterQuery when !context.IsClusterPort => "send this query to the cluster port of a server",
+        ClusterQuery or Protocol.Rooms.RoomsRequest when !context.IsClusterPort => "send this query to the cluster port of a server",
         RegisterRequest when !context.IsClusterPort || _isCshBBrain || context.Authority is null =>
             "registers are available only to servers, on the leader's cluster port",
         ExchangeRequest when !context.IsClusterPort => "handler data is exchanged only over the cluster port",

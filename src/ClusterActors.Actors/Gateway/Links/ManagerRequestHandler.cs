@@ -38,7 +38,7 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
         }
         else if (duty is null)
         {
-            output.WriteMessage(NoManager() with { Seq = request.Seq });
+            output.WriteMessage((request is Protocol.Rooms.RoomsRequest ? Membership.LivingCluster.NotAMember : NoManager()) with { Seq = request.Seq });
         }
         else
         {
@@ -101,6 +101,7 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
         PlacementRequest when context.IsClusterPort => (context.Planner, request),
         AuthorityMove move => (context.Manager.Current is null ? null : context.Authority, new LeadershipQueries.Move(move, From)),
         ForceAuthorityRequest force => (context.Authority, new LeadershipQueries.Force(force, From)),
+        Protocol.Rooms.RoomsRequest => (context.Cluster?.RoomSurveys, request),
         ReadmitRequest readmit => (context.Authority, new LeadershipQueries.Readmit(readmit, From)),
         _ => (context.Manager.Current, ManagerReplies.Question(request, From)),
     };
@@ -153,6 +154,7 @@ internal static class ManagerReplies
             ManagerQueries.Workers workers => WorkerLists.Write(workers.Settled, workers.Living.Select(one => new LivingWorker(one.Key, one.Value))),
             ManagerQueries.FleetView view => Of(view).ToReply(),
             ManagerQueries.CommandAnswer command => command.Reply,
+            Reply rooms when request is Protocol.Rooms.RoomsRequest => rooms,
             PeerLinkCommands.Accept accept => Reply.Done(new Parameter("node", accept.Node)),
             PeerLinkCommands.Refuse refuse => Reply.Failed(refuse.Code, refuse.Msg),
             _ => null,
