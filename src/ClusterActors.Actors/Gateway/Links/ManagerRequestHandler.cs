@@ -39,7 +39,7 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
         }
         else if (duty is null)
         {
-            output.WriteMessage(NoManager() with { Seq = request.Seq });
+            output.WriteMessage((request is Protocol.Rooms.RoomsRequest ? Membership.LivingCluster.NotAMember : NoManager()) with { Seq = request.Seq });
         }
         else
         {
@@ -103,6 +103,7 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
         InventoryRequest when context.Inventory is not null => (context.Manager.Current is null ? null : context.Inventory, request),
         AuthorityMove move => (context.Manager.Current is null ? null : context.Authority, new LeadershipQueries.Move(move, From)),
         ForceAuthorityRequest force => (context.Authority, new LeadershipQueries.Force(force, From)),
+        Protocol.Rooms.RoomsRequest => (context.Cluster?.RoomSurveys, request),
         ReadmitRequest readmit => (context.Authority, new LeadershipQueries.Readmit(readmit, From)),
         _ => (context.Manager.Current, ManagerReplies.Question(request, From)),
     };
@@ -155,6 +156,7 @@ internal static class ManagerReplies
             ManagerQueries.Workers workers => WorkerLists.Write(workers.Settled, workers.Living.Select(one => new LivingWorker(one.Key, one.Value) { IsLeaving = workers.Leaving.Contains(one.Key) })),
             ManagerQueries.FleetView view => Of(view).ToReply(),
             ManagerQueries.CommandAnswer command => command.Reply,
+            Reply rooms when request is Protocol.Rooms.RoomsRequest => rooms,
             PeerLinkCommands.Accept accept => Reply.Done(new Parameter("node", accept.Node)),
             PeerLinkCommands.Refuse refuse => Reply.Failed(refuse.Code, refuse.Msg),
             _ => null,
