@@ -7,8 +7,10 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Manager;
+using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Rooms;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Testing;
@@ -35,7 +37,7 @@ public sealed class TestFleet : IAsyncDisposable
 
     private static readonly string[] DefaultSettings =
     [
-        "host=127.0.0.1", "port=[0]", "akkaMember=off", "akkaPort=0", "worker.readerWriters=1", "worker.threads=2",
+        "host=127.0.0.1", "port=[0]", "akkaPort=0", "worker.readerWriters=1", "worker.threads=2",
         "authority.lease=2s", "report.interval=250ms", "links.redialMin=50ms", "links.redialMax=500ms",
         "store.reserve=0", "store.segmentSize=4MiB", "connection.closeTimeout=500ms",
     ];
@@ -72,7 +74,7 @@ public sealed class TestFleet : IAsyncDisposable
     /// <exception cref="StartupException">A node cannot start.</exception>
     /// <exception cref="TimeoutException">A worker did not become ready. The message has the end of the log.</exception>
     public static Task<TestFleet> StartAsync(int workers = 3, params string[] settings) =>
-        StartAsync(handler: null, workers, ["worker.handler=store", .. settings ?? throw new ArgumentNullException(nameof(settings))]);
+        StartAsync(handler: null, workers, ["worker.handler=store", "akkaMember=off", .. settings ?? throw new ArgumentNullException(nameof(settings))]);
 
     /// <summary>Starts a fleet whose workers each create the handler by dependency injection, and waits until all are ready.</summary>
     /// <typeparam name="THandler">The handler to test.</typeparam>
@@ -101,6 +103,15 @@ public sealed class TestFleet : IAsyncDisposable
         await WaitUntilReadyAsync([worker]).ConfigureAwait(false);
         return worker;
     }
+
+    /// <summary>Returns the worker on which a room is running.</summary>
+    /// <typeparam name="TRoom">The room's class.</typeparam>
+    /// <param name="id">The room's id.</param>
+    /// <exception cref="InvalidOperationException">The room is not running, because it has not been called or is idle.</exception>
+    public TestFleetWorker WorkerOf<TRoom>(string id)
+        where TRoom : Room =>
+        _workers.FirstOrDefault(worker => worker.RunningNode?.Services.GetService<RoomRuntime>() is { } rooms && rooms.TypeOf(typeof(TRoom)).Live.ContainsKey(id))
+        ?? throw new InvalidOperationException($"The {typeof(TRoom).Name} \"{id}\" is not running on any worker. Call it first.");
 
     /// <summary>Kills all nodes and deletes their data.</summary>
     public async ValueTask DisposeAsync()

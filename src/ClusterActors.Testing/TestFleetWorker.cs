@@ -1,6 +1,7 @@
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Rooms;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Testing;
@@ -34,6 +35,10 @@ public sealed class TestFleetWorker
     /// <summary>The fleet store, as the code on this worker sees it.</summary>
     /// <exception cref="InvalidOperationException">The worker is not running.</exception>
     public IFleetStore Store => Services.GetRequiredService<IFleetStore>();
+
+    /// <summary>The rooms of the fleet, as the code on this worker sees them.</summary>
+    /// <exception cref="InvalidOperationException">The worker is not running, or no room is registered.</exception>
+    public IRooms Rooms => Services.GetRequiredService<IRooms>();
 
     /// <summary>The last 10,000 log lines of the worker and its handler, across restarts.</summary>
     public IReadOnlyList<string> Log => _log.Lines;

@@ -9,14 +9,20 @@ public class VisibleApiSpecs
     // The operator's client library and the console are not referenced by a handler or its tests.
     private static readonly string[] NotReferenced = ["ClusterActors.Client", "ClusterActors.Node"];
 
-    private static string[] Visible { get; } =
-    [
-        .. Assemblies.Product.Where(type => !NotReferenced.Contains(type.Module.Assembly.Name.Name)).SelectMany(VisibleIn).Select(type => type.Name),
-    ];
+    // A feature with a namespace of its own appears only after a using directive, and has its own limit.
+    private static readonly Dictionary<string, int> Features = new() { ["ClusterActors.Rooms"] = 20 };
+
+    private static ILookup<string, string> ByFeature { get; } = Assemblies.Product
+        .Where(type => !NotReferenced.Contains(type.Module.Assembly.Name.Name))
+        .SelectMany(type => VisibleIn(type).Select(visible => (Feature: Features.ContainsKey(type.Namespace) ? type.Namespace : "", visible.Name)))
+        .ToLookup(type => type.Feature, type => type.Name);
+
+    private static IEnumerable<string> Visible => ByFeature[""];
 
     [Fact]
-    public void At_most_60_types_are_visible() =>
-        Assert.True(Visible.Length <= 60, $"Make new types internal, or mark them [EditorBrowsable(Never)]. Visible: {string.Join(", ", Visible)}");
+    public void Few_types_are_visible() => Assert.All(ByFeature, types => Assert.True(
+        types.Count() <= Features.GetValueOrDefault(types.Key, 60),
+        $"Make new types internal, or mark them [EditorBrowsable(Never)]. Visible: {string.Join(", ", types)}"));
 
     [Theory]
     [InlineData("IAsyncBusinessHandler")]

@@ -16,7 +16,7 @@ public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStor
 
         var versions = await Task.WhenAll(Enumerable.Range(0, 8).Select(number => WriteAsync(Open(schema), $"{number}", "{}"u8.ToArray())));
 
-        Assert.DoesNotContain(null, versions);
+        Assert.All(versions, Assert.NotNull);
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStor
         var writes = Enumerable.Range(0, 100).Select(number => WriteAsync(store, $"{number}", number == 50 ? "{"u8.ToArray() : "{}"u8.ToArray())).ToList();
 
         await Assert.ThrowsAsync<PostgresException>(() => writes[50]);
-        Assert.DoesNotContain(null, await Task.WhenAll(writes.Where(write => write != writes[50])));
+        Assert.All(await Task.WhenAll(writes.Where(write => write != writes[50])), Assert.NotNull);
     }
 
     [Fact]

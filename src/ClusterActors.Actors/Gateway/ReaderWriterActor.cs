@@ -96,13 +96,14 @@ internal sealed class Readiness : IExtension
     private readonly CoordinatedShutdown _shutdown;
     private volatile string? _refusal;
     private volatile string? _storeProblem;
+    private volatile string? _memberProblem;
 
     private Readiness(CoordinatedShutdown shutdown) => _shutdown = shutdown;
 
     /// <summary>Why new clients should go elsewhere; <see langword="null"/> if the node is ready.</summary>
     public string? WhyNot
     {
-        get => _shutdown.ShutdownReason is null ? _refusal ?? _storeProblem : "this server is leaving";
+        get => _shutdown.ShutdownReason is null ? _refusal ?? _storeProblem ?? _memberProblem : "this server is leaving";
         set => _refusal = value;
     }
 
@@ -111,6 +112,13 @@ internal sealed class Readiness : IExtension
     {
         get => _storeProblem;
         set => _storeProblem = value;
+    }
+
+    /// <summary>Why this node cannot run its rooms and actors yet; <see langword="null"/> if it has none, or once it could.</summary>
+    public string? MemberProblem
+    {
+        get => _memberProblem;
+        set => _memberProblem = value;
     }
 
     public static Readiness Of(ActorSystem system) => Id.Instance.Apply(system);

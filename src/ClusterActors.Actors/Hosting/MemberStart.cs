@@ -1,6 +1,7 @@
 using Akka;
 using Akka.Actor;
 using ClusterActors.Actors.FleetActors;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Membership;
 using ClusterActors.Actors.Membership.Leases;
 using ClusterActors.Actors.Rooms;
@@ -40,11 +41,16 @@ internal sealed class MemberStart(StartContext node, MembershipSystem member)
     /// <summary>Starts the actor that keeps this node in the cluster.</summary>
     public IActorRef Start(IActorRef gateway, ManagerOnDemand manager, LivingCluster cluster)
     {
+        var readiness = Readiness.Of(node.System);
+        if (_workload is not null)
+            readiness.MemberProblem = "this server is waiting to join the leader's Akka.Cluster, in which its rooms and actors run";
         return _membership = node.System.ActorOf(MembershipSystemActor.Props(node.Startup, CreateAsync, node.Time), "membership");
 
         async Task<ActorSystem> CreateAsync()
         {
             var system = await member.CreateAsync(lease => MembershipActor.Props(gateway, manager, cluster, Leader, lease, node.Time), Leader, _workload).ConfigureAwait(false);
+            if (readiness.MemberProblem is not null)
+                Akka.Cluster.Cluster.Get(system).RegisterOnMemberUp(() => _ = BecomeReadyAsync(MemberLease.Of(system)));
 
             cluster.RoomSurveys = system.ActorOf(RoomSurveysActor.Props(), "room-surveys");
             system.RegisterOnTermination(() => cluster.RoomSurveys = null);
@@ -57,6 +63,12 @@ internal sealed class MemberStart(StartContext node, MembershipSystem member)
                 return Task.FromResult(Done.Instance);
             });
             return system;
+        }
+
+        async Task BecomeReadyAsync(MemberLease lease)
+        {
+            await lease.AcquireAsync(this, lost: null).ConfigureAwait(false);
+            readiness.MemberProblem = null;
         }
 
         LeaderView Leader() => LeaderView.Of(node.Gate);

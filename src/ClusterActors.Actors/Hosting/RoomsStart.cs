@@ -23,7 +23,10 @@ internal static class RoomsStart
         try
         {
             var runtime = services?.GetService<RoomRuntime>();
-            _ = (object?)runtime?.Services.GetService<IRoomStore>() ?? runtime?.Services.GetService<IFleetStore>();
+
+            // The fleet store must know of its use before it starts.
+            if (runtime is not null)
+                _ = StoreOf(runtime, system);
             return runtime;
         }
         catch (Exception failure)
@@ -42,8 +45,7 @@ internal static class RoomsStart
         node.System.RegisterOnTermination(runtime.Dispose);
         var maxMessageBytes = node.Settings.Connection.MaxMessageBytes;
         var audience = new RoomAudience(node.Parts.Host, maxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, maxMessageBytes / 2));
-        var store = runtime.Services.GetService<IRoomStore>() ?? new FleetRoomStore(runtime.Services.GetRequiredService<IFleetStore>());
-        runtime.Attach(new RoomNode(store, audience, node.Time), node.System, node.Metrics.Meter);
+        runtime.Attach(new RoomNode(StoreOf(runtime, node.System), audience, node.Time), node.System, node.Metrics.Meter);
         if (ProblemOf(node.Settings, isMember: cluster is not null) is { } problem)
         {
             node.System.Log.Warning("Calls to rooms will fail. {Problem}", problem);
@@ -55,6 +57,9 @@ internal static class RoomsStart
         var keeper = node.System.ActorOf(RoomKeeperActor.Props(runtime), "room-keeper");
         node.Parts.Host.Stopping.Register(() => node.System.Stop(keeper));
     }
+
+    private static IRoomStore StoreOf(RoomRuntime runtime, ActorSystem system) =>
+        runtime.Services.GetService<IRoomStore>() ?? new FleetRoomStore(NodeParts.Of(system).UseFleetStore());
 
     private static string? ProblemOf(NodeSettings settings, bool isMember) => settings switch
     {

@@ -12,6 +12,7 @@ internal static class ProjectReferenceRule
         ["ClusterActors.Transport"] = [],
         ["ClusterActors.Client"] = ["ClusterActors.Protocol"],
         ["ClusterActors.Actors"] = ["ClusterActors.Protocol", "ClusterActors.Store", "ClusterActors.Transport"],
+        ["ClusterActors.Rooms.PostgreSql"] = ["ClusterActors.Actors"],
         ["ClusterActors.Testing"] = ["ClusterActors.Actors"],
         ["ClusterActors.Web"] = ["ClusterActors.Actors", "ClusterActors.Client"],
         ["ClusterActors.Node"] = ["ClusterActors.Actors", "ClusterActors.Client", "ClusterActors.Web"],
