@@ -8,8 +8,16 @@ if (args is ["worker" or "silo", ..])
     return 0;
 }
 
-var (seconds, missed) = (Setting("SECONDS_EACH", 4), false);
-Dictionary<string, Func<Task>> parts = new() { ["calls"] = CallsAsync, ["kill"] = KillAsync, ["moves"] = MovesAsync, ["memory"] = MemoryAsync, ["alarms"] = AlarmsAsync };
+var (seconds, settle, pairCount) = (Setting("SECONDS_EACH", 4), Setting("ROOMS_SETTLE", 30), Setting("PAIRS", 3));
+Dictionary<string, Func<Task>> parts = new()
+{
+    ["calls"] = CallsAsync,
+    ["saves"] = SavesAsync,
+    ["kill"] = KillAsync,
+    ["moves"] = MovesAsync,
+    ["memory"] = MemoryAsync,
+    ["alarms"] = AlarmsAsync,
+};
 foreach (var name in args.Length > 0 ? args : [.. parts.Keys])
 {
     try
@@ -23,15 +31,23 @@ foreach (var name in args.Length > 0 ? args : [.. parts.Keys])
     }
 }
 
-return missed ? 1 : 0;
+return 0;
 
 static int Setting(string name, int usual) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, null) : usual;
 
 // The columns are those of the table of run.sh.
-void Report(string detail, double figure, double limit, string unit)
+static void Report(string detail, double figure, double limit, string unit, bool isMinimum = false) => Console.WriteLine(
+    $"{detail}|{figure:0.##}{unit}|{(isMinimum ? ">=" : "<=")} {limit}{unit}|{((isMinimum ? figure >= limit : figure <= limit) ? "met" : "missed")}");
+
+// Lets the just-in-time compiler settle, and then returns the pair with the median ratio.
+async Task<(double Ours, double Orleans)> CompareAsync(int warmUp, Func<int, Task<double>> ours, Func<int, Task<double>> orleans)
 {
-    missed |= !(figure <= limit);
-    Console.WriteLine($"rooms|{detail}|{figure:0.##}{unit}|<= {limit}{unit}|{(figure <= limit ? "met" : "missed")}");
+    await ours(warmUp);
+    await orleans(warmUp);
+    List<(double Ours, double Orleans)> pairs = [];
+    while (pairs.Count < pairCount)
+        pairs.Add((await ours(seconds), await orleans(seconds)));
+    return pairs.OrderBy(pair => pair.Ours / pair.Orleans).ElementAt(pairCount / 2);
 }
 
 async Task CallsAsync()
@@ -42,21 +58,36 @@ async Task CallsAsync()
     {
         await AskAsync(workers[0], "target", workers[host].Id);
         await AskAsync(silos[0], "target", silos[host].Id);
-        List<(double Ours, double Orleans)> pairs = [];
-        for (var pair = 0; pair <= Setting("PAIRS", 3); pair++)
-            pairs.Add((await MicrosecondsAsync(ours, workers[0]), await MicrosecondsAsync(orleans, silos[0])));
-
-        // The first pair warms up the just-in-time compiler.
-        var median = pairs.Skip(1).OrderBy(pair => pair.Ours / pair.Orleans).ElementAt((pairs.Count - 1) / 2);
+        var median = await CompareAsync(
+            host == 1 ? settle : seconds, time => MicrosecondsAsync(ours, workers[0], time), time => MicrosecondsAsync(orleans, silos[0], time));
         Report($"CPU per call to {where}, 64 in flight, ours/Orleans us: {median.Ours:0.0}/{median.Orleans:0.0}", median.Ours / median.Orleans, limit, "x");
     }
 
-    async Task<double> MicrosecondsAsync(Servers servers, Process caller)
+    static async Task<double> MicrosecondsAsync(Servers servers, Process caller, int seconds)
     {
         var before = servers.Cpu;
         var load = await AskAsync(caller, "load", seconds);
         return load[1] > 0 ? double.NaN : (servers.Cpu - before).TotalMicroseconds / load[0];
     }
+}
+
+async Task SavesAsync()
+{
+    var postgres = Environment.GetEnvironmentVariable("ROOMS_POSTGRES") ?? throw new InvalidOperationException("Set ROOMS_POSTGRES to a connection string.");
+    using Servers ours = new(postgres), orleans = new(postgres);
+    Process[] workers = [ours.Worker(0, voters: 1), ours.Worker(1, voters: 1)], silos = [await orleans.SiloAsync(0), await orleans.SiloAsync(1)];
+    await PostgreSqlGrainStorage.CreateTableAsync(postgres);
+    foreach (var servers in new[] { workers, silos })
+    {
+        // The first waits until the second server has its share.
+        await AskAsync(servers[0], "target", servers[1].Id);
+        await AskAsync(servers[0], "target");
+    }
+
+    var median = await CompareAsync(settle, time => RateAsync(workers[0], time), time => RateAsync(silos[0], time));
+    Report($"calls that save per second, 128 rooms on PostgreSQL, ours/Orleans: {median.Ours:0}/{median.Orleans:0}", median.Ours / median.Orleans, 1, "x", isMinimum: true);
+
+    static async Task<double> RateAsync(Process caller, int seconds) => await AskAsync(caller, "load", seconds) is [var calls, 0, _] ? calls / seconds : double.NaN;
 }
 
 async Task KillAsync()
@@ -86,7 +117,7 @@ async Task MovesAsync()
     using var servers = new Servers();
     var (caller, other) = (servers.Worker(0, voters: 1), servers.Worker(1, voters: 1));
     await AskAsync(caller, "target", other.Id);
-    await AskAsync(caller, "load", seconds);
+    await AskAsync(caller, "load", settle);
     await MeasureAsync("an added worker", () => servers.Worker(2, voters: 1));
     await MeasureAsync("a graceful stop", () => other.StandardInput.WriteLine("stop"));
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ClusterActors.Actors;
 using ClusterActors.Rooms;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -8,33 +9,35 @@ using Microsoft.Extensions.Logging;
 namespace ClusterActors.Benchmarks.Rooms;
 
 /// <summary>A worker or an Orleans silo that makes calls on command. It answers each line of input with a line of numbers.</summary>
-internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IRooms? rooms)
+internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IRooms? rooms, int inFlight)
 {
-    private const int InFlight = 64;
-
     private Func<ValueTask<int>>[] _targets = [];
 
     public static async Task RunAsync(string[] args)
     {
         var builder = Host.CreateApplicationBuilder(args[2..]);
-        builder.Logging.SetMinimumLevel(LogLevel.Error);
-        var number = int.Parse(args[1], null);
+        builder.Logging.SetMinimumLevel(builder.Configuration.GetValue("log", LogLevel.Error)).AddSimpleConsole(format => (format.SingleLine, format.TimestampFormat) = (true, "mm:ss.fff "));
+        builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
+        var (number, postgres) = (int.Parse(args[1], null), builder.Configuration["postgres"]);
         if (args[0] == "silo")
         {
             var primary = new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, int.Parse(builder.Configuration["primary"]!, null));
             builder.UseOrleans(silo => silo.UseLocalhostClustering(number, gatewayPort: 0, primary));
             builder.Services.AddSingleton<Orleans.Runtime.PlacementStrategy, Orleans.Runtime.RandomPlacement>();
+            builder.Services.AddKeyedSingleton<Orleans.Storage.IGrainStorage>(PostgreSqlGrainStorage.Name, (_, _) => new PostgreSqlGrainStorage(postgres!));
         }
         else
         {
             builder.Services.AddClusterActors<IdleHandler>(builder.Configuration).AddRoom<CounterRoom>();
             builder.Services.Configure<RoomOptions>(options => options.IdleTimeout = TimeSpan.FromSeconds(number));
+            if (postgres is not null)
+                builder.Services.AddPostgreSqlRoomStore(postgres);
         }
 
         using var host = builder.Build();
         await host.StartAsync();
         var (rooms, grains) = (host.Services.GetService<IRooms>(), host.Services.GetService<IGrainFactory>());
-        var server = new Server(PingOf, rooms);
+        var server = postgres is null ? new Server(PingOf, rooms, inFlight: 64) : new Server(IncrementOf, rooms, inFlight: 128);
         while (await Console.In.ReadLineAsync() is { } line and not "stop")
             Console.WriteLine($"=> {string.Join(' ', await server.RunAsync(line.Split(' ')[0], int.Parse(line.Split(' ')[1], null)))}");
         await host.StopAsync();
@@ -43,6 +46,12 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IRooms? 
         {
             var (room, grain) = (rooms?.Get<CounterRoom>(id), grains?.GetGrain<ICounterGrain>(id));
             return room is null ? () => grain!.Ping(1) : () => new(room.CallAsync(new Ping(1)));
+        }
+
+        Func<ValueTask<int>> IncrementOf(string id)
+        {
+            var (room, grain) = (rooms?.Get<CounterRoom>(id), grains?.GetGrain<ISavingGrain>(id));
+            return room is null ? () => grain!.Increment() : () => new(room.CallAsync(new Increment()));
         }
     }
 
@@ -59,11 +68,11 @@ internal sealed class Server(Func<string, Func<ValueTask<int>>> pingOf, IRooms? 
         _ => [],
     };
 
-    /// <summary>Selects 64 rooms that run in a process, or with 0 in any, for the next commands.</summary>
+    /// <summary>Selects rooms that run in a process, or with 0 in any, for the next commands.</summary>
     private async Task<double> TargetAsync(int process)
     {
         List<Func<ValueTask<int>>> found = [];
-        for (var index = 0; found.Count < InFlight; index++)
+        for (var index = 0; found.Count < inFlight; index++)
         {
             var ping = pingOf($"room-{index % 4096}");
             if (await ping() == process || process == 0)

@@ -5,7 +5,8 @@ using System.Net.Sockets;
 namespace ClusterActors.Benchmarks.Rooms;
 
 /// <summary>Starts <see cref="Server"/> processes on loopback, and ends them.</summary>
-internal sealed class Servers : IDisposable
+/// <param name="postgres">A connection string. With it, each call saves in that database.</param>
+internal sealed class Servers(string? postgres = null) : IDisposable
 {
     private readonly List<Process> _processes = [];
     private readonly string _folder = Directory.CreateTempSubdirectory("rooms-bench-").FullName;
@@ -73,6 +74,7 @@ internal sealed class Servers : IDisposable
 
     private Process Start(string[] arguments)
     {
+        arguments = postgres is null ? arguments : [.. arguments, $"--postgres={postgres}"];
         _processes.Add(Process.Start(new ProcessStartInfo("dotnet", [typeof(Servers).Assembly.Location, .. arguments]) { RedirectStandardInput = true, RedirectStandardOutput = true })!);
         return _processes[^1];
     }

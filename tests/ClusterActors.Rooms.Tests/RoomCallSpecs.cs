@@ -32,6 +32,22 @@ public class RoomCallSpecs
     }
 
     [Fact]
+    public async Task Loops_of_calls_share_the_threads_with_other_work()
+    {
+        await using var rooms = new RoomHarness();
+        var (calls, total) = (new int[256], 0);
+        await Task.WhenAll(calls.Select((_, loop) => rooms[$"{loop}"].CallAsync(new Count())));
+
+        await Task.WhenAll(calls.Select((_, loop) => Task.Run(async () =>
+        {
+            for (; Interlocked.Increment(ref total) < 100 * calls.Length; calls[loop]++)
+                await rooms[$"{loop}"].CallAsync(new Count());
+        })));
+
+        Assert.InRange(calls.Order().ElementAt(calls.Length / 2), 10, 200);
+    }
+
+    [Fact]
     public async Task Replies_and_messages_wait_for_the_write_and_queued_calls_share_the_next_one()
     {
         await using var rooms = new RoomHarness();

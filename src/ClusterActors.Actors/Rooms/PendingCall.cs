@@ -211,16 +211,47 @@ internal abstract class PendingCall : IRoomReplyTarget
 }
 
 /// <summary>A call in flight whose reply is a <typeparamref name="TReply"/>.</summary>
-internal sealed class PendingCall<TReply>(RoomRuntime runtime, in OutgoingCall call) : PendingCall(runtime, call)
+/// <remarks>
+/// The caller continues through the thread pool's shared queue. A thread prefers the work that it has queued itself, so a loop of
+/// calls to a local room would otherwise keep it for ever, and starve the node's heartbeats and leases.
+/// </remarks>
+internal sealed class PendingCall<TReply>(RoomRuntime runtime, in OutgoingCall call) : PendingCall(runtime, call), IThreadPoolWorkItem
 {
-    private readonly TaskCompletionSource<TReply> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<TReply> _task = new();
+    private TReply _reply = default!;
+    private RoomException? _failure;
+    private CancellationToken _cancelledBy;
 
-    public Task<TReply> Task => _reply.Task;
+    public Task<TReply> Task => _task.Task;
 
-    protected override void SetResult(byte[] json) =>
-        _reply.SetResult(typeof(TReply) == typeof(NoReply) ? default! : JsonSerializer.Deserialize<TReply>(json, Runtime.Options.Json)!);
+    void IThreadPoolWorkItem.Execute()
+    {
+        if (_failure is not null)
+            _task.SetException(_failure);
+        else if (_cancelledBy.IsCancellationRequested)
+            _task.SetCanceled(_cancelledBy);
+        else
+            _task.SetResult(_reply);
+    }
 
-    protected override void SetException(RoomException failure) => _reply.SetException(failure);
+    protected override void SetResult(byte[] json)
+    {
+        if (typeof(TReply) != typeof(NoReply))
+            _reply = JsonSerializer.Deserialize<TReply>(json, Runtime.Options.Json)!;
+        Continue();
+    }
 
-    protected override void SetCanceled(CancellationToken token) => _reply.SetCanceled(token);
+    protected override void SetException(RoomException failure)
+    {
+        _failure = failure;
+        Continue();
+    }
+
+    protected override void SetCanceled(CancellationToken token)
+    {
+        _cancelledBy = token;
+        Continue();
+    }
+
+    private void Continue() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 }

@@ -20,9 +20,6 @@ public static class Tools
             WorkingDirectory = folder,
         };
 
-        // A node that lives for seconds pays for the measuring of its own code, and never sees what that brings.
-        start.Environment["DOTNET_TieredPGO"] = "0";
-
         // Those of the build that runs these tests mean nothing to another one, whose servers would outlive it and keep its output open.
         foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("MSBUILD", StringComparison.OrdinalIgnoreCase)).ToList())
             start.Environment.Remove(name);

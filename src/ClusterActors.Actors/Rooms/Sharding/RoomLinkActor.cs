@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Cluster;
@@ -14,6 +15,10 @@ namespace ClusterActors.Actors.Rooms.Sharding;
 /// Akka.Cluster.Sharding decides where a room lives, but sends each message on its own, which costs several times as much as the
 /// call. So this actor remembers which worker last replied for each shard, and sends that worker whatever has accumulated in
 /// the mailbox as one batch. The receiver passes the requests to its own region, which forwards them if the shard has moved.
+/// </para>
+/// <para>
+/// As in Nagle's algorithm, a batch that closely follows another waits until that worker has sent something, or for a moment.
+/// Batches therefore grow with the load, and a lone call is not delayed.
 /// </para>
 /// <para>It has no children and one behavior. A supervisor may resume it, because callers resend what was lost.</para>
 /// </remarks>
@@ -41,6 +46,9 @@ internal sealed class RoomLinkActor : UntypedActor
 
         public ArrayBufferWriter<byte> Batch { get; } = new();
 
+        /// <summary>The <see cref="Stopwatch"/> timestamp of the last batch to it; 0 if it has sent a batch since.</summary>
+        public long UnansweredSince { get; set; }
+
         public bool IsUp { get; set; }
 
         public bool IsReachable { get; set; } = true;
@@ -52,6 +60,8 @@ internal sealed class RoomLinkActor : UntypedActor
     // An item adds less than 16 KB to its JSON, and Akka.Remote's frames hold 128,000 bytes.
     private const int MaxBatchBytes = 100_000;
 
+    private static readonly TimeSpan MaxHold = TimeSpan.FromMilliseconds(1);
+
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly Dictionary<Address, Peer> _peers = [];
@@ -61,7 +71,9 @@ internal sealed class RoomLinkActor : UntypedActor
     private readonly Func<RoomRequest, bool> _tryDeliver;
     private readonly Action _resendAll;
     private IActorRef? _region;
+    private ITimer? _holdTimer;
     private bool _isLeaving;
+    private bool _isFlushDue;
 
     public RoomLinkActor(IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action resendAll)
     {
@@ -78,12 +90,15 @@ internal sealed class RoomLinkActor : UntypedActor
 
     protected override void PreStart()
     {
+        _holdTimer = TimeProvider.System.CreateTimer(
+            static self => ((IActorRef)self!).Tell(Flush.Instance, ActorRefs.NoSender), Self, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.ReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(AllDeadLetters));
     }
 
     protected override void PostStop()
     {
+        _holdTimer?.Dispose();
         Context.System.EventStream.Unsubscribe(Self);
         _cluster.Unsubscribe(Self);
     }
@@ -102,8 +117,7 @@ internal sealed class RoomLinkActor : UntypedActor
                 Unpack(batch);
                 break;
             case Flush:
-                _unflushed.ForEach(Send);
-                _unflushed.Clear();
+                SendWhatIsDue();
                 break;
             case AllDeadLetters dropped:
                 Bounce(WrappedMessage.Unwrap(dropped.Message));
@@ -165,7 +179,12 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         var origin = Sender.Path.Address;
         if (_peers.TryGetValue(origin, out var peer))
-            peer.Link = Sender;
+        {
+            (peer.Link, peer.UnansweredSince) = (Sender, 0);
+            if (peer.Batch.WrittenCount > 0)
+                ScheduleFlush();
+        }
+
         try
         {
             foreach (var item in RoomCodec.Read(batch.Bytes, origin))
@@ -207,14 +226,13 @@ internal sealed class RoomLinkActor : UntypedActor
             _resendAll();
     }
 
-    /// <summary>Returns the batch to which to append an item. It is sent after the messages that are in the mailbox now.</summary>
+    /// <summary>Returns the batch to which to append an item.</summary>
     private ArrayBufferWriter<byte> BatchFor(Peer peer, int jsonBytes)
     {
         if (peer.Batch.WrittenCount == 0)
         {
-            if (_unflushed.Count == 0)
-                Self.Tell(Flush.Instance);
             _unflushed.Add(peer);
+            ScheduleFlush();
         }
         else if (peer.Batch.WrittenCount + jsonBytes > MaxBatchBytes)
         {
@@ -224,9 +242,38 @@ internal sealed class RoomLinkActor : UntypedActor
         return peer.Batch;
     }
 
+    /// <summary>Flushes after the work that is ready to run now.</summary>
+    /// <remarks>
+    /// A thread runs its own newest work first, so a plain message would flush after each item. The thread pool's shared queue
+    /// lets the other rooms and callers add their items, and delays nothing while a thread is idle.
+    /// </remarks>
+    private void ScheduleFlush()
+    {
+        if (!_isFlushDue)
+            ThreadPool.UnsafeQueueUserWorkItem(static self => self.Tell(Flush.Instance, ActorRefs.NoSender), Self, preferLocal: false);
+        _isFlushDue = true;
+    }
+
+    private void SendWhatIsDue()
+    {
+        _isFlushDue = false;
+        for (var index = _unflushed.Count - 1; index >= 0; index--)
+        {
+            var peer = _unflushed[index];
+            if (peer.UnansweredSince != 0 && Stopwatch.GetElapsedTime(peer.UnansweredSince) < MaxHold)
+                continue;
+            _unflushed.RemoveAt(index);
+            Send(peer);
+        }
+
+        if (_unflushed.Count > 0)
+            _holdTimer!.Change(MaxHold, Timeout.InfiniteTimeSpan);
+    }
+
     private void Send(Peer peer)
     {
         peer.Link.Tell(new LinkBatch(peer.Batch.WrittenSpan.ToArray()), Self);
         peer.Batch.ResetWrittenCount();
+        peer.UnansweredSince = Stopwatch.GetTimestamp();
     }
 }
