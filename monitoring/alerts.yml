@@ -151,6 +151,14 @@ groups:
           summary: "The data disk of {{ $labels.service_instance_id }} does not respond"
           description: "The worker receives no new clients, and its data is unavailable. It recovers when the disk does. 'clusteractors backup adopt' moves the data to another worker."
 
+      - alert: ClusterActorsRoomAlarmsOverdue
+        expr: clusteractors_rooms_alarms_overdue > 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.service_instance_id }} cannot fire the alarms of {{ $value }} rooms on time"
+          description: "The rooms' store is slow or unavailable, or the rooms cannot start. The worker's log names the cause."
+
       - alert: ClusterActorsCertificateEnds
         expr: clusteractors_certificate_time_left_seconds < 14 * 86400
         labels: { severity: ticket }

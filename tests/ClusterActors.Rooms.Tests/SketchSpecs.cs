@@ -9,15 +9,15 @@ public class SketchSpecs
     public async Task The_player_who_guesses_the_word_gets_a_star_and_draws_next()
     {
         await using var room = TestRoom.Start<SketchRoom>();
-        var word = await room.CallAsync(new Draw("ann"));
+        var word = await room.CallAsync(new Move("ann", Draw: true));
 
-        Assert.Null(await room.CallAsync(new Draw("bo")));
-        Assert.Null(await room.CallAsync(new Guess("ann", word!)));
-        Assert.Null(await room.CallAsync(new Guess("bo", "a cat?")));
+        Assert.Null(await room.CallAsync(new Move("bo", Draw: true)));
+        Assert.Null(await room.CallAsync(new Move("ann", Guess: word!)));
+        Assert.Null(await room.CallAsync(new Move("bo", Guess: "a cat?")));
         Assert.DoesNotContain(room.Published, text => text.Contains(word!, StringComparison.Ordinal));
         await room.RestartAsync();
-        Assert.Equal(word, await room.CallAsync(new Enter("ann")));
-        Assert.NotNull(await room.CallAsync(new Guess("bo", $" {word!.ToUpperInvariant()}")));
+        Assert.Equal(word, await room.CallAsync(new Move("ann", Enter: "test")));
+        Assert.NotNull(await room.CallAsync(new Move("bo", Guess: $" {word!.ToUpperInvariant()}")));
 
         var game = await room.GetStateAsync<Game>();
         Assert.Equal(("bo", 1), (game!.Drawer, game.Stars["bo"]));
@@ -27,27 +27,25 @@ public class SketchSpecs
     public async Task A_late_player_sees_the_strokes_of_the_drawer_only()
     {
         await using var room = TestRoom.Start<SketchRoom>();
-        await room.CallAsync(new Draw("ann"));
-        await room.CallAsync(new Stroke("ann", [1, 2], "#e03131"));
-        await room.CallAsync(new Stroke("bo", [3, 4], "#e03131"));
+        await room.CallAsync(new Move("ann", Draw: true));
+        await room.CallAsync(new Move("ann", Line: [1, 2], Color: "#e03131"));
+        await room.CallAsync(new Move("bo", Line: [3, 4], Color: "#e03131"));
 
-        Assert.Null(await room.CallAsync(new Enter("cy")));
+        Assert.Null(await room.CallAsync(new Move("cy", Enter: "test")));
 
         Assert.EndsWith("""
-            "strokes":[{"user":"ann","line":[1,2],"color":"#e03131"}]}
+            "strokes":[{"line":[1,2],"color":"#e03131"}]}
             """, room.Published[^1], StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_round_ends_after_two_minutes_and_the_room_is_deleted_a_day_later()
+    public async Task A_game_ends_after_two_minutes_without_the_right_guess()
     {
         await using var room = TestRoom.Start<SketchRoom>();
-        var word = await room.CallAsync(new Draw("ann"));
+        var word = await room.CallAsync(new Move("ann", Draw: true));
 
         await room.AdvanceAsync(TimeSpan.FromMinutes(2));
         Assert.Contains($"ran out of time. The word was: {word}", room.Published[^1], StringComparison.Ordinal);
-        Assert.Null((await room.GetStateAsync<Game>())!.Drawer);
-        await room.AdvanceAsync(TimeSpan.FromDays(1));
         Assert.Null(await room.GetStateAsync<Game>());
     }
 }

@@ -107,6 +107,21 @@ public sealed class ApiSpecs
     }
 
     [Fact]
+    public async Task Rooms_and_their_calls_are_counted_by_worker_and_type()
+    {
+        await using var node = await WebNode.StartWithRoomsAsync();
+        using var client = new ClientWebSocket();
+        await client.ConnectAsync(new Uri($"ws://127.0.0.1:{await node.BusinessPortAsync()}/"), default);
+        await client.SendAsync("1 a 1"u8.ToArray(), WebSocketMessageType.Text, true, default);
+        await client.ReceiveAsync(new byte[256], default).WaitAsync(Eventually.Limit);
+
+        var host = Assert.Single((await GetAsync(node, "/api/v1/rooms")).GetProperty("hosts").EnumerateArray());
+
+        var type = Assert.Single(host.GetProperty("types").EnumerateArray());
+        Assert.Equal(("node-1", "counter", 1), (host.GetProperty("node").GetString(), type.GetProperty("type").GetString(), type.GetProperty("calls").GetInt32()));
+    }
+
+    [Fact]
     public async Task A_part_of_the_server_logs_more_when_it_is_told_to()
     {
         await using var node = await WebNode.StartAsync();

@@ -33,6 +33,7 @@ public sealed class OpenApiSpecs
             ("get", "/api/v1/fleet?events=100", null, 200, "voters"),
             ("get", "/api/v1/backups", null, 200, "origins"),
             ("get", "/api/v1/data", null, 200, "localStores"),
+            ("get", "/api/v1/rooms", null, 200, "hosts"),
             ("get", "/api/v1/history", null, 200, "times"),
             ("get", "/api/v1/log", null, 200, "manager"),
             ("post", "/api/v1/log", """{"part":"manager","level":"warning"}""", 200, "manager"),

@@ -8,6 +8,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Access;
+using ClusterActors.TestRooms;
 using ClusterActors.TestSupport;
 using ClusterActors.Web.Api;
 using ClusterActors.Web.Http;
@@ -45,6 +46,10 @@ internal sealed class WebNode : IAsyncDisposable
     /// <summary>A manager that serves clients too, called node-1.</summary>
     /// <param name="settings"><c>key=value</c>.</param>
     public static Task<WebNode> StartAsync(params string[] settings) => StartAsync(null, settings);
+
+    /// <summary>A standalone node with counter rooms.</summary>
+    public static Task<WebNode> StartWithRoomsAsync() => StartAsync(
+        "clustersSwitch=0", "fleetStore.partitions=1", "store.reserve=0", $"worker.handler=\"{typeof(CounterHandler).FullName}, ClusterActors.TestRooms\"");
 
     /// <param name="prepare">Writes files, and gives the settings that name them.</param>
     /// <param name="settings"><c>key=value</c>.</param>

@@ -16,16 +16,17 @@ public sealed partial class MonitoringFilesSpecs
     [Fact]
     public async Task All_metrics_are_explained_and_those_that_are_used_exist()
     {
-        // Manager and worker with data and a certificate: such a node has every instrument there is.
+        // Manager and worker with data and a certificate: such a node has every instrument but those of rooms.
         using var authority = new TestAuthority();
         using var certificate = authority.Issue();
         await using var node = await WebNode.StartAsync(
             files => [$"tls.certificate=\"{files.Write("own.pem", certificate.ExportCertificatePem() + "\n" + TestAuthority.KeyOf(certificate))}\""], ["worker.handler=data", "store.reserve=0"]);
+        await using var withRooms = await WebNode.StartWithRoomsAsync();
         var instruments = new List<Instrument>();
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument.Meter.Name == NodeMetrics.MeterName && instrument.Meter.Scope == node.System)
+            if (instrument.Meter.Name == NodeMetrics.MeterName && instrument.Meter.Scope == (instrument.Name.Contains(".rooms.", StringComparison.Ordinal) ? withRooms : node).System)
                 instruments.Add(instrument);
         };
         listener.Start();
