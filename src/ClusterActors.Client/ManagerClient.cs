@@ -266,6 +266,20 @@ public sealed class ManagerClient : IAsyncDisposable
         return AskAsync(ForFirstManager(request, $"{Managers[0]} may have been readmitted"), Replies.ReadAuthority, cancellation);
     }
 
+    /// <summary>Lets a running server vote in leader elections (action 110). It is safe to repeat.</summary>
+    /// <param name="node">Node id or cluster address of the server.</param>
+    /// <param name="by">The caller's name for the audit log, 1-128 bytes without control characters.</param>
+    /// <param name="cancellation">Cancels the wait. The voters may still change.</param>
+    /// <returns>The cluster addresses of the voters, once they have elected the leader.</returns>
+    /// <inheritdoc cref="HandOverAsync" path="/exception"/>
+    public Task<IReadOnlyList<string>> AddVoterAsync(string node, string? by = null, CancellationToken cancellation = default) =>
+        ChangeVotersAsync(node, adds: true, by, cancellation);
+
+    /// <summary>Removes a voter other than the leader (action 110).</summary>
+    /// <inheritdoc cref="AddVoterAsync"/>
+    public Task<IReadOnlyList<string>> RemoveVoterAsync(string node, string? by = null, CancellationToken cancellation = default) =>
+        ChangeVotersAsync(node, adds: false, by, cancellation);
+
     /// <summary>Closes the connection.</summary>
     public ValueTask DisposeAsync() => _requester.CloseAsync();
 
@@ -304,6 +318,19 @@ public sealed class ManagerClient : IAsyncDisposable
     {
         if (by is not null && !CommandRequest.IsName(by))
             throw new ArgumentException($"The caller's name must have 1-{CommandRequest.MaxNameBytes} bytes and no control characters.", nameof(by));
+    }
+
+    private Task<IReadOnlyList<string>> ChangeVotersAsync(string node, bool adds, string? by, CancellationToken cancellation)
+    {
+        CheckName(node, nameof(node));
+        CheckBy(by);
+        var call = new ManagerCall(new VoterChangeRequest(node, adds) { By = by, Seq = CommandSeq.New() }, _settings.CommandTimeout)
+        {
+            LeaderTimeout = _settings.AuthorityWait,
+            IsRepeatable = true,
+            Uncertain = cause => new AuthorityUncertainException("the voters may have changed", cause),
+        };
+        return AskAsync(call, Replies.ReadVoters, cancellation);
     }
 
     /// <summary>

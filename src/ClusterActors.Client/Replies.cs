@@ -86,6 +86,13 @@ internal static class Replies
         var outcome => outcome,
     };
 
+    /// <summary>Reads a reply to action 110.</summary>
+    public static IReadOnlyList<string> ReadVoters(ManagerReply answer)
+    {
+        ThrowIfRefused(answer);
+        return answer.Reply.Find("voters")?.Split(',') ?? throw Unreadable("the voters are missing");
+    }
+
     /// <summary>Reads a reply to action 6, 71 or 72. Missing or malformed values are treated as unknown.</summary>
     public static AuthorityOutcome ReadAuthority(ManagerReply answer)
     {

@@ -47,6 +47,7 @@ internal sealed class GatewayActor : UntypedActor
     private IActorRef _membership = ActorRefs.Nobody;
     private IActorRef _leaver = ActorRefs.Nobody;
     private IActorRef _questions = ActorRefs.Nobody;
+    private int _dialCount;
 
     public GatewayActor(GatewayOptions options)
     {
@@ -138,6 +139,9 @@ internal sealed class GatewayActor : UntypedActor
             case LeadershipEvents.Dial dial when _open is not null:
                 Dial(dial);
                 break;
+            case LeadershipEvents.HangUp removed:
+                HangUp(removed.Name);
+                break;
             case PeerLinkCommands.Dial dial when _open is null:
                 Sender.Tell(new PeerLinkEvents.Failed(dial.Address, "this server has no open cluster port yet"));
                 break;
@@ -185,7 +189,7 @@ internal sealed class GatewayActor : UntypedActor
             case GatewayCommands.ILeaderQuestion question:
                 _questions.Forward(new QuestionsActor.AskLeader(question, null));
                 break;
-            case LeadershipEvents.Dial or GatewayCommands.AskCluster or GatewayEvents.ClusterTold:
+            case LeadershipEvents.Dial or LeadershipEvents.HangUp or GatewayCommands.AskCluster or GatewayEvents.ClusterTold:
                 // A node that is shutting down joins nothing.
                 break;
             default:
@@ -196,6 +200,9 @@ internal sealed class GatewayActor : UntypedActor
 
     private void HandleManagerLinked(GatewayEvents.ManagerLinked linked)
     {
+        // The link may have opened just before this node hung up.
+        if (!_dials.ContainsKey(linked.Manager))
+            return;
         _linked.Add(linked.Manager);
         _reporter.Tell(linked);
         if (!linked.IsCshBBrain)
@@ -277,7 +284,15 @@ internal sealed class GatewayActor : UntypedActor
     }
 
     private void StartLink(HostAndPort address, Props link) =>
-        _dials[address] = Context.Watch(Context.ActorOf(link, $"{ManagerPrefix}{_dials.Count}"));
+        _dials[address] = Context.Watch(Context.ActorOf(link, $"{ManagerPrefix}{_dialCount++}"));
+
+    private void HangUp(string name)
+    {
+        if (!HostAndPort.TryParse(name, out var address) || !_dials.Remove(address, out var dial))
+            return;
+        _linked.Remove(address);
+        dial.Tell(LinkEvents.Leave.Instance);
+    }
 
     private void Leave()
     {

@@ -40,6 +40,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
     private LeadershipState _state = null!;
     private IActorRef _store = ActorRefs.Nobody;
     private IActorRef _registers = ActorRefs.Nobody;
+    private IActorRef _voterChanges = ActorRefs.Nobody;
     private IActorRef _leaver = ActorRefs.Nobody;
     private long? _epoch;
     private bool _busy;
@@ -71,6 +72,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
     {
         _store = Context.ActorOf(LeadershipStoreActor.Props(_options.Ballots, _options.Fences), "store");
         _registers = Context.ActorOf(RegistersActor.Props(_options), "registers");
+        _voterChanges = Context.ActorOf(VoterChangeActor.Props(_options.Gate), "voters");
     }
 
     protected override void OnReceive(object message) => Waiting(message);
@@ -106,6 +108,9 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
                 break;
             case LeadershipQueries.Register:
                 _registers.Forward(message);
+                break;
+            case LeadershipQueries.ChangeVoters:
+                _voterChanges.Forward(message);
                 break;
             case RegisterCommands.Post post:
                 _routes.Find(post.To)?.Tell(new LinkCommands.Notify(post.Message));
@@ -159,9 +164,9 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         Publish();
         foreach (var effect in step.Effects)
             Execute(effect);
-        if (_options.Manager.Current is not null && open.Rank is null)
+        if (_options.Manager.Current is not null && open.Rank is null && !_state.Voters.IsFromChange)
         {
-            _log.Warning("{Name} is not in clustersServer ({Voters}): this manager does not vote and becomes leader only by a handover. Check whether its clustersHost or host is spelled differently there",
+            _log.Warning("{Name} is not in clustersServer ({Voters}): this manager does not vote and becomes leader only by a handover. Add it with 'voters add', or check whether its clustersHost or host is spelled differently there",
                 open.Name, string.Join(", ", open.Voters));
         }
 
@@ -191,7 +196,9 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         if (before.Leader?.Epoch != _state.Leader?.Epoch)
             _announcements.AnnounceLeader(_state.Leader!);
         if (before.Voters.Id != _state.Voters.Id)
-            _announcements.DialVoters();
+            _announcements.AnnounceVoters(before.Voters);
+        if (before.Voter?.Pending is not null && _state is { Voters.IsFromChange: true, Voter.Pending: null })
+            _announcements.SendStatus();
         if (before.Workers.Count != _state.Workers.Count && _options.Manager.Current is not null)
             _announcements.SendStatus();
         if (_options.Gate.Epoch is var epoch && epoch != _epoch)
@@ -295,6 +302,11 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
                 Submit(new LeadershipInput.WorkerConnected(status.Address));
         }
 
+        // A server that neither votes nor takes commands would otherwise never learn of a change.
+        if (_state.Voters.IsFromChange && status.Set.Version < _state.Voters.Id.Version)
+            Submit(new LeadershipInput.Received(new VoterSetMessage.Ask(new ManagerRun(status.Address, status.Run), status.Set)));
+        if (!incoming.Accepted && _state.Voters.IsFromChange && _state.Voters.Voters.Contains(status.Address) && (status.Role & 2) != 0)
+            _announcements.Dial(status.Address);
         if (status.Voter is { Leader: { } leader, Epoch: > 0 and var epoch } voter && voter.Lease > TimeSpan.Zero)
             Submit(new LeadershipInput.LeaderReported(leader, epoch));
         AnswerOperators();
@@ -400,7 +412,9 @@ internal static class LeadershipLoader
         {
             Self = new ManagerRun(open.Name, NewId(options.Random)),
             Voters = VoterSet.Create(open.Voters, options.Lease),
-            Rank = open.Rank,
+
+            // A manager that is not configured as a voter may be added later.
+            Rank = open.Rank ?? (options.Manager.Current is not null && !open.Voters.Contains(open.Name) ? open.Voters.Length : null),
             IsWorker = options.IsWorker,
             Ballot = (ballot as Stored<Ballot>.Found)?.Value,
             BallotDamaged = ballot is Stored<Ballot>.Damaged,

@@ -23,6 +23,17 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
             Gateway.Tell(new LeadershipEvents.Dial(voter, Reports: false));
     }
 
+    /// <summary>Links to the voters of a new set, and ends the links to those that were removed by command.</summary>
+    public void AnnounceVoters(VoterSet before)
+    {
+        DialVoters();
+        if (!State.Voters.IsFromChange)
+            return;
+        foreach (var removed in before.Voters.Except(State.Voters.Voters).Where(name => name != State.Self.Node && name != State.Leader?.Node))
+            Gateway.Tell(new LeadershipEvents.HangUp(removed));
+        SendStatus();
+    }
+
     /// <summary>Connects and reports to a manager that was not known before.</summary>
     public void Dial(string manager) => Gateway.Tell(new LeadershipEvents.Dial(manager, Reports: true));
 
@@ -141,14 +152,11 @@ internal sealed class LeadershipRoutes
 /// <summary>Builds the status that this node sends to other servers.</summary>
 internal static class OwnStatus
 {
-    public static PeerStatus Of(LeadershipState state, LeadershipOptions options, TimeSpan now) => new(
-        state.Self.Node,
-        state.Self.Run,
-        state.Voters.Id,
-        options.Node,
-        (options.IsWorker ? 1 : 0) | (options.Manager.Current is null ? 0 : 2),
-        state.Workers.Count,
-        state.Voter is { } voter ? Of(state, voter, now) : null);
+    public static PeerStatus Of(LeadershipState state, LeadershipOptions options, TimeSpan now) =>
+        Of(state, options.Node, (options.IsWorker ? 1 : 0) | (options.Manager.Current is null ? 0 : 2), now);
+
+    public static PeerStatus Of(LeadershipState state, string node, int role, TimeSpan now) => new(
+        state.Self.Node, state.Self.Run, state.Voters.Id, node, role, state.Workers.Count, state.ReportsAsVoter ? Of(state, state.Voter!, now) : null);
 
     private static VoterReport Of(LeadershipState state, VoterState voter, TimeSpan now)
     {

@@ -62,6 +62,9 @@ internal static class LeadershipEvents
     /// <param name="Reports">Whether the server is a manager that must receive reports.</param>
     public sealed record Dial(string Name, bool Reports) : INoSerializationVerificationNeeded;
 
+    /// <summary>Asks the gateway to end its link to a server that is no longer a voter.</summary>
+    public sealed record HangUp(string Name) : INoSerializationVerificationNeeded;
+
     /// <summary>
     /// Gives the manager the new leader's cluster address, so that it can notify servers that have no other source.
     /// </summary>
@@ -88,6 +91,9 @@ internal static class LeadershipQueries
 
     /// <summary>Action 72: readmits this voter after it lost its ballot.</summary>
     public sealed record Readmit(ReadmitRequest Request, string From) : INoSerializationVerificationNeeded;
+
+    /// <summary>Action 110: adds or removes a voter.</summary>
+    public sealed record ChangeVoters(VoterChangeRequest Request, string From) : INoSerializationVerificationNeeded;
 
     /// <summary>
     /// Action 48, sent by a node and not by an operator: reads or changes a register. Gets exactly one
@@ -164,7 +170,7 @@ internal sealed record KnownServer(PeerStatus Status, TimeSpan At, bool IsLinked
 /// <param name="Epoch">The epoch of the newest leader it knows, or 0.</param>
 internal sealed record VoterReport(long Promised, bool Admitted, TimeSpan Silent, TimeSpan Lease, string? Leader, long Epoch);
 
-/// <summary>The status that a node sends on every new link, and periodically to the voters. No decision depends on it.</summary>
+/// <summary>The status that a node sends on every new link, and periodically to the voters. No election depends on it.</summary>
 /// <param name="Address">Its advertised cluster address.</param>
 /// <param name="Run">The random id of its run.</param>
 /// <param name="Set">The voter set that it uses.</param>

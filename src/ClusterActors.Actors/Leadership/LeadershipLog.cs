@@ -42,7 +42,7 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                     newest.NodeOf(outdated.Node), outdated.Newer, outdated.Epoch, node);
                 break;
             case LeadershipNotice.ConfigurationOverruled overruled:
-                log.Warning("Using the voters from the ballot ({Used}) instead of the configured ones ({Configured}). To change a set of more than one voter, use force-authority",
+                log.Warning("Using the voters from the ballot ({Used}) instead of the configured ones ({Configured}). Correct clustersServer and clustersWitness, or change the voters with 'voters add' and 'voters remove'",
                     Name(overruled.Used), Name(overruled.Configured));
                 break;
             case LeadershipNotice.VotersChanged changed:

@@ -49,6 +49,7 @@ public static class MessageReader
                 var action when CommandReader.Knows(action) => CommandReader.Read(action, payload),
                 var action when AuthorityNote.Knows(action) => ReadNote((int)action, payload),
                 var action when AuthorityReader.Knows(action) => AuthorityReader.Read(action, payload),
+                VoterChangeRequest.Action => VoterChangeRequest.Read(payload),
                 Rooms.RoomsRequest.Action => Rooms.RoomsRequest.Read(payload),
                 1000 or 2000 => ReadReply(payload, envelope.Action == 2000),
                 _ => (null, null),

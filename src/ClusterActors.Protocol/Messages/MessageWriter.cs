@@ -62,6 +62,9 @@ public static class MessageWriter
             case ForceAuthorityRequest force:
                 AuthorityWriter.Write(Begin(writer, 71, force.Seq), force);
                 break;
+            case VoterChangeRequest change:
+                change.Write(Begin(writer, VoterChangeRequest.Action, change.Seq));
+                break;
             case ReadmitRequest readmit:
                 AuthorityWriter.Write(Begin(writer, 72, readmit.Seq), readmit);
                 break;

@@ -1,6 +1,7 @@
 using ClusterActors.Node.Tests.Operator.Backups.Files;
 using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.TestRooms;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Page;
@@ -80,6 +81,24 @@ public class PageSpecs
 
         (fleet.LocalStores, fleet.IsOld) = ([], true);
         await ShowsAsync(page, "All is well");
+    }
+
+    [SkippableFact]
+    [Trait("Category", "Slow")]
+    public async Task Rooms_are_counted_by_type()
+    {
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        var http = FreePort.Next();
+        await using var node = await NodeProcess.RunAsync(
+            "clustersSwitch=0", "port=[0]", "store.reserve=0", "http.enabled=on", $"http.port={http}", $"worker.handler=\"{typeof(CounterHandler).FullName}, ClusterActors.TestRooms\"");
+        await using var client = await TextClient.ConnectAsync(node);
+        await using var browser = Browser.Start();
+        using var page = await browser.OpenAsync($"http://127.0.0.1:{http}/");
+
+        await Fleet.HoldsAsync(
+            async () => await client.AskAsync("1 a 0") == "1 ok 0" && await page.RunAsync("document.querySelector('.rooms tbody tr')?.innerText ?? ''") is var row
+                && row.Split('\t') is ["counter", _, "1", not ("–" or "0"), ..],
+            () => "the page shows one counter and its call rate");
     }
 
     private static Task ShowsAsync(BrowserTab page, string text) => page.HoldsAsync($"document.querySelector('.summary')?.textContent.includes('{text}')");

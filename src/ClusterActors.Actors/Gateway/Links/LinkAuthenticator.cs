@@ -74,7 +74,7 @@ internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPN
         // Events reveal the sender and source address of commands.
         ViewRequest { Events: > 0 } => AccessScope.Viewer,
         AllocateRequest or ViewRequest or InventoryRequest.View => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
-        CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest => AccessScope.Operator,
+        CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or VoterChangeRequest => AccessScope.Operator,
         InventoryRequest.RecordBackup or InventoryRequest.Retire => AccessScope.Operator,
         BackupStreamRequest { Use: StreamUse.Read or StreamUse.Forward } => AccessScope.Operator,
         _ => AccessScope.Node,
@@ -150,7 +150,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     }
 
     private static bool IsOrder(Message message) =>
-        message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or InventoryRequest.RecordBackup or InventoryRequest.Retire;
+        message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or VoterChangeRequest or InventoryRequest.RecordBackup or InventoryRequest.Retire;
 
     private static string WhatIsMissing(AccessScope needed) => needed switch
     {

@@ -7,6 +7,7 @@ using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Protocol.Rooms;
 using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway.Links;
@@ -39,7 +40,7 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
         }
         else if (duty is null)
         {
-            output.WriteMessage((request is Protocol.Rooms.RoomsRequest ? Membership.LivingCluster.NotAMember : NoManager()) with { Seq = request.Seq });
+            output.WriteMessage((request is RoomsRequest ? Membership.LivingCluster.NotAMember : NoManager()) with { Seq = request.Seq });
         }
         else
         {
@@ -103,7 +104,8 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
         InventoryRequest when context.Inventory is not null => (context.Manager.Current is null ? null : context.Inventory, request),
         AuthorityMove move => (context.Manager.Current is null ? null : context.Authority, new LeadershipQueries.Move(move, From)),
         ForceAuthorityRequest force => (context.Authority, new LeadershipQueries.Force(force, From)),
-        Protocol.Rooms.RoomsRequest => (context.Cluster?.RoomSurveys, request),
+        RoomsRequest => (context.Cluster?.RoomSurveys, request),
+        VoterChangeRequest change => (context.Manager.Current is null ? null : context.Authority, new LeadershipQueries.ChangeVoters(change, From)),
         ReadmitRequest readmit => (context.Authority, new LeadershipQueries.Readmit(readmit, From)),
         _ => (context.Manager.Current, ManagerReplies.Question(request, From)),
     };
@@ -156,7 +158,7 @@ internal static class ManagerReplies
             ManagerQueries.Workers workers => WorkerLists.Write(workers.Settled, workers.Living.Select(one => new LivingWorker(one.Key, one.Value) { IsLeaving = workers.Leaving.Contains(one.Key) })),
             ManagerQueries.FleetView view => Of(view).ToReply(),
             ManagerQueries.CommandAnswer command => command.Reply,
-            Reply rooms when request is Protocol.Rooms.RoomsRequest => rooms,
+            Reply rooms when request is RoomsRequest => rooms,
             PeerLinkCommands.Accept accept => Reply.Done(new Parameter("node", accept.Node)),
             PeerLinkCommands.Refuse refuse => Reply.Failed(refuse.Code, refuse.Msg),
             _ => null,

@@ -155,7 +155,7 @@ internal static class RegisterReplicaRules
         }
 
         return new RegisterReplicaReply.Page(
-            self, read.Set, read.From.Run, read.Seq, read.Epoch, replica.Whole, replica.Whole > 0 && replica.WholeFor == read.Set, page.ToImmutable(), more);
+            self, read.Set, read.From.Run, read.Seq, read.Epoch, replica.Whole, replica.IsWholeFor(read.Set), page.ToImmutable(), more);
     }
 
     // A delayed write must not replace a newer value.
@@ -204,6 +204,9 @@ internal sealed record RegisterReplica
     public VoterSetId? WholeFor { get; init; }
 
     public ImmutableSortedDictionary<string, Register> Registers { get; init; } = NoRegisters;
+
+    /// <summary>Whether the replica was complete in a voter set, or in the one before it, whose majorities overlap with its own (A14).</summary>
+    public bool IsWholeFor(VoterSetId set) => Whole > 0 && WholeFor is { } marked && (marked == set || marked.NextVersion == set.Version);
 }
 
 /// <summary>
@@ -220,7 +223,7 @@ internal abstract record RegisterReplicaReply(ManagerRun From, VoterSetId Set, s
     /// </summary>
     /// <remarks>
     /// <c>Whole</c> is the highest epoch whose leader marked the replica complete. It is 0 before the first and after the
-    /// registers were lost. <c>IsWhole</c> is true if the mark was set in the current voter set.
+    /// registers were lost. <c>IsWhole</c> is true if the mark was set in the current voter set or its predecessor.
     /// </remarks>
     public sealed record Page(
         ManagerRun From, VoterSetId Set, string Run, long Seq, long Epoch, long Whole, bool IsWhole, ImmutableArray<Register> Registers, bool More)

@@ -149,7 +149,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     private void Write(RegisterEffect.Found found)
     {
         var voters = _leader!.Voters;
-        if (found.Whole >= voters.Majority || (found.Count == 0 && found.WereWhole == 0))
+        if (found.Whole > voters.Voters.Length - voters.Majority || (found.Count == 0 && found.WereWhole == 0))
         {
             _log.Debug("{Count} registers at epoch {Epoch}", found.Count, _leader.Epoch);
         }

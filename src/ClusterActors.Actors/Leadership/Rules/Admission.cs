@@ -9,7 +9,7 @@ internal static class Admission
     /// <summary>When a voter that is not admitted sends its next request or becomes admitted.</summary>
     public static TimeSpan? DueAt(LeadershipState state)
     {
-        if (state.Voter is not { Ballot.Admitted: false, Pending: null } voter)
+        if (state.Voter is not { Ballot.Admitted: false, Pending: null } voter || !state.IsVoter)
             return null;
         return voter.Readmission?.AdmittedAt ?? voter.NextAskAt;
     }
@@ -83,6 +83,8 @@ internal static class Readmitting
     {
         var state = step.State;
         var voter = state.Voter!;
+        if (!state.IsVoter)
+            return Refuse("is no longer a voter; add it with 'voters add'");
         if (voter.Ballot.Admitted)
             return Refuse("can already vote; readmit is only for a voter that lost its ballot");
         if (voter.Readmission is not null)
@@ -175,59 +177,6 @@ internal static class Readmitting
     }
 }
 
-/// <summary>Replaces the voter set with a newer one. A node that has a ballot persists the set first (A12).</summary>
-internal static class ChangeOfVoters
-{
-    /// <summary>
-    /// Whether to adopt a received set. A newer version is always adopted. A non-voter also adopts a different set with the
-    /// same version from one of its voters, because voters know better than a non-voter's configuration.
-    /// </summary>
-    public static bool ShouldAdopt(LeadershipState state, VoterSetMessage.Announcement reported) =>
-        reported.Set.Version > state.Voters.Id.Version
-        || (state.Voter is null && reported.Set.Version == state.Voters.Id.Version && reported.Set != state.Voters.Id
-            && reported.Voters.Voters.Contains(reported.From.Node));
-
-    /// <summary>Handles a received set that is to be adopted.</summary>
-    public static LeadershipStep HandleVoterSet(LeadershipStep step, LeadershipInput.Received received, VoterSetMessage.Announcement reported, TimeSpan now)
-    {
-        if (step.State.Voter is not null)
-            return VoterRequestHandler.Receive(step, received, now);
-        step = SwitchTo(step, reported.Voters);
-        if (!reported.Voters.Voters.Contains(step.State.Self.Node))
-            return step;
-        var incarnation = step.State.Random.NextBits(out var rest).ToString("x16", null);
-        return VoterRequestHandler.Open(step.With(step.State with { Random = rest }), null, incarnation, now);
-    }
-
-    /// <summary>Adopts a newer set on a voter.</summary>
-    public static LeadershipStep Adopt(LeadershipStep step, VoterSet voters)
-    {
-        if (voters.Id.Version <= step.State.Voters.Id.Version)
-            return step;
-        var ballot = step.State.Voter!.Ballot;
-        var longest = voters.Lease > ballot.LongestLease ? voters.Lease : ballot.LongestLease;
-        return SwitchTo(step, voters).Write(ballot with { Voters = voters, LongestLease = longest });
-    }
-
-    /// <summary>Switches to another voter set. Elections won and requests sent under the old set no longer count.</summary>
-    public static LeadershipStep SwitchTo(LeadershipStep step, VoterSet voters)
-    {
-        var state = step.State with
-        {
-            Voters = voters,
-            Settings = step.State.Rules.Settings(voters.Lease),
-            LeaderState = null,
-            CandidateState = null,
-            Release = null,
-        };
-        if (state.Fencing is { } fencing)
-            state = state with { Fencing = fencing with { Replies = [], AskedSince = state.Seq + 1 } };
-        if (state.Voter is { } voter)
-            state = state with { Voter = voter with { ConfirmedBy = [], Readmission = null } };
-        return step.With(state).Log(new LeadershipNotice.VotersChanged(voters));
-    }
-}
-
 /// <summary>The last resort when a majority of voters is permanently lost: new voters and a much higher epoch (A11).</summary>
 internal static class ForcedAuthority
 {
@@ -241,10 +190,11 @@ internal static class ForcedAuthority
             return step.Then(new LeadershipEffect.RefuseRequest(force, reason));
 
         // Two halves of a fleet that are forced concurrently must not get the same set version or the same epoch.
+        // The next version belongs to a change of one voter (A14).
         var versions = (long)(state.Random.NextBits(out var random) >> (64 - RandomBits));
         var epochs = (long)(random.NextBits(out random) >> (64 - RandomBits));
-        var voters = VoterSet.Create(force.Voters, state.ConfiguredLease, state.Voters.Id.Version + 1 + versions);
-        step = ChangeOfVoters.SwitchTo(step.With(state with { Random = random }), voters);
+        var voters = VoterSet.Create(force.Voters, state.ConfiguredLease, state.Voters.Id.Version + 2 + versions);
+        step = ChangeOfVoters.SwitchTo(step.With(state with { Random = random }), voters, now);
 
         var voter = step.State.Voter!;
         var ballot = voter.Ballot with

@@ -35,8 +35,11 @@ internal sealed record Ballot
     /// </summary>
     public bool Admitted { get; init; }
 
-    /// <summary>Whether this node is the only voter, so that no other voter can have made a conflicting promise.</summary>
-    public bool IsOfOneVoter => Voters.Voters.Length == 1;
+    /// <summary>
+    /// Whether this node is the only voter, so that no other voter can have made a conflicting promise. That does not hold if
+    /// the others were removed while they ran.
+    /// </summary>
+    public bool IsOfOneVoter => Voters is { Voters.Length: 1, IsFromChange: false };
 
     /// <summary>
     /// Moves the ballot to another voter set. A restart may do this only to a single voter's ballot, because then no
@@ -99,6 +102,9 @@ internal sealed class IncarnationTable
         return new IncarnationTable(Entries.Add(entry));
     }
 
+    /// <summary>Keeps the entries of some voters.</summary>
+    public IncarnationTable Where(Func<string, bool> keeps) => new(Entries.RemoveAll(entry => !keeps(entry.Key)));
+
     /// <summary>Keeps the entry with the higher number for each voter. Returns this instance if nothing changes.</summary>
     public IncarnationTable Merge(IncarnationTable other)
     {
@@ -145,6 +151,16 @@ internal sealed record VoterSet
 
     public int Majority => Voters.Length / 2 + 1;
 
+    /// <summary>Whether a voter was ever added or removed by command (A14). The configuration then never replaces the set.</summary>
+    public bool IsFromChange => Id.Version > VoterSetId.FirstChange;
+
+    /// <summary>Returns the set that follows this one, with other voters.</summary>
+    public VoterSet Next(IEnumerable<string> voters) => Create(voters, Lease, Id.NextVersion);
+
+    /// <summary>Whether this set is the other one's next, and differs by one voter. Any two majorities of them then share a voter.</summary>
+    public bool Follows(VoterSet other) =>
+        Id.Version == other.Id.NextVersion && Lease == other.Lease && Voters.Union(other.Voters).Count() - Voters.Intersect(other.Voters).Count() == 1;
+
     /// <summary>Creates a voter set.</summary>
     /// <param name="voters">1 to <see cref="LeadershipLimits.MaxVoters"/> distinct names. An odd number is best, because one more voter
     /// tolerates no more failures.</param>
@@ -183,4 +199,11 @@ internal sealed record VoterSet
 /// <summary>Identifies a voter set in every message. Votes count only within one set.</summary>
 /// <param name="Version">A higher version replaces a lower one.</param>
 /// <param name="Hash">Covers the voters and the lease. Sets with the same version and different hashes never cooperate.</param>
-internal readonly record struct VoterSetId(long Version, string Hash);
+internal readonly record struct VoterSetId(long Version, string Hash)
+{
+    /// <summary>The versions above this one belong to fleets whose voters were changed by command. Forced versions stay below it.</summary>
+    public const long FirstChange = 1L << 40;
+
+    /// <summary>The version of the set that has one voter more or less.</summary>
+    public long NextVersion => (Version > FirstChange ? Version : FirstChange + Version) + 1;
+}

@@ -47,7 +47,7 @@ internal static class Commanding
         if (!leader.MayAct(now))
             return step;
         step = step.With(step.State.ObserveLeader(state.Self.Node, leader.Epoch, now));
-        return acted ? step : ClaimWorkers(step.Log(new LeadershipNotice.BecameLeader(leader.Epoch)), now);
+        return acted ? ChangeOfVoters.ElectIfDue(step, now) : ClaimWorkers(step.Log(new LeadershipNotice.BecameLeader(leader.Epoch)), now);
     }
 
     public static LeadershipStep HandleWorkerReply(LeadershipStep step, WorkerReply reply, TimeSpan now)

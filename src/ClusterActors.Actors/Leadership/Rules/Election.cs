@@ -9,7 +9,7 @@ internal static class Election
     public static TimeSpan? StartsAt(LeadershipState state)
     {
         if (state is not { Rank: not null, Leaving: false, CandidateState: null, LeaderState: null, Release: null, Voter: { Ballot.Admitted: true } voter }
-            || !state.Voters.Voters.Contains(state.Self.Node))
+            || !state.IsVoter)
             return null;
         var from = voter.LeaseUntil > voter.SilentUntil ? voter.LeaseUntil : voter.SilentUntil;
         return (from > state.GaveUpAt ? from : state.GaveUpAt) + state.ElectionDelay;
@@ -170,6 +170,8 @@ internal static class VoteCount
     private static LeaderState Recount(LeadershipState state, LeaderState leader, TimeSpan now)
     {
         var acknowledged = leader.Acknowledged.RemoveAll(one => !state.Rules.Counts(state.Known, one.Voter, one.Incarnation));
+        if (acknowledged.Length == leader.Acknowledged.Length)
+            return leader;
         var left = leader with { Acknowledged = acknowledged };
         if (acknowledged.Length >= state.Voters.Majority)
             return Validate(state, left);

@@ -5,7 +5,7 @@ namespace ClusterActors.Actors.Leadership.Rules;
 
 /// <summary>
 /// The leadership state machine of one node, in its roles as voter, candidate, leader and worker. It is pure: time and
-/// randomness are passed in. The rules A1 to A13 are in docs/contribute/leadership-rules.md.
+/// randomness are passed in. The rules A1 to A14 are in docs/contribute/leadership-rules.md.
 /// </summary>
 internal static class LeadershipDecisions
 {
@@ -29,7 +29,7 @@ internal static class LeadershipDecisions
         var step = LeadershipStep.Of(state.DrawDelay().ObserveEpoch(start.Fence?.Epoch ?? 0));
         if (ballot is not null || voters.Voters.Contains(start.Self.Node))
             step = VoterRequestHandler.Open(step, ballot, start.FreshIncarnation, now, onDisk: ballot == start.Ballot, start.BallotDamaged);
-        if (voters.Id != start.Voters.Id)
+        if (voters.Id.Hash != start.Voters.Id.Hash)
             step = step.Log(new LeadershipNotice.ConfigurationOverruled(start.Voters, voters));
         return RunDue(step, now);
     }
@@ -268,7 +268,7 @@ internal sealed record LeadershipStart
     /// <summary>The configured voters. A newer set on disk overrides them.</summary>
     public required VoterSet Voters { get; init; }
 
-    /// <summary>See <see cref="LeadershipState.Rank"/>. Null for a witness, a worker and a non-voting manager.</summary>
+    /// <summary>See <see cref="LeadershipState.Rank"/>. Null for a witness and a worker.</summary>
     public int? Rank { get; init; }
 
     /// <summary>Whether the node is a worker and therefore has a fence.</summary>

@@ -19,7 +19,7 @@ internal sealed record LeadershipState
     public required ManagerRun Self { get; init; }
 
     /// <summary>
-    /// The zero-based position among the managers that start elections automatically; null if this node does not.
+    /// The zero-based position among the managers that start elections while they are voters; null if this node never does.
     /// </summary>
     public int? Rank { get; init; }
 
@@ -33,7 +33,7 @@ internal sealed record LeadershipState
 
     public required RandomStream Random { get; init; }
 
-    /// <summary>Null if this node is not a voter.</summary>
+    /// <summary>Null if this node has no ballot. A removed voter keeps its ballot, and with it the newest voter set.</summary>
     public VoterState? Voter { get; init; }
 
     /// <summary>Null if this node is not a worker.</summary>
@@ -74,6 +74,12 @@ internal sealed record LeadershipState
 
     /// <summary>The delay before an election, by rank plus jitter. Drawn again after each lost election.</summary>
     public TimeSpan ElectionDelay { get; init; }
+
+    /// <summary>Whether this node is in the voter set.</summary>
+    public bool IsVoter => Voters.Voters.Contains(Self.Node);
+
+    /// <summary>Whether this node's status shows it as a voter. A removed voter does until its removal is durable.</summary>
+    public bool ReportsAsVoter => Voter is { } voter && (IsVoter || voter.Pending is not null);
 
     /// <summary>Whether this node may act as leader. Check it in the same step that sends, immediately before sending.</summary>
     public bool MayAct(TimeSpan now) => LeaderState?.MayAct(now) == true;
@@ -119,7 +125,10 @@ internal sealed record LeadershipState
         // A single voter has no other candidate to wait for.
         if (Voters.Voters.Length == 1)
             return this with { ElectionDelay = TimeSpan.Zero };
-        var delay = Settings.Stagger * (Rank ?? 0) + Settings.Stagger / 2 * Random.Next(out var rest);
+
+        // After a change, the configurations may list other voters.
+        var rank = Voters.IsFromChange ? Math.Max(Voters.Voters.IndexOf(Self.Node), 0) : Rank ?? 0;
+        var delay = Settings.Stagger * rank + Settings.Stagger / 2 * Random.Next(out var rest);
         return this with { ElectionDelay = delay, Random = rest };
     }
 }
@@ -211,6 +220,9 @@ internal sealed record LeaderState
 
     /// <summary>Until when the leader may act; null until a majority has acknowledged a renewal.</summary>
     public TimeSpan? ValidUntil { get; init; }
+
+    /// <summary>When a voter was added or removed; null if the present voters have elected this leader.</summary>
+    public TimeSpan? VotersChangedAt { get; init; }
 
     /// <summary>The renewals whose acknowledgements still matter.</summary>
     public ImmutableArray<Renewal> Renewals { get; init; } = [];

@@ -150,7 +150,7 @@ internal static class VoterRequestHandler
         if (failed.OnDisk is { } ballot)
         {
             step = step.With(state with { Voter = voter with { Ballot = ballot, Pending = null, Readmission = null } });
-            return DrainQueue(ballot.Voters.Id == state.Voters.Id ? step : ChangeOfVoters.SwitchTo(step, ballot.Voters), now);
+            return DrainQueue(ballot.Voters.Id == state.Voters.Id ? step : ChangeOfVoters.SwitchTo(step, ballot.Voters, now), now);
         }
 
         var incarnation = state.Random.NextBits(out var rest).ToString("x16", null);
@@ -176,7 +176,7 @@ internal static class VoterRequestHandler
         LeadershipInput.Received { Message: IncarnationMessage.Confirmed confirmed } => Admission.HandleConfirmed(step, confirmed, now),
         LeadershipInput.Received { Message: IncarnationMessage.Readmit readmit } => Readmitting.Answer(step, readmit, now),
         LeadershipInput.Received { Message: IncarnationMessage.Readmitted readmitted } => Readmitting.HandleReadmitted(step, readmitted, now),
-        LeadershipInput.Received { Message: VoterSetMessage.Announcement announcement } => ChangeOfVoters.Adopt(step, announcement.Voters),
+        LeadershipInput.Received { Message: VoterSetMessage.Announcement announcement } => ChangeOfVoters.Adopt(step, announcement.Voters, now),
         LeadershipInput.Readmit => Readmitting.StartReadmission(step, now),
         LeadershipInput.Force force => ForcedAuthority.HandleForce(step, force, now),
         _ => step,

@@ -99,7 +99,7 @@ internal sealed record DecommissionProgress(string Node)
     private string Summary => (IsDone, IsVoter) switch
     {
         (true, false) => "holds no data. You can stop it and delete its disk.",
-        (true, true) => "holds no data, but it is a voter. Remove it from the voters before you delete its disk.",
+        (true, true) => "holds no data, but it is a voter. Run 'voters remove' before you delete its disk.",
         _ => $"{CommandLines.Counted(Partitions, "partition")} and {CommandLines.Counted(LocalStores, "local store")} left",
     };
 

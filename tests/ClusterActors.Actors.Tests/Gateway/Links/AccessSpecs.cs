@@ -69,6 +69,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     [InlineData("action=6&seq=c&node=w-9")] // move authority
     [InlineData("action=71&seq=c&voters=127.0.0.1:1&confirm=1")] // force it
     [InlineData("action=72&seq=c")]
+    [InlineData("action=110&seq=c&add=w-9")] // add a voter
     [InlineData("action=80&seq=c&count=1")] // list the ids of rooms
     [InlineData("action=80&seq=c&type=auction&id=lot-7")] // read a room's state
     [InlineData("action=40&seq=c&origin=w-9&node=eve&use=read")] // read everybody's data

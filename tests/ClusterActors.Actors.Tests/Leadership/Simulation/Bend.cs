@@ -38,5 +38,14 @@ internal sealed record Bend
 
     public bool OwnLeases { get; init; }
 
+    /// <summary>No broken rule: operators add and remove voters.</summary>
+    public bool ChangesVoters { get; init; }
+
+    /// <summary>A leader changes the voters without storing the next set in the register first.</summary>
+    public bool SkipsAgreement { get; init; }
+
+    /// <summary>A change replaces a voter, instead of adding or removing one.</summary>
+    public bool SwapsVoters { get; init; }
+
     public override string ToString() => Name;
 }

@@ -30,6 +30,8 @@ public class BentRuleSpecs(ITestOutputHelper output)
         new() { Name = "half a readmission is taken for first contact", Rules = new BentRules.HalfReadmissionConfirms(), From = 2600 },
         new() { Name = "a holder ignores that a worker calls it stale", IgnoresStaleWorkers = true, From = 23900 },
         new() { Name = "a wiped voter goes on", Rules = new BentRules.WipedVoterCounts(), From = 2900 },
+        new() { Name = "a change replaces a voter", ChangesVoters = true, SwapsVoters = true, From = 2800 },
+        new() { Name = "leaders do not agree on the next voters", ChangesVoters = true, SkipsAgreement = true },
     ];
 
     public static TheoryData<string> Names => [.. Bends.Select(bend => bend.Name)];

@@ -15,6 +15,14 @@ internal sealed record FleetShape(string Name, int VotingManagers, int OtherMana
         new("one manager", 1, 0, false),
     ];
 
+    /// <summary>Fleets with managers to spare, for changes of the voters.</summary>
+    public static readonly FleetShape[] Changing =
+    [
+        new("one voter and two other managers", 1, 2, false),
+        new("three voters and two other managers", 3, 2, false),
+        new("four voters and two other managers", 4, 2, false),
+    ];
+
     public int Managers => VotingManagers + OtherManagers;
 
     public int Nodes => Managers + Workers;

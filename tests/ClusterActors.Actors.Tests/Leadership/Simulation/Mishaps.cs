@@ -25,6 +25,12 @@ internal sealed class Mishaps(Simulation simulation, Weather weather, Random ran
     {
         if (random.Next(3) == 0)
             node.LoseFence();
+        if (simulation.Changes is { } changes)
+        {
+            if (random.Next(3) == 0 && changes.MayLoseBallot(node))
+                node.LoseBallot();
+            return;
+        }
 
         // With fewer voters no majority is left that could readmit one: the operator has to force it.
         if (Nodes.Count(other => simulation.Shape.IsVoter(other.Index)) > 2 && simulation.Shape.IsVoter(node.Index) && random.Next(3) == 0
@@ -98,7 +104,7 @@ internal sealed class Mishaps(Simulation simulation, Weather weather, Random ran
     private List<SimulatedNode> StayAway()
     {
         List<SimulatedNode> away = [];
-        if (random.Next(2) == 0)
+        if (random.Next(2) == 0 || simulation.Changes is not null)
             return away;
         var voters = Nodes.Where(node => simulation.Shape.IsVoter(node.Index)).ToArray();
         var admitted = voters.Count(node => node.Ballot is { Admitted: true });

@@ -51,10 +51,12 @@ internal sealed class Service(Simulation simulation)
         var holder = Array.Find(simulation.Nodes, node => node.State is { } state && state.MayAct(node.Local(simulation.Time)));
         if (holder?.State is not { } holding)
             return "nobody holds";
+        if (simulation.Changes?.WhyUnfinished(holding) is { } reason)
+            return reason;
         var now = holder.Local(simulation.Time);
         foreach (var node in simulation.Nodes)
         {
-            if (node.State?.Voter is { Ballot.Admitted: true } && !Acknowledges(holding.LeaderState!, node.Name, now - holding.Settings.Validity))
+            if (node.State?.Voter is { Ballot.Admitted: true } && holding.Voters.Voters.Contains(node.Name) && !Acknowledges(holding.LeaderState!, node.Name, now - holding.Settings.Validity))
                 return $"{node.Name} does not acknowledge {holder.Name}";
         }
         return null;

@@ -30,7 +30,8 @@ internal sealed class Simulation
     {
         _random = new Random(seed);
         (_bend, _story) = (bend, story);
-        Shape = FleetShape.All[_random.Next(FleetShape.All.Length)];
+        var shapes = bend.ChangesVoters ? FleetShape.Changing : FleetShape.All;
+        Shape = shapes[_random.Next(shapes.Length)];
         Nodes = FleetBuilder.Build(Shape, _random, bend);
         foreach (var node in Nodes)
             _indexes[node.Name] = node.Index;
@@ -39,12 +40,16 @@ internal sealed class Simulation
         _disks = new Disks(this, _random, bend);
         _mishaps = new Mishaps(this, _weather, _random);
         _service = new Service(this);
+        Changes = bend.ChangesVoters ? new VoterOperator(this, _random, bend) : null;
         _story?.Tell(0, "", $"seed {seed}: {Shape.Name}; {bend.Name} is bent");
     }
 
     public FleetShape Shape { get; }
 
     public SimulatedNode[] Nodes { get; }
+
+    /// <summary>Null if the voters stay the same.</summary>
+    public VoterOperator? Changes { get; }
 
     public long Time { get; private set; }
 
@@ -169,6 +174,7 @@ internal sealed class Simulation
                 break;
             case HappeningKind.Operator:
                 _service.LookAfter(_random);
+                Changes?.Act();
                 After(Lease / (QuietSince is null ? 5 : 10), next);
                 break;
             case HappeningKind.Quiet:
@@ -186,6 +192,7 @@ internal sealed class Simulation
     {
         if (QuietSince is null)
             _mishaps.LoseFiles(node);
+        Changes?.UpdateSettings(node);
         Tell(node.Name, $"STARTS{(node.Ballot is null ? " without a ballot" : "")}{(node.Fence is null ? " without a fence" : "")}");
         node.PausedUntil = 0;
         node.TickAt = 0;
@@ -196,7 +203,7 @@ internal sealed class Simulation
             {
                 Self = new ManagerRun(node.Name, run),
                 Voters = node.Voters,
-                Rank = node.Index < Shape.VotingManagers ? node.Index : null,
+                Rank = node.Index < (Changes is null ? Shape.VotingManagers : Shape.Managers) ? node.Index : null,
                 IsWorker = !Shape.IsManager(node.Index),
                 Ballot = node.Ballot,
                 Fence = node.Fence ?? (_bend.LostFenceIsZero ? new Fence(0, null) : null),

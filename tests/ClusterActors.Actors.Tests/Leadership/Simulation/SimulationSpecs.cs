@@ -26,6 +26,29 @@ public class SimulationSpecs(ITestOutputHelper output)
     [Trait("Category", "Slow")]
     public void Whatever_goes_wrong_never_two_command_and_service_returns_with_many_seeds() => Run(Seeds, SlowSeeds);
 
+    [Fact]
+    public void Never_two_command_and_service_returns_while_voters_are_added_and_removed() =>
+        RunWithChanges(0, int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds / 4);
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Never_two_command_and_service_returns_while_voters_are_added_and_removed_with_many_seeds() => RunWithChanges(Seeds / 4, SlowSeeds / 4);
+
+    private void RunWithChanges(int first, int end)
+    {
+        var (bend, changes) = (Bend.None with { ChangesVoters = true }, 0);
+        for (var seed = first; seed < end; seed++)
+        {
+            var simulation = new Simulation(seed, bend);
+            if (Record.Exception(simulation.Run) is { } failure)
+                Assert.Fail(failure is Violation ? SimulationRun.Retell(seed, bend, failure.Message) : $"seed {seed}: {failure}");
+            changes += simulation.Changes!.Count;
+        }
+
+        output.WriteLine($"{changes} changes in {end - first} seeds");
+        Assert.True(changes > end - first, $"only {changes} changes");
+    }
+
     private void Run(int first, int end)
     {
         var watch = System.Diagnostics.Stopwatch.StartNew();

@@ -21,6 +21,7 @@ internal sealed class CounterLoad : IAsyncDisposable
     private readonly long[] _newestServed;
     private readonly TimeSpan _interval;
     private readonly Task _clients;
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly Lock _gate = new();
     private TimeSpan _slowest;
     private int _next;
@@ -65,6 +66,7 @@ internal sealed class CounterLoad : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _clients;
+        _http.Dispose();
     }
 
     private async Task RunAsync(FleetMember worker)
@@ -76,11 +78,14 @@ internal sealed class CounterLoad : IAsyncDisposable
             try
             {
                 using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+
+                // Like a load balancer, the clients wait until the worker is ready.
+                (await _http.GetAsync(new Uri($"http://{worker.Address.Host}:{worker.BusinessPort}/healthz"), limit.Token)).EnsureSuccessStatusCode().Dispose();
                 await socket.ConnectAsync(new Uri($"ws://{worker.Address.Host}:{worker.BusinessPort}/"), limit.Token);
             }
-            catch (Exception failure) when (failure is WebSocketException or OperationCanceledException or NullReferenceException or ArgumentOutOfRangeException or IndexOutOfRangeException)
+            catch (Exception failure) when (failure is HttpRequestException or WebSocketException or OperationCanceledException or NullReferenceException or ArgumentOutOfRangeException or IndexOutOfRangeException)
             {
-                // The worker is not running, or has no port yet.
+                // The worker is not running or not ready.
                 continue;
             }
 

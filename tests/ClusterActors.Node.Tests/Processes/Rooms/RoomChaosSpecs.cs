@@ -115,7 +115,7 @@ public sealed class RoomChaosSpecs(ITestOutputHelper output)
         await fleet.IsWholeAsync();
         await TakesItsShareAsync(fleet, fleet["w4"]);
         await AllReplyAsync(fleet, load);
-        output.WriteLine($"Add w4: slowest call, including those through w4 before it had joined, {load.TakeSlowest().TotalSeconds:0.0} s");
+        output.WriteLine($"Add w4: slowest call {load.TakeSlowest().TotalSeconds:0.0} s");
         Assert.Empty(load.Errors.Skip(errors));
     }
 

@@ -1,0 +1,143 @@
+using System.Globalization;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Protocol;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Actors.Leadership;
+
+/// <summary>
+/// Adds or removes one voter for an operator (A14). It stores the next voter set in a register, passes it to its parent, and
+/// replies when the new voters have elected this leader again. It has no children and one behavior.
+/// </summary>
+internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWithTimers
+{
+    private sealed record Tick : INoSerializationVerificationNeeded
+    {
+        public static Tick Instance { get; } = new();
+    }
+
+    /// <summary>The request in progress.</summary>
+    private sealed record Change(IActorRef Asker, string Address, bool Adds, TimeSpan Since)
+    {
+        /// <summary>Whether a set was sent to the register, so that the voters may change.</summary>
+        public bool HasProposed { get; init; }
+    }
+
+    /// <summary>The register that holds the newest agreed set: its version, and then its voters, one per line.</summary>
+    public const string RegisterName = "$voters";
+
+    // Shorter than a link's reply timeout.
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
+
+    private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private Change? _change;
+    private VoterSet? _writing;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(LeadershipGate gate) => Akka.Actor.Props.Create(() => new VoterChangeActor(gate));
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case LeadershipQueries.ChangeVoters query:
+                Begin(query);
+                break;
+            case Tick when _change is not null:
+                Continue(_change);
+                break;
+            case LeadershipQueries.RegisterAnswer answer when _writing is { } next:
+                _writing = null;
+                if (answer.Reply.IsDone)
+                    Context.Parent.Tell(new LeadershipInput.Received(new VoterSetMessage.Announcement(gate.Newest!.State.Self, next)));
+                break;
+        }
+    }
+
+    /// <summary>Returns the stored set if it follows the present one, because an earlier change was interrupted.</summary>
+    private static VoterSet? Unfinished(string? stored, VoterSet voters) =>
+        stored?.Split('\n') is [_, .. var names] && VoterSet.WhyNot([.. names]) is null && voters.Next(names) is var next && next.Follows(voters) && Write(next) == stored
+            ? next
+            : null;
+
+    // Other servers may already use an unfinished set, so no other one may take its place.
+    private static VoterChangeStep NextStep(Change change, LeadershipSnapshot newest, string? stored) =>
+        newest.State.LeaderState is { VotersChangedAt: null } && Unfinished(stored, newest.State.Voters) is { } next
+            ? new VoterChangeStep.Propose(next)
+            : VoterChanges.Plan(change.Address, change.Adds, newest);
+
+    private static string Write(VoterSet voters) => string.Create(CultureInfo.InvariantCulture, $"{voters.Id.Version}\n{string.Join('\n', voters.Voters)}");
+
+    private void Begin(LeadershipQueries.ChangeVoters query)
+    {
+        var (request, newest) = (query.Request, gate.Newest!);
+        if (gate.Epoch is null)
+        {
+            Sender.Tell(new LeadershipQueries.Answer(LeadershipReplies.NotAuthority(gate)));
+            return;
+        }
+
+        _log.Info("audit: {Change} the voter {Node} by {By} from {From}", request.Adds ? "add" : "remove", Wording.Name(request.Node), Wording.Name(request.By ?? "anonymous"), query.From);
+        if (_change is not null)
+        {
+            Answer(Sender, Reply.Failed(FailureCode.Internal, "another change of the voters is in progress; wait for its result"));
+        }
+        else if (VoterChanges.AddressOf(request.Node, newest) is { } address)
+        {
+            _change = new Change(Sender, address, request.Adds, gate.Now);
+            Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TimeSpan.Zero, Interval);
+        }
+        else
+        {
+            var unknown = VoterChanges.Unknown(request, newest);
+            Answer(Sender, Reply.Failed(unknown.Code, unknown.Reason));
+        }
+    }
+
+    private void Continue(Change change)
+    {
+        // The state is read after the register, so it is at least as new. If the register changes later, the write fails.
+        var (registers, newest) = (gate.Registers, gate.Newest!);
+        var stored = registers?.GetValueOrDefault(RegisterName);
+        var next = _writing is not null || registers is null
+            ? new VoterChangeStep.Wait(gate.Epoch is null ? "this server is no longer the leader" : "too few voters are responding")
+            : NextStep(change, newest, stored?.Value);
+        switch (next)
+        {
+            case VoterChangeStep.Done:
+                End(Reply.Done(new Parameter("voters", string.Join(',', newest.State.Voters.Voters))));
+                break;
+            case VoterChangeStep.Refuse refusal:
+                End(Reply.Failed(refusal.Code, refusal.Reason));
+                break;
+            case VoterChangeStep.Propose proposal when gate.Now - change.Since < Limit:
+                (_writing, _change) = (proposal.Next, change with { HasProposed = true });
+                Context.Parent.Tell(new LeadershipQueries.Register(new RegisterRequest(RegisterName) { Revision = stored?.Revision ?? 0, Value = Write(proposal.Next) }));
+                break;
+            case var step when gate.Now - change.Since >= Limit:
+                var reason = (step as VoterChangeStep.Wait)?.Reason ?? "too few voters are responding";
+                End(change.HasProposed
+                    ? Reply.Failed(FailureCode.Timeout, $"the change has not finished, because {reason}. Repeat the command to finish it")
+                    : Reply.Failed(FailureCode.Unreachable, $"nothing was changed, because {reason}"));
+                break;
+        }
+    }
+
+    private void End(Reply reply)
+    {
+        Answer(_change!.Asker, reply);
+        _change = null;
+        Timers.Cancel(Tick.Instance);
+    }
+
+    private void Answer(IActorRef asker, Reply reply)
+    {
+        _log.Info("audit: a change of the voters is {Outcome}", reply.IsDone ? "done" : $"not done, {reply.Code}: {reply.Msg}");
+        asker.Tell(new LeadershipQueries.Answer(reply));
+    }
+}
