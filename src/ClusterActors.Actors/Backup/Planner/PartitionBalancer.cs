@@ -5,7 +5,7 @@ namespace ClusterActors.Actors.Backup.Planner;
 /// partitions per worker, and then the number of primaries. Each step improves one of these and worsens no earlier one, so
 /// the moves end.
 /// </summary>
-internal sealed class PartitionBalancer(FleetFacts facts, PartitionDraft[] drafts, string[] eligible)
+internal sealed class PartitionBalancer(PlannerFacts facts, PartitionDraft[] drafts, string[] eligible)
 {
     private readonly string[] _workers = [.. eligible.Where(node => facts.Now - facts.Workers[node].LiveSince >= facts.Rules.BalanceAfter)];
 

@@ -7,9 +7,9 @@ namespace ClusterActors.Actors.Backup.Planner;
 /// <summary>One partition during one run of the <see cref="PartitionPlanner"/>: how it stands, and what has been decided so far.</summary>
 internal sealed class PartitionDraft
 {
-    private readonly FleetFacts _facts;
+    private readonly PlannerFacts _facts;
 
-    public PartitionDraft(FleetFacts facts, int number)
+    public PartitionDraft(PlannerFacts facts, int number)
     {
         _facts = facts;
         Number = number;

@@ -12,12 +12,12 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
 {
     public static PartitionPlan Empty { get; } = new([], [], false);
 
-    public static PartitionPlan Of(FleetFacts facts, PartitionDraft[] drafts, string[] eligible) => new(
+    public static PartitionPlan Of(PlannerFacts facts, PartitionDraft[] drafts, string[] eligible) => new(
         [.. drafts.Select(draft => RowOf(facts, draft, eligible))],
         [.. drafts.Select(draft => StatusOf(facts, draft, eligible))],
         Array.Exists(drafts, draft => draft.Members.Count(facts.IsLive) <= facts.Rules.Copies && (draft.IsChanging || draft.Waits is not null)));
 
-    private static PartitionRow RowOf(FleetFacts facts, PartitionDraft draft, string[] eligible) => new()
+    private static PartitionRow RowOf(PlannerFacts facts, PartitionDraft draft, string[] eligible) => new()
     {
         Primary = draft.Primary,
         Holders = [.. draft.Holders],
@@ -30,7 +30,7 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
         (draft.Report is { State: not OriginState.Broken } || draft.Successor is not null || draft.CanFailOver)
         && Array.Exists(eligible, other => node == draft.Primary || !draft.Members.Contains(other));
 
-    private static PartitionStatus StatusOf(FleetFacts facts, PartitionDraft draft, string[] eligible) => new(draft.Number, StateOf(draft))
+    private static PartitionStatus StatusOf(PlannerFacts facts, PartitionDraft draft, string[] eligible) => new(draft.Number, StateOf(draft))
     {
         Primary = draft.Primary,
         Replicas =
@@ -63,7 +63,7 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
     };
 
     /// <summary>Explains a partition whose primary reports.</summary>
-    private static string? WhyShort(FleetFacts facts, PartitionDraft draft)
+    private static string? WhyShort(PlannerFacts facts, PartitionDraft draft)
     {
         if ((draft.Report!.Why ?? draft.Waits) is { } why)
             return why;
@@ -79,7 +79,7 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
     }
 
     /// <summary>Explains a partition that has neither a primary nor a successor.</summary>
-    private static string WhyLost(FleetFacts facts, PartitionDraft draft, string[] eligible)
+    private static string WhyLost(PlannerFacts facts, PartitionDraft draft, string[] eligible)
     {
         if (draft.CanFailOver)
             return $"{draft.Primary} does not serve it; a replica takes over when the lease has expired";

@@ -12,18 +12,18 @@ namespace ClusterActors.Actors.Backup.Planner;
 /// </summary>
 internal sealed class PartitionPlanner
 {
-    private readonly FleetFacts _facts;
+    private readonly PlannerFacts _facts;
     private readonly PartitionDraft[] _drafts;
     private readonly string[] _eligible;
 
-    private PartitionPlanner(FleetFacts facts)
+    private PartitionPlanner(PlannerFacts facts)
     {
         _facts = facts;
         _drafts = [.. Enumerable.Range(0, facts.Registers.Length).Select(number => new PartitionDraft(facts, number))];
         _eligible = [.. facts.Workers.Keys.Where(facts.IsEligible)];
     }
 
-    public static PartitionPlan Plan(FleetFacts facts, ImmutableArray<PartitionRow> before) => new PartitionPlanner(facts).Run(before);
+    public static PartitionPlan Plan(PlannerFacts facts, ImmutableArray<PartitionRow> before) => new PartitionPlanner(facts).Run(before);
 
     private PartitionPlan Run(ImmutableArray<PartitionRow> before)
     {

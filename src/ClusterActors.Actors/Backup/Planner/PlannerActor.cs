@@ -24,7 +24,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
     }
 
     /// <summary>The state of one epoch.</summary>
-    private sealed record Term(long Epoch, FleetFacts Facts)
+    private sealed record Term(long Epoch, PlannerFacts Facts)
     {
         public PartitionPlan Plan { get; init; } = PartitionPlan.Empty;
 
@@ -89,7 +89,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         if (_term?.Epoch == epoch)
             return;
         _board.Current = null;
-        _term = epoch is { } held ? new Term(held, new FleetFacts { Rules = _rules, StartedAt = _gate.Now }) : null;
+        _term = epoch is { } held ? new Term(held, new PlannerFacts { Rules = _rules, StartedAt = _gate.Now }) : null;
     }
 
     private Reply HandleReport(string json)
@@ -173,7 +173,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         PlacementJson.Write(table) is var json && json == term.Table?.Json ? term : term with { Table = (json, PlacementJson.HashOf(json)) };
 
     /// <summary>Registers the store that a worker already has, or a new one if a caller is waiting for it.</summary>
-    private void Create(FleetFacts facts)
+    private void Create(PlannerFacts facts)
     {
         var reports = facts.Workers.Values.Select(worker => worker.Report).Where(report => facts.IsLive(report.Node)).ToArray();
         if (Array.Find(reports, report => report.Store is not null) is { } owner)
@@ -189,7 +189,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Writes the registers that the voters have lost, from what the running primaries remember.</summary>
-    private void RestoreRegisters(FleetFacts facts, StoreIdentity store)
+    private void RestoreRegisters(PlannerFacts facts, StoreIdentity store)
     {
         var claims = from worker in facts.Workers.Values
                      where worker.Report.Store == store && facts.IsLive(worker.Report.Node)

@@ -102,7 +102,7 @@ public class PartitionPlannerSpecs
     [InlineData(true, false, null)]
     public void A_partition_without_a_register_is_created_only_if_it_cannot_have_existed(bool isRecovered, bool hasReplica, string? creator)
     {
-        var facts = new FleetFacts { Rules = new PlannerRules(PlannedFleet.Lease, 1), StartedAt = default, Registers = [OriginRegister.Empty], IsRecovered = isRecovered }
+        var facts = new PlannerFacts { Rules = new PlannerRules(PlannedFleet.Lease, 1), StartedAt = default, Registers = [OriginRegister.Empty], IsRecovered = isRecovered }
             .With(new PartitionsReport("w1", "10.0.0.1:7000") { Replicas = hasReplica ? [new ReplicaReport(0, "store", 0)] : [] });
 
         Assert.Equal(creator, PartitionPlanner.Plan(facts, []).Rows.Single().Successor);

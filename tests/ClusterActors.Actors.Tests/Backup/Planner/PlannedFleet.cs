@@ -18,7 +18,7 @@ internal sealed class PlannedFleet
     private readonly OriginRegister[] _registers;
     private readonly TimeSpan[] _heardAt;
     private readonly Dictionary<string, string> _hosts = [];
-    private FleetFacts _facts;
+    private PlannerFacts _facts;
     private TimeSpan _now;
     private int _names;
 
@@ -27,7 +27,7 @@ internal sealed class PlannedFleet
         (_random, _copies) = (new Random(seed), copies);
         _registers = [.. Enumerable.Repeat(OriginRegister.Empty, partitions)];
         _heardAt = new TimeSpan[partitions];
-        _facts = new FleetFacts { Rules = new PlannerRules(Lease, copies), StartedAt = _now };
+        _facts = new PlannerFacts { Rules = new PlannerRules(Lease, copies), StartedAt = _now };
         for (var i = 0; i < workers; i++)
             Add($"10.0.0.{i % hosts}");
     }
@@ -53,7 +53,7 @@ internal sealed class PlannedFleet
 
     public string HostOf(string node) => _hosts[node];
 
-    public void ChangeLeader() => (_facts, Plan) = (new FleetFacts { Rules = _facts.Rules, StartedAt = _now }, PartitionPlan.Empty);
+    public void ChangeLeader() => (_facts, Plan) = (new PlannerFacts { Rules = _facts.Rules, StartedAt = _now }, PartitionPlan.Empty);
 
     public void Run(TimeSpan time)
     {

@@ -5,7 +5,7 @@ using ClusterActors.Actors.Configuration;
 namespace ClusterActors.Actors.Backup.Planner;
 
 /// <summary>What the leader knows when it plans: the workers' reports and the partitions' registers.</summary>
-internal sealed record FleetFacts
+internal sealed record PlannerFacts
 {
     public required PlannerRules Rules { get; init; }
 
@@ -24,11 +24,11 @@ internal sealed record FleetFacts
     public bool IsRecovered { get; init; }
 
     /// <summary>Adds a report that has just arrived.</summary>
-    public FleetFacts With(PartitionsReport report) =>
+    public PlannerFacts With(PartitionsReport report) =>
         this with { Workers = Workers.SetItem(report.Node, new SeenWorker(report, Now, IsLive(report.Node) ? Workers[report.Node].LiveSince : Now)) };
 
     /// <summary>Advances the time, and forgets workers that have long been silent.</summary>
-    public FleetFacts At(TimeSpan now) =>
+    public PlannerFacts At(TimeSpan now) =>
         this with { Now = now, Workers = Workers.RemoveRange(Workers.Where(worker => now - worker.Value.At > PlannerRules.ForgetAfter).Select(worker => worker.Key)) };
 
     public bool IsLive(string node) => Workers.TryGetValue(node, out var worker) && Now - worker.At < Rules.LiveFor;
