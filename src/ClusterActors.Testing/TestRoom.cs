@@ -50,7 +50,7 @@ public sealed class TestRoom : IAsyncDisposable
     private readonly ServiceProvider _services;
     private readonly RoomRuntime _runtime;
     private readonly RoomKey _key;
-    private readonly IRoomRef _room;
+    private readonly RoomRef _room;
     private readonly Recorder _recorder;
     private readonly ActorSystem _system;
     private readonly IActorRef _parent;

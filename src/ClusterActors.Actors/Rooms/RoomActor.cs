@@ -116,8 +116,8 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
             case StopRoom when !_isStopping:
                 _isStopping = true;
                 Close(RoomStatus.Retry, "The room is stopping or moving to another worker.");
-                if (!IsQuiet)
-                    Context.System.Scheduler.ScheduleTellOnce(GracePeriod, Self, Signal.StopIsLate, Self);
+                _dueTimer?.Dispose();
+                _dueTimer = IsQuiet ? null : TellLater(Signal.StopIsLate, GracePeriod);
                 break;
         }
 
@@ -321,9 +321,14 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
 
     private void WatchTurn(TimeSpan delay, TurnIsLate message)
     {
-        var self = Self;
         _turnTimer?.Dispose();
-        _turnTimer = TimeProvider.System.CreateTimer(late => self.Tell(late, ActorRefs.NoSender), message, delay, Timeout.InfiniteTimeSpan);
+        _turnTimer = TellLater(message, delay);
+    }
+
+    private ITimer TellLater(object message, TimeSpan delay)
+    {
+        var self = Self;
+        return TimeProvider.System.CreateTimer(late => self.Tell(late, ActorRefs.NoSender), message, delay, Timeout.InfiniteTimeSpan);
     }
 
     private void OnTurnIsLate(TurnIsLate late)

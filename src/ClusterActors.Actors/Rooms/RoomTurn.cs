@@ -101,8 +101,10 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomKey key, TurnKind kind, 
                 Result = await instance.Type.MethodsByName[name].InvokeAsync(Room!, Request!.Json, cancel).ConfigureAwait(false);
             else if (kind == TurnKind.Start)
                 await instance.CreateRoom(this).RunStartAsync(cancel).ConfigureAwait(false);
+            else if (kind == TurnKind.Alarm)
+                await Room!.RunAlarmAsync(name, cancel).ConfigureAwait(false);
             else
-                await (kind == TurnKind.Alarm ? Room!.RunAlarmAsync(name, cancel) : Room!.RunTimerAsync(name, cancel)).ConfigureAwait(false);
+                await Room!.RunTimerAsync(name, cancel).ConfigureAwait(false);
             if (Saves && !Deletes)
                 State = instance.Type.WriteState(Room!.BoxedState);
             CheckSizes();

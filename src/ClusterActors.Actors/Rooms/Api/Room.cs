@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
@@ -97,6 +98,7 @@ public abstract class Room<TState> : Room
     where TState : notnull
 {
     /// <summary>Creates the object. The state is not loaded yet; see <see cref="Room.OnStartAsync"/>.</summary>
+    [SuppressMessage("ApiDesign", "RS0022", Justification = "The protected members of Room are meant for the classes that derive from this one.")]
     protected Room()
     {
     }
