@@ -95,6 +95,9 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
             case ExchangeCommands.Flush flush:
                 _links.Flush(flush.Done);
                 break;
+            case ExchangeCommands.Confirm confirm:
+                _links.Confirm(static _ => true, needsList: false, confirm.Completed);
+                break;
             case ExchangeCommands.NotifyHandler notify:
                 _inbox.Add(notify.Gap);
                 break;
@@ -240,6 +243,10 @@ internal static class ExchangeCommands
     /// <summary>Call back when every other worker has confirmed the messages accepted so far, or has stalled.</summary>
     /// <param name="Done">The callback.</param>
     public sealed record Flush(Action Done) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>Like <see cref="Flush"/>, but names the workers that have not confirmed.</summary>
+    /// <param name="Completed">The callback.</param>
+    public sealed record Confirm(Action<IReadOnlyList<string>> Completed) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Call <see cref="IBusinessHandler.OnMessageGap"/>.</summary>
     /// <param name="Gap">Its argument.</param>

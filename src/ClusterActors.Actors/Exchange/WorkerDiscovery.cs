@@ -14,6 +14,9 @@ internal sealed class WorkerDiscovery(string node, IActorRef self)
     // How long a list counts as current. A worker that starts in this time misses what is sent to all.
     private static readonly TimeSpan CurrentFor = TimeSpan.FromSeconds(2);
 
+    // Limits how often messages for an unknown worker cause a question.
+    private static readonly TimeSpan MinAge = TimeSpan.FromMilliseconds(100);
+
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(0.5);
     private static readonly TimeSpan BackgroundInterval = TimeSpan.FromSeconds(30);
 
@@ -53,6 +56,13 @@ internal sealed class WorkerDiscovery(string node, IActorRef self)
         _isRefreshWanted = true;
         if (Gateway is not null)
             _refreshTicket = Ask(node);
+    }
+
+    /// <summary>Makes the next <see cref="Refresh"/> ask, unless the list has only just arrived.</summary>
+    public void Expire(TimeSpan now)
+    {
+        if (_currentUntil > now && _currentUntil - now < CurrentFor - MinAge)
+            _currentUntil = now;
     }
 
     /// <summary>Calls back when the pending refresh has succeeded or failed.</summary>

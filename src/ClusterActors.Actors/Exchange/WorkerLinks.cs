@@ -17,6 +17,9 @@ namespace ClusterActors.Actors.Exchange;
 /// <param name="self">The actor. It passes the messages that it does not know to <see cref="Handle"/>.</param>
 internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IActorRef self)
 {
+    /// <summary>Stands for the other workers in the result of <see cref="Confirm"/> if they are not known.</summary>
+    public const string UnknownWorkers = "*";
+
     /// <summary>How often the actor calls <see cref="Tick"/>.</summary>
     public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
@@ -123,6 +126,36 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
                 done();
         }
     });
+
+    /// <summary>Calls back when some workers have confirmed what is queued now, or have stalled.</summary>
+    /// <param name="isConcerned">Selects the workers.</param>
+    /// <param name="needsList">Whether to wait for a pending list of workers first, even if an earlier one is available.</param>
+    /// <param name="completed">Receives those that have not confirmed, in ordinal order.</param>
+    public void Confirm(Func<WorkerLink, bool> isConcerned, bool needsList, Action<IReadOnlyList<string>> completed)
+    {
+        if (needsList || !Discovery.WasComplete)
+            Discovery.WhenRefreshed(Wait);
+        else
+            Wait();
+
+        void Wait()
+        {
+            var links = roster.Members.Where(link => !link.HasLeft && isConcerned(link)).ToList();
+            List<string> unconfirmed = options.IsAlone || roster.Members.Count > 0 || Discovery.Directory.ListedAt is not null ? [] : [UnknownWorkers];
+            var left = links.Count + 1;
+            foreach (var link in links)
+                link.WhenConfirmed(null, isConfirmed => CountDown(isConfirmed || link.HasLeft ? null : link.To), Now);
+            CountDown(null);
+
+            void CountDown(string? missing)
+            {
+                if (missing is not null)
+                    unconfirmed.Add(missing);
+                if (--left == 0)
+                    completed([.. unconfirmed.Order(StringComparer.Ordinal)]);
+            }
+        }
+    }
 
     /// <summary>Applies the timeouts.</summary>
     public void Tick()

@@ -1,35 +1,73 @@
 using System.Collections.Immutable;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Groups;
 
-/// <summary>Aggregates a group's members from several workers. Thread-safe.</summary>
-/// <param name="workers">The number of workers.</param>
-/// <param name="completed">Receives the result after the last reply.</param>
-internal sealed class Census(int workers, Action<GroupMembers> completed)
+/// <summary>Collects a group's members from all workers. Replies can arrive on any thread.</summary>
+internal sealed class Census
 {
-    private readonly record struct Answer(string Node, int Count, ImmutableArray<string> Users, bool IsMissing);
+    private readonly GroupCommands.Count _question;
+    private readonly GroupFleet _fleet;
+    private readonly int _workers;
+    private ImmutableList<(string Node, GroupRoster? Roster)> _answers = [];
 
-    private ImmutableList<Answer> _answers = [];
+    private Census(GroupCommands.Count question, GroupFleet fleet, int workers) => (_question, _fleet, _workers) = (question, fleet, workers);
 
-    /// <summary>Records a worker's reply.</summary>
-    public void Add(string node, int count, IEnumerable<string> users) => Add(new Answer(node, count, [.. users], false));
+    /// <summary>Asks the workers that may have members. On the thread of the groups actor.</summary>
+    /// <returns>The callback that receives this worker's own members.</returns>
+    public static Action<GroupRoster> Start(GroupCommands.Count question, GroupFleet fleet, string node)
+    {
+        var others = fleet.WhoMayHave(question.Group);
+        var census = new Census(question, fleet, others.Count + 1);
+        foreach (var peer in others)
+        {
+            if (peer.IsSilent)
+                census.Add(peer.Node, null);
+            else
+                census.Ask(peer, isOld: peer.KnowsOperations == false);
+        }
 
-    /// <summary>Records that a worker did not reply.</summary>
-    public void Miss(string node) => Add(new Answer(node, 0, [], true));
+        return roster => census.Add(node, roster);
+    }
 
-    private void Add(Answer answer)
+    private static GroupRoster? Read(ReadOnlyMemory<byte> answer, bool isOld) =>
+        !isOld ? GroupCodec.ReadRoster(answer) : GroupCodec.ReadMembers(answer) is var (count, users) ? new GroupRoster(count, users, []) : null;
+
+    // Version 0.6 has no connection ids, and rejects the newer question as out of range.
+    private void Ask(GroupPeer peer, bool isOld) => _fleet.Ask(
+        peer,
+        isOld ? new GroupContent.Who(_question.Group) : new GroupContent.Roster(_question.Group, _question.IsCountOnly),
+        _question.Timeout,
+        reply =>
+        {
+            if (reply.Answer is { } answer)
+                Add(peer.Node, Read(answer.Payload, isOld));
+            else if (reply.Code == FailureCode.OutOfRange && !isOld)
+                Ask(peer, isOld: true);
+            else
+                Add(peer.Node, reply.Code is FailureCode.BadRequest or FailureCode.UnknownAction || peer.Link.HasLeft ? GroupRoster.Empty : null);
+        });
+
+    private void Add(string node, GroupRoster? roster)
     {
         // The caller that adds the last reply reports the result.
         var all = _answers;
-        ImmutableInterlocked.Update(ref _answers, answers => all = answers.Add(answer));
-        if (all.Count < workers)
+        ImmutableInterlocked.Update(ref _answers, answers => all = answers.Add((node, roster)));
+        if (all.Count < _workers)
             return;
-        completed(new GroupMembers
+        var rosters = _question.IsCountOnly ? [] : all.Select(each => each.Roster).OfType<GroupRoster>().ToList();
+        _question.Completed(new GroupMembers
         {
-            Users = [.. all.SelectMany(each => each.Users).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
-            Workers = all.Where(each => each.Count > 0).ToImmutableSortedDictionary(each => each.Node, each => each.Count, StringComparer.Ordinal),
-            Unanswered = [.. all.Where(each => each.IsMissing).Select(each => each.Node).Order(StringComparer.Ordinal)],
+            Users = [.. rosters.SelectMany(each => each.Users).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
+            Connections =
+            [
+                .. rosters.SelectMany(each => each.Connections)
+                    .OrderBy(each => each.Id, StringComparer.Ordinal)
+                    .Select(each => new GroupMember(each.Id, each.User.Length == 0 ? null : each.User)),
+            ],
+            Workers = all.Where(each => each.Roster?.Count > 0).ToImmutableSortedDictionary(each => each.Node, each => each.Roster!.Count, StringComparer.Ordinal),
+            Unanswered = [.. all.Where(each => each.Roster is null).Select(each => each.Node).Order(StringComparer.Ordinal)],
         });
     }
 }

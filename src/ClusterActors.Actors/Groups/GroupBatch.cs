@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ClusterActors.Actors.Exchange;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Groups;
@@ -32,10 +33,14 @@ internal sealed class GroupBatch : NumberedExchange
     /// <param name="delivery">Held until the worker has confirmed the batch or has stalled.</param>
     /// <param name="maxBytes">The size of a batch, unless it has only one message.</param>
     /// <param name="now">The current time.</param>
-    public static void Append(ExchangeQueue queue, GroupMessage message, Delivery? delivery, int maxBytes, TimeSpan now)
+    /// <param name="mayMix">
+    /// Whether plain messages may share a batch with other operations. Version 0.6 rejects such a batch as a whole.
+    /// </param>
+    public static void Append(ExchangeQueue queue, GroupMessage message, Delivery? delivery, int maxBytes, TimeSpan now, bool mayMix)
     {
-        var weight = message.Payload.Length + (message.Group.Length * 3) + MessageOverhead;
-        if (queue.OpenTail is GroupBatch tail && tail._weight + weight <= maxBytes && now - tail.FirstAt < MaxSpan)
+        var weight = message.Payload.Length + (message.Group.Length * 3) + SizeOfIds(message) + MessageOverhead;
+        if (queue.OpenTail is GroupBatch tail && tail._weight + weight <= maxBytes && now - tail.FirstAt < MaxSpan
+            && (mayMix || tail._messages is [] || IsForAnyVersion(tail._messages[^1].Message) == IsForAnyVersion(message)))
         {
             tail.Add(message, queue.IsStalled ? null : delivery, weight);
             queue.Extend(tail, weight, now);
@@ -45,6 +50,24 @@ internal sealed class GroupBatch : NumberedExchange
         var batch = new GroupBatch();
         batch.Add(message, delivery, weight);
         queue.Add(batch, now);
+    }
+
+    /// <summary>Returns an upper bound for the size of the connection ids in a message.</summary>
+    public static int SizeOfIds(GroupMessage message) =>
+        message.IsPlain ? 0 : GroupCodec.MaxSizeOf(message.Connection) + message.Except.Sum(GroupCodec.MaxSizeOf);
+
+    /// <summary>
+    /// Removes the exclusions that do not concern a worker. A worker of version 0.6 has no connection ids, so it gets a plain message.
+    /// </summary>
+    public static GroupMessage For(string node, GroupMessage message) =>
+        message.Except.IsEmpty ? message : message with { Except = message.Except.RemoveAll(id => !IsAt(node, id)) };
+
+    /// <summary>Removes what is meant for other workers from a batch that was queued before its worker was known.</summary>
+    public void Narrow(string node)
+    {
+        _messages.RemoveAll(each => each.Message.Connection.Length > 0 && !IsAt(node, each.Message.Connection));
+        for (var index = 0; index < _messages.Count; index++)
+            _messages[index] = (For(node, _messages[index].Message), null);
     }
 
     /// <summary>Wraps content about groups in a request.</summary>
@@ -75,6 +98,10 @@ internal sealed class GroupBatch : NumberedExchange
         return copy;
     }
 
+    private static bool IsAt(string node, string connectionId) => ConnectionIds.TryGetNode(connectionId, out var holder) && holder == node;
+
+    private static bool IsForAnyVersion(GroupMessage message) => message is { Operation: GroupOperation.Send, Connection: "" };
+
     private void Add(GroupMessage message, Delivery? delivery, int weight)
     {
         delivery?.Hold();
@@ -101,7 +128,7 @@ internal sealed class GroupGapNotice(GroupSet groups) : GapNotice
         }
 
         foreach (var message in batch.Messages)
-            groups.Add(GroupCodec.Hash(message.Group));
+            groups.Add(GroupCodec.Hash(message.Connection.Length > 0 ? GroupName.OfConnection(message.Connection) : message.Group));
     }
 
     /// <inheritdoc/>

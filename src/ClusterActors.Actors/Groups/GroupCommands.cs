@@ -50,7 +50,22 @@ internal static class GroupCommands
     /// <param name="Group">The <see cref="GroupName"/>.</param>
     /// <param name="Timeout">How long to wait for other workers.</param>
     /// <param name="Completed">Receives the result on any thread.</param>
-    public sealed record Count(string Group, TimeSpan Timeout, Action<GroupMembers> Completed) : INoSerializationVerificationNeeded;
+    public sealed record Count(string Group, TimeSpan Timeout, Action<GroupMembers> Completed) : INoSerializationVerificationNeeded
+    {
+        /// <summary>Whether to leave out the users and connections.</summary>
+        public bool IsCountOnly { get; init; }
+    }
+
+    /// <summary>Add a connection of another worker to a group, or remove it.</summary>
+    /// <param name="Message">The operation.</param>
+    /// <param name="Delivery">Its share of the budget. The actor releases one hold.</param>
+    /// <param name="Result">Receives whether the connection exists.</param>
+    public sealed record Change(GroupMessage Message, Delivery Delivery, TaskCompletionSource<bool> Result) : INoSerializationVerificationNeeded;
+
+    /// <summary>Call back when the workers that it concerns have confirmed an operation that was just sent, or have stalled.</summary>
+    /// <param name="Message">The operation. Its payload is not used.</param>
+    /// <param name="Completed">Receives the workers that have not confirmed it.</param>
+    public sealed record Confirm(GroupMessage Message, Action<IReadOnlyList<string>> Completed) : INoSerializationVerificationNeeded;
 }
 
 /// <summary>The options and dependencies of the <see cref="GroupsActor"/>.</summary>
@@ -61,6 +76,12 @@ internal sealed record GroupsSettings
 
     /// <summary>The clients of this worker, by lane.</summary>
     public required GroupLanes Clients { get; init; }
+
+    /// <summary>The clients of this worker, by connection id.</summary>
+    public required ConnectionTable Connections { get; init; }
+
+    /// <summary>Counts memberships.</summary>
+    public required MembershipLimit Limit { get; init; }
 
     /// <summary>Whether the worker is in no fleet (<c>clustersSwitch = 0</c>).</summary>
     public bool IsAlone { get; init; }

@@ -42,6 +42,8 @@ internal sealed class GroupFleet
         {
             // A worker of version 0.5 would reject the batches, so they wait for its first answer.
             link.Queue.IsPaused = true;
+            foreach (var batch in link.Queue.Unconfirmed.Cast<GroupBatch>())
+                batch.Narrow(link.To);
             _peers[link.To] = new GroupPeer(link, new InterestSender(own, groupsPerRequest)) { ConfirmedAt = options.Now() };
         };
         roster.Removed += link => _peers.Remove(link.To);
@@ -71,7 +73,7 @@ internal sealed class GroupFleet
         if (_settings.IsAlone)
             return;
         if (_roster.BeginSend(now) is { } undiscovered)
-            GroupBatch.Append(undiscovered, message, null, _batchBytes, now);
+            GroupBatch.Append(undiscovered, message, null, _batchBytes, now, mayMix: false);
         var group = GroupCodec.Hash(message.Group);
         var needsKeeper = message.Id.Length > 0;
         foreach (var peer in _peers.Values)
@@ -82,12 +84,58 @@ internal sealed class GroupFleet
                 continue;
             }
 
-            Send(peer, message, delivery, now);
+            if (message.Operation == GroupOperation.Close && IsTooOldToClose(peer))
+                _roster.ReportDropped(peer.Link, 1, "it runs a version before 0.7, which cannot disconnect a user for a backend");
+            else
+                Send(peer, GroupBatch.For(peer.Node, message), delivery, now);
             needsKeeper &= peer.KnowsGroups == false || peer.IsSilent;
         }
 
         if (needsKeeper)
             SendToKeeper(message, group, delivery, now);
+    }
+
+    /// <summary>Queues an operation for one worker. It has no effect if that worker is not in the fleet.</summary>
+    public void SendTo(string node, GroupMessage message, Delivery? delivery, TimeSpan now)
+    {
+        if (Find(node) is { } peer)
+        {
+            Send(peer, message, delivery, now);
+            return;
+        }
+
+        // The worker may have started since the last list. It then begins with a copy of this queue.
+        _roster.Discovery.Expire(now);
+        if (_roster.BeginSend(now) is { } undiscovered)
+            GroupBatch.Append(undiscovered, message, null, _batchBytes, now, mayMix: false);
+    }
+
+    /// <summary>Whether a worker is known to have no connections with ids: it has left, is not listed, or runs version 0.5.</summary>
+    public bool IsGone(string node) =>
+        Find(node) is { } peer ? peer.Link.HasLeft || peer.KnowsGroups == false : _roster.Discovery is { WasComplete: true, IsRefreshing: false };
+
+    /// <summary>Handles <see cref="GroupCommands.Confirm"/>.</summary>
+    public void Confirm(GroupMessage message, Action<IReadOnlyList<string>> completed)
+    {
+        if (ConnectionIds.TryGetNode(message.Connection, out var node))
+        {
+            if (node == _settings.Node)
+                completed([]);
+            else
+                _links.Confirm(link => link.To == node, needsList: Find(node) is null, completed);
+            return;
+        }
+
+        var concerned = WhoMayHave(message.Group).ConvertAll(peer => peer.Node);
+        var known = _peers.Keys.ToHashSet(StringComparer.Ordinal);
+        _links.Confirm(IsConcerned, needsList: false, unconfirmed => completed(
+        [
+            .. unconfirmed
+                .Union(_peers.Values.Where(peer => message.Operation == GroupOperation.Close && IsTooOldToClose(peer) && IsConcerned(peer.Link)).Select(peer => peer.Node))
+                .Order(StringComparer.Ordinal),
+        ]));
+
+        bool IsConcerned(WorkerLink link) => concerned.Contains(link.To) || !known.Contains(link.To);
     }
 
     /// <summary>The workers that may have members or history of a group.</summary>
@@ -123,6 +171,8 @@ internal sealed class GroupFleet
             SendToOldWorker(peer, message);
     }
 
+    private static bool IsTooOldToClose(GroupPeer peer) => peer.KnowsOperations == false || peer.KnowsGroups == false;
+
     private void Send(GroupPeer peer, GroupMessage message, Delivery? delivery, TimeSpan now)
     {
         if (peer.KnowsGroups == false)
@@ -131,7 +181,7 @@ internal sealed class GroupFleet
             return;
         }
 
-        GroupBatch.Append(peer.Link.Queue, message, delivery, _batchBytes, now);
+        GroupBatch.Append(peer.Link.Queue, message, delivery, _batchBytes, now, mayMix: peer.KnowsOperations == true);
         _links.Send(peer.Link, now);
     }
 
@@ -145,7 +195,7 @@ internal sealed class GroupFleet
     // The chat of version 0.5 takes these messages in OnExchange.
     private void SendToOldWorker(GroupPeer peer, GroupMessage message)
     {
-        if (!_settings.NotifiesOldHandlers)
+        if (!_settings.NotifiesOldHandlers || !message.IsPlain)
             return;
         var request = new ExchangeRequest(message.IsText, message.Payload);
         _links.Ask(peer.Node, request, OldWorkerTimeout, new CallbackWaiter(reply =>

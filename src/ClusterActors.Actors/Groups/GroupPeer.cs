@@ -15,6 +15,7 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender)
     private static readonly TimeSpan InterestLifetime = 3 * GroupFleet.HeartbeatInterval;
 
     private readonly PeerInterest _interest = new();
+    private readonly Dictionary<ulong, int> _pinned = [];
     private TimeSpan[]? _withheldAt;
     private TimeSpan _heardAt;
 
@@ -29,6 +30,9 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender)
 
     /// <summary>Whether it supports groups, which version 0.5 does not; <see langword="null"/> until it has answered.</summary>
     public bool? KnowsGroups { get; set; }
+
+    /// <summary>Whether it supports connection ids, which version 0.6 does not; <see langword="null"/> until it has answered.</summary>
+    public bool? KnowsOperations { get; set; }
 
     /// <summary>When the next heartbeat is due.</summary>
     public TimeSpan HeartbeatAt { get; set; }
@@ -57,7 +61,18 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender)
     public void ForgetInterest() => _interest.Forget();
 
     /// <summary>Whether the messages of a group must go to it.</summary>
-    public bool Wants(ulong group, TimeSpan now) => KnowsGroups == false || now - _heardAt > InterestLifetime || _interest.Wants(group);
+    public bool Wants(ulong group, TimeSpan now) =>
+        KnowsGroups == false || now - _heardAt > InterestLifetime || _interest.Wants(group) || _pinned.ContainsKey(group);
+
+    /// <summary>Sends it the messages of a group until <see cref="Unpin"/>, whether or not it has asked for them.</summary>
+    public void Pin(ulong group) => _pinned[group] = _pinned.GetValueOrDefault(group) + 1;
+
+    /// <summary>Undoes one <see cref="Pin"/>.</summary>
+    public void Unpin(ulong group)
+    {
+        if (--_pinned[group] == 0)
+            _pinned.Remove(group);
+    }
 
     /// <summary>Records that a message of a group was not sent to it.</summary>
     public void Withhold(ulong group, TimeSpan now)

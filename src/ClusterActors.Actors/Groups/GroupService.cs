@@ -12,24 +12,26 @@ namespace ClusterActors.Actors.Groups;
 /// The handler's access to the <see cref="GroupsActor"/>. Limits the memory of messages in flight. Thread-safe.
 /// </summary>
 /// <param name="groups">The actor.</param>
-/// <param name="limit">Counts memberships.</param>
 /// <param name="settings">The actor's options.</param>
 /// <param name="order">Keeps direct sends in order with group messages.</param>
-internal sealed class GroupService(IActorRef groups, MembershipLimit limit, GroupsSettings settings, DeliveryOrder order) : IGroups
+internal sealed partial class GroupService(IActorRef groups, GroupsSettings settings, DeliveryOrder order) : IGroups
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Limits the messages that are in flight.</summary>
     public SendBudget Budget => settings.Budget;
 
+    /// <summary>The clients of this worker, by connection id.</summary>
+    public ConnectionTable Connections => settings.Connections;
+
     public bool Add(IClient client, string group)
     {
         var (name, handle) = (GroupName.OfGroup(group), OwnClient(client));
         if (handle.IsGone)
             return false;
-        limit.Take(handle, name);
+        settings.Limit.Take(handle, name);
         handle.NoteGroup(name);
-        groups.Tell(new GroupCommands.Add(name, handle, limit), ActorRefs.NoSender);
+        groups.Tell(new GroupCommands.Add(name, handle, settings.Limit), ActorRefs.NoSender);
         return true;
     }
 
@@ -39,26 +41,31 @@ internal sealed class GroupService(IActorRef groups, MembershipLimit limit, Grou
         var (name, handle) = (GroupName.OfGroup(group), OwnClient(client));
         if (handle.IsGone)
             return Task.FromResult(false);
-        limit.Take(handle, name);
+        settings.Limit.Take(handle, name);
         var answer = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         handle.NoteGroup(name);
-        groups.Tell(new GroupCommands.Join(name, handle, limit, after, most, answer.SetResult), ActorRefs.NoSender);
+        groups.Tell(new GroupCommands.Join(name, handle, settings.Limit, after, most, answer.SetResult), ActorRefs.NoSender);
         return answer.Task;
     }
 
     public void Remove(IClient client, string group)
     {
         var (name, handle) = (GroupName.OfGroup(group), OwnClient(client));
-        limit.Free(handle, name);
+        settings.Limit.Free(handle, name);
         groups.Tell(new GroupCommands.Remove(name, handle), ActorRefs.NoSender);
     }
 
-    public Task<GroupMembers> WhoIsInAsync(string group, TimeSpan? timeout = null)
+    public Task<GroupMembers> WhoIsInAsync(string group, TimeSpan? timeout = null) => MembersAsync(GroupName.OfGroup(group), timeout, isCountOnly: false);
+
+    public Task<GroupMembers> CountAsync(string group, TimeSpan? timeout = null) => MembersAsync(GroupName.OfGroup(group), timeout, isCountOnly: true);
+
+    /// <summary>Asks all workers for the members of the group with a <see cref="GroupName"/>.</summary>
+    public Task<GroupMembers> MembersAsync(string name, TimeSpan? timeout, bool isCountOnly)
     {
         var effectiveTimeout = timeout ?? DefaultTimeout;
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(effectiveTimeout, TimeSpan.Zero, nameof(timeout));
         var answer = new TaskCompletionSource<GroupMembers>(TaskCreationOptions.RunContinuationsAsynchronously);
-        groups.Tell(new GroupCommands.Count(GroupName.OfGroup(group), effectiveTimeout, answer.SetResult), ActorRefs.NoSender);
+        groups.Tell(new GroupCommands.Count(name, effectiveTimeout, answer.SetResult) { IsCountOnly = isCountOnly }, ActorRefs.NoSender);
         return answer.Task;
     }
 
@@ -99,22 +106,50 @@ internal sealed class GroupService(IActorRef groups, MembershipLimit limit, Grou
     /// <returns>False if the message was refused.</returns>
     public bool Send(string name, MessageKind kind, ReadOnlySpan<byte> payload, string? keepAs, Func<Action>? owe)
     {
-        if (payload.Length > settings.MaxBytes)
-            throw new ArgumentException($"The message has {payload.Length} bytes; the limit for a group or a user is {settings.MaxBytes} (connection.maxMessageBytes less the header).", nameof(payload));
+        CheckSize(payload);
         if (keepAs is not null && !CommandRequest.IsName(keepAs))
             throw new ArgumentException($"The id {Wording.Quote(keepAs)} must have 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters.", nameof(keepAs));
-        var weight = SendBudget.WeightOf(payload.Length);
+        return Post(new GroupMessage(name, kind == MessageKind.Text, payload.ToArray()) { Id = keepAs ?? "" }, owe);
+    }
+
+    /// <summary>Sends another server's text to the local members only.</summary>
+    public void SendHere(string name, string text, string id, string from) => groups.Tell(
+        new GroupCommands.Send(new GroupMessage(name, true, Encoding.UTF8.GetBytes(text)) { Id = id }, static () => { }) { Origin = from }, ActorRefs.NoSender);
+
+    /// <summary>Throws if a message does not fit into a request between workers.</summary>
+    public void CheckSize(ReadOnlySpan<byte> payload)
+    {
+        if (payload.Length > settings.MaxBytes)
+            throw new ArgumentException($"The message has {payload.Length} bytes; the limit for a group or a user is {settings.MaxBytes} (connection.maxMessageBytes less the header).", nameof(payload));
+    }
+
+    /// <summary>Waits until other workers have confirmed what was just sent. The task never fails.</summary>
+    /// <param name="message">The operation; <see langword="null"/> for <see cref="IBusinessHost.SendToFleet"/>.</param>
+    /// <returns>The workers that have not confirmed it.</returns>
+    public async Task<IReadOnlyList<string>> ConfirmAsync(GroupMessage? message)
+    {
+        var answer = new TaskCompletionSource<IReadOnlyList<string>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (message is null)
+            settings.Exchange.Tell(new ExchangeCommands.Confirm(answer.SetResult), ActorRefs.NoSender);
+        else
+            groups.Tell(new GroupCommands.Confirm(message, answer.SetResult), ActorRefs.NoSender);
+        await Task.WhenAny(answer.Task, Budget.Closed).ConfigureAwait(false);
+        return answer.Task.IsCompleted ? await answer.Task.ConfigureAwait(false) : [WorkerLinks.UnknownWorkers];
+    }
+
+    private bool Post(GroupMessage message, Func<Action>? owe)
+    {
+        var weight = SendBudget.WeightOf(message.Payload.Length + GroupBatch.SizeOfIds(message));
         if (!Budget.TryTake(weight))
         {
             settings.Counters.Add(DeliveryCount.Refused);
             return false;
         }
 
-        var ticket = order.BeginGroupSend(name);
+        var ticket = order.BeginGroupSend(message.Group);
         var resume = owe?.Invoke();
         var (afterLocal, afterAll) = Budget.IsCongested ? (null, resume) : (resume, (Action?)null);
         var delivery = new Delivery(Budget, weight, afterAll);
-        var message = new GroupMessage(name, kind == MessageKind.Text, payload.ToArray()) { Id = keepAs ?? "" };
         groups.Tell(new GroupCommands.Send(message, Done) { Delivery = delivery }, ActorRefs.NoSender);
         return true;
 
@@ -125,10 +160,6 @@ internal sealed class GroupService(IActorRef groups, MembershipLimit limit, Grou
             afterLocal?.Invoke();
         }
     }
-
-    /// <summary>Sends another server's text to the local members only.</summary>
-    public void SendHere(string name, string text, string id, string from) => groups.Tell(
-        new GroupCommands.Send(new GroupMessage(name, true, Encoding.UTF8.GetBytes(text)) { Id = id }, static () => { }) { Origin = from }, ActorRefs.NoSender);
 
     private Task<Task> AskBothAsync(Func<Action, object> command)
     {
@@ -158,6 +189,7 @@ internal static class GroupName
     public const int MaxUserBytes = 1024;
 
     private const char UserMark = '\u0001';
+    private const char ConnectionMark = '\u0002';
 
     /// <summary>Returns the internal name of an ordinary group.</summary>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
@@ -170,6 +202,12 @@ internal static class GroupName
     public static string OfUser(string user) => IsUser(user)
         ? UserMark + user
         : throw new ArgumentException($"The user {Wording.Quote(user ?? "")} must have 1-{MaxUserBytes} bytes of UTF-8.", nameof(user));
+
+    /// <summary>Returns the name that stands for a connection in a gap notice.</summary>
+    public static string OfConnection(string connectionId) => ConnectionMark + connectionId;
+
+    /// <summary>Whether this is the name of a user's group.</summary>
+    public static bool IsOfUser(string name) => name is [UserMark, ..];
 
     /// <summary>The user whose group has this name; <see langword="null"/> if it is an ordinary group.</summary>
     public static string? ToUser(string name) => name is [UserMark, .. var user] ? user : null;

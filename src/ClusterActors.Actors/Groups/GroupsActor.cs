@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Exchange;
@@ -34,6 +35,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     private GroupFleet _fleet = null!;
     private InterestPublisher _publisher = null!;
     private HistorySync _history = null!;
+    private RemoteChanges _changes = null!;
 
     public GroupsActor(GroupsSettings settings)
     {
@@ -64,6 +66,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         var roster = new WorkerRoster(options, new WorkerDiscovery(_settings.Node, Self));
         _links = new WorkerLinks(options, roster, Self);
         _fleet = new GroupFleet(_settings, _interest, options, roster, _links);
+        _changes = new RemoteChanges(_fleet);
         _history = new HistorySync(_settings, _kept, _fleet, options.Now);
         _publisher = new InterestPublisher(_settings, options, _fleet, roster.Discovery, Timers);
         _publisher.GapFound += HandleGap;
@@ -103,6 +106,13 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             case GroupCommands.Remove remove:
                 Remove(remove);
                 break;
+            case GroupCommands.Change change:
+                _publisher.TurnOn();
+                _changes.Send(change, Now);
+                break;
+            case GroupCommands.Confirm confirm:
+                _fleet.Confirm(confirm.Message, confirm.Completed);
+                break;
             case GroupLanes.Left left:
                 Leave((LocalGroup)left.Members.Group, left.Members);
                 break;
@@ -126,6 +136,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
                 _links.Tick();
                 _publisher.Tick();
                 _history.Tick();
+                _changes.Tick();
                 break;
             case GatewayEvents.WorkersAnswered:
                 _links.Handle(message);
@@ -140,11 +151,19 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
 
     private static ExchangeReply Binary(byte[] answer) => ExchangeReply.Of(new ExchangeMessage(MessageKind.Binary, answer));
 
+    private static FramedActor.CloseRequest Goodbye(GroupMessage close) => GroupLanes.Goodbye(Encoding.UTF8.GetString(close.Payload.Span));
+
     private ImmutableArray<LaneMembers> LanesOf(string group) => _groups.TryGetValue(group, out var found) ? found.Lanes : [];
 
     private void Send(GroupCommands.Send send)
     {
         var (message, now, version) = (send.Message, Now, _interest.Version);
+        if (message.Connection.Length > 0)
+        {
+            SendToConnection(send);
+            return;
+        }
+
         if (message.Id.Length > 0)
             _kept.Add(message with { Origin = send.Origin ?? _settings.Node }, now);
 
@@ -155,9 +174,79 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             _fleet.Send(message, send.Delivery, now);
         }
 
-        _settings.Clients.Send(LanesOf(message.Group), GroupFleet.ToExchange(message), send.Done);
+        if (message.Operation == GroupOperation.Send)
+        {
+            var group = GroupName.IsOfUser(message.Group) ? null : message.Group;
+            _settings.Clients.Send(LanesOf(message.Group), GroupFleet.ToExchange(message), group, Excluded(message), send.Done);
+        }
+        else
+        {
+            _settings.Clients.Close(LanesOf(message.Group), Goodbye(message));
+            send.Done();
+        }
+
         if (_interest.Version != version)
             _publisher.Publish();
+    }
+
+    private HashSet<ClientHandle>? Excluded(GroupMessage message) =>
+        message.Except.IsEmpty ? null : [.. message.Except.Select(_settings.Connections.Find).OfType<ClientHandle>()];
+
+    private void SendToConnection(GroupCommands.Send send)
+    {
+        var message = send.Message;
+        var client = _settings.Connections.Find(message.Connection);
+        if (client is not null && message.Operation == GroupOperation.Send)
+        {
+            _settings.Clients.Send(client, GroupFleet.ToExchange(message), send.Done);
+            return;
+        }
+
+        if (client is not null)
+        {
+            _settings.Clients.Close(client, Goodbye(message));
+        }
+        else if (send.Origin is null && !_settings.IsAlone && ConnectionIds.NodeOf(message.Connection) is var node && node != _settings.Node)
+        {
+            _publisher.TurnOn();
+            _fleet.SendTo(node, message, send.Delivery, Now);
+        }
+
+        send.Done();
+    }
+
+    /// <summary>Adds or removes a client for another worker, and replies when the change has taken effect.</summary>
+    private void Change(string from, GroupMessage message)
+    {
+        if (_settings.Connections.Find(message.Connection) is not { } client || !CommandRequest.IsName(message.Group))
+        {
+            Reply(GroupOperation.NotDone);
+            return;
+        }
+
+        if (message.Operation == GroupOperation.Remove)
+        {
+            _settings.Limit.Free(client, message.Group);
+            Remove(new GroupCommands.Remove(message.Group, client));
+            Reply(GroupOperation.Done);
+            return;
+        }
+
+        try
+        {
+            _settings.Limit.Take(client, message.Group);
+        }
+        catch (InvalidOperationException limit)
+        {
+            Reply(GroupOperation.NotDone, limit.Message);
+            return;
+        }
+
+        client.NoteGroup(message.Group);
+        Add(new GroupCommands.Add(message.Group, client, _settings.Limit, () => Reply(GroupOperation.Done)));
+
+        void Reply(GroupOperation result, string error = "") =>
+            _fleet.SendTo(from, message with { Operation = result, Group = "", Payload = Encoding.UTF8.GetBytes(error) }, null, Now);
     }
 
     private void Add(GroupCommands.Add add)
@@ -246,41 +335,11 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     private void Replay(GroupCommands.Join join, LaneMembers members)
     {
         var (missed, isAll) = _kept.After(join.Group, join.After, join.MaxMessages);
-        _settings.Clients.Add(members, join.Client, [.. missed.Select(GroupFleet.ToExchange)], isThere => join.Completed(isThere && isAll));
+        _settings.Clients.Add(members, join.Client, join.Group, [.. missed.Select(GroupFleet.ToExchange)], isThere => join.Completed(isThere && isAll));
     }
 
-    private void Count(GroupCommands.Count count)
-    {
-        var others = _fleet.WhoMayHave(count.Group);
-        var census = new Census(others.Count + 1, count.Completed);
-        CountHere(count.Group, (number, users) => census.Add(_settings.Node, number, users));
-        foreach (var peer in others)
-        {
-            if (peer.IsSilent)
-            {
-                census.Miss(peer.Node);
-                continue;
-            }
-
-            _fleet.Ask(peer, new GroupContent.Who(count.Group), count.Timeout, reply =>
-            {
-                if (reply.Answer is { } answer && GroupCodec.ReadMembers(answer.Payload) is var (number, users))
-                    census.Add(peer.Node, number, users);
-                else if (reply.Code is FailureCode.BadRequest or FailureCode.UnknownAction || peer.Link.HasLeft)
-                    census.Add(peer.Node, 0, []);
-                else
-                    census.Miss(peer.Node);
-            });
-        }
-    }
-
-    private void CountHere(string group, Action<int, IEnumerable<string>> completed)
-    {
-        if (LanesOf(group) is { IsEmpty: false } lanes)
-            _settings.Clients.Count(lanes, completed);
-        else
-            completed(0, []);
-    }
+    private void Count(GroupCommands.Count count) =>
+        _settings.Clients.Count(LanesOf(count.Group), count.IsCountOnly, Census.Start(count, _fleet, _settings.Node));
 
     /// <summary>Handles a request from another worker.</summary>
     private void Receive(ExchangeLinkEvents.Came received)
@@ -297,7 +356,10 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
                 received.Reply(ApplyInterest(peer, interest, now));
                 break;
             case GroupContent.Who who:
-                CountHere(who.Group, (count, users) => received.Reply(Binary(GroupCodec.WriteMembers(count, Fitting(users)))));
+                _settings.Clients.Count(LanesOf(who.Group), isCountOnly: false, here => received.Reply(Binary(GroupCodec.WriteMembers(here.Count, Fitting(here.Users)))));
+                break;
+            case GroupContent.Roster roster:
+                _settings.Clients.Count(LanesOf(roster.Group), roster.IsCountOnly, here => received.Reply(Binary(GroupCodec.WriteRoster(here, _settings.MaxBytes))));
                 break;
             case GroupContent.Kept kept:
                 _history.Answer(received, peer, kept.Group);
@@ -318,7 +380,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     private ExchangeReply ApplyInterest(GroupPeer? peer, GroupContent.Interest interest, TimeSpan now)
     {
         if (peer is null)
-            return "";
+            return GroupCodec.KnowsOperations;
         var isTaken = peer.ApplyInterest(interest, now);
         if (peer.KnowsGroups != true || interest.Number == 0)
         {
@@ -326,7 +388,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             _publisher.Retry(peer);
         }
 
-        return isTaken ? "" : ExchangeReply.Failed(FailureCode.Conflict, "an earlier part of the group list is missing; restart with number 0");
+        return isTaken ? GroupCodec.KnowsOperations : ExchangeReply.Failed(FailureCode.Conflict, "an earlier part of the group list is missing; restart with number 0");
     }
 
     private void Deliver(ExchangeLinkEvents.Came received, ImmutableArray<GroupMessage> messages)
@@ -340,7 +402,19 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
                 received.Reply("");
         };
         foreach (var message in messages)
-            Send(new GroupCommands.Send(message, done) { Origin = received.From });
+        {
+            if (message.Operation is GroupOperation.Send or GroupOperation.Close)
+            {
+                Send(new GroupCommands.Send(message, done) { Origin = received.From });
+                continue;
+            }
+
+            if (message.Operation is GroupOperation.Add or GroupOperation.Remove)
+                Change(received.From, message);
+            else
+                _changes.Complete(received.From, message);
+            done();
+        }
     }
 
     /// <summary>Reports missing messages to the history, the members, the log and the handler.</summary>
@@ -350,25 +424,29 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         _kept.MarkGap(from, IsAffected, now);
         _history.ReportDelay(TimeSpan.FromMilliseconds(gap.Age), now);
         var affected = _groups.Values.Where(group => IsAffected(group.Name)).ToList();
-        if (affected.Count == 0)
+        var connections = _settings.Connections.All.Where(each => IsAffected(GroupName.OfConnection(each.Key))).ToList();
+        if (affected.Count + connections.Count == 0)
             return;
         _settings.Counters.Add(DeliveryCount.Gaps);
         _throttle.Log(
             _log,
             LogLevel.WarningLevel,
             $"group gap {from}",
-            "This worker has missed messages from {Node} for {Count} groups or users; their members {Consequence}",
+            "This worker has missed messages from {Node} for {Count} groups, users or connections; their members {Consequence}",
             from,
-            affected.Count,
+            affected.Count + connections.Count,
             _settings.CloseOnGap ? "are disconnected" : "stay connected (worker.groups.closeOnGap = off)");
         foreach (var group in affected.Where(_ => _settings.CloseOnGap))
-            _settings.Clients.CloseAfterGap(group.Lanes);
+            _settings.Clients.Close(group.Lanes, GroupLanes.GapGoodbye);
+        foreach (var (_, client) in connections.Where(_ => _settings.CloseOnGap))
+            _settings.Clients.Close(client, GroupLanes.GapGoodbye);
         var names = affected.Select(group => group.Name).Order(StringComparer.Ordinal).ToList();
         _settings.Exchange.Tell(new ExchangeCommands.NotifyHandler(new MessageGap
         {
             From = from,
             Groups = [.. names.Where(name => GroupName.ToUser(name) is null)],
             Users = [.. names.Select(GroupName.ToUser).OfType<string>()],
+            Connections = [.. connections.Select(each => each.Key).Order(StringComparer.Ordinal)],
         }));
 
         bool IsAffected(string group) => gap.IsAll || hashes.Contains(GroupCodec.Hash(group));

@@ -222,6 +222,8 @@ internal sealed class InterestPublisher
     private void HandleReply(GroupPeer peer, ExchangeReply reply)
     {
         var now = _options.Now();
+        if (reply.IsAnswered)
+            peer.KnowsOperations = reply.Text == GroupCodec.KnowsOperations;
         peer.InterestSender.Answered(reply.IsAnswered);
         if (reply.IsAnswered || reply.Code == FailureCode.Conflict)
         {

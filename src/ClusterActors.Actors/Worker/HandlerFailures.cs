@@ -51,6 +51,10 @@ internal sealed class HandlerFailures(ILoggingAdapter log, string handler)
         failure, "The handler failed for an exchange with {From} ({Handler}, failure {Count} since the start)",
         from, handler, CountOne(failure));
 
+    /// <summary>Records a failure of an <see cref="IMessageEncoder"/>.</summary>
+    public void Encoder(Exception failure) => log.Error(
+        failure, "A message encoder failed, so its clients miss a message ({Handler}, failure {Count} since the start)", handler, CountOne(failure));
+
     /// <summary>Warns that the handler has blocked an event loop. Logged only once, because it will recur.</summary>
     public void BlockedLoop(TimeSpan time)
     {

@@ -20,6 +20,12 @@ public interface IBusinessHost
     CancellationToken Stopping { get; }
 
     /// <summary>
+    /// Gets a token that is cancelled when an operator drains this worker, or when it begins to shut down. Use it to ask your
+    /// clients to reconnect. After <c>undrain</c>, the property returns a new token.
+    /// </summary>
+    CancellationToken Draining => Stopping;
+
+    /// <summary>
     /// Gets this worker's local store, which other workers replicate. See <see cref="DataExtensions"/> for helpers.
     /// </summary>
     /// <exception cref="InvalidOperationException"><see cref="IBusinessHandler.UsesData"/> is false.</exception>
@@ -62,7 +68,7 @@ public interface IBusinessHost
     /// <param name="kind">Text or binary.</param>
     /// <param name="payload">The message; up to <c>connection.maxMessageBytes</c> less 4 KiB.</param>
     /// <param name="keepAs">
-    /// The id under which to store the message in the group's history (<see cref="IGroups.AddAsync"/>), or <see langword="null"/>
+    /// The id under which to store the message in the group's history (<see cref="IGroups.AddAsync(IClient, string, string, int)"/>), or null
     /// not to store it. An id has 1 to 128 bytes of UTF-8 without control characters. Include it in the payload too.
     /// </param>
     /// <returns>
@@ -96,6 +102,60 @@ public interface IBusinessHost
     /// <returns>True when the message is accepted; false if the node has stopped.</returns>
     ValueTask<bool> SendToGroupAsync(string group, string text, string? keepAs = null, CancellationToken cancellation = default) =>
         SendToGroupAsync(group, MessageKind.Text, Encoding.UTF8.GetBytes(text), keepAs, cancellation);
+
+    /// <summary>
+    /// Like <see cref="SendToGroup(string, MessageKind, ReadOnlySpan{byte}, string)"/>, but leaves out some members, such as
+    /// the sender. The message is not stored in the history.
+    /// </summary>
+    /// <param name="group">The name of the group.</param>
+    /// <param name="except">The <see cref="IClient.ConnectionId"/> of each member to leave out. Unknown ids are ignored.</param>
+    /// <param name="kind">Text or binary.</param>
+    /// <param name="payload">The message.</param>
+    /// <returns>False if too much is in flight. No member gets the message then.</returns>
+    /// <exception cref="ArgumentException">The name is invalid, or the message and the ids together are too long.</exception>
+    bool SendToGroupExcept(string group, IReadOnlyCollection<string> except, MessageKind kind, ReadOnlySpan<byte> payload) =>
+        throw new NotSupportedException("This host has no groups. A custom IBusinessHost must implement SendToGroupExcept.");
+
+    /// <summary>Sends a text to the members of a group, except for some connections.</summary>
+    /// <returns>False if too much is in flight. No member gets the message then.</returns>
+    bool SendToGroupExcept(string group, IReadOnlyCollection<string> except, string text) =>
+        SendToGroupExcept(group, except, MessageKind.Text, Encoding.UTF8.GetBytes(text));
+
+    /// <summary>Sends a message to the members of a group, except for some connections, and waits while other workers lag.</summary>
+    /// <returns>True when the message is accepted; false if the node has stopped. Await it before the next send to keep the order.</returns>
+    ValueTask<bool> SendToGroupExceptAsync(
+        string group, IReadOnlyCollection<string> except, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
+        new(SendToGroupExcept(group, except, kind, payload.Span));
+
+    /// <summary>Sends a text to the members of a group, except for some connections, and waits while other workers lag.</summary>
+    /// <returns>True when the message is accepted; false if the node has stopped.</returns>
+    ValueTask<bool> SendToGroupExceptAsync(string group, IReadOnlyCollection<string> except, string text, CancellationToken cancellation = default) =>
+        SendToGroupExceptAsync(group, except, MessageKind.Text, Encoding.UTF8.GetBytes(text), cancellation);
+
+    /// <summary>
+    /// Sends a message to one connection, on any worker, in order with your messages to groups and with the same guarantees.
+    /// </summary>
+    /// <param name="connectionId">The <see cref="IClient.ConnectionId"/>. Sending to a closed connection is not an error.</param>
+    /// <param name="kind">Text or binary.</param>
+    /// <param name="payload">The message; up to <c>connection.maxMessageBytes</c> less 4 KiB.</param>
+    /// <returns>False if too much is in flight. The client does not get the message then.</returns>
+    /// <exception cref="ArgumentException">The id is malformed, or the message is too long.</exception>
+    bool SendToConnection(string connectionId, MessageKind kind, ReadOnlySpan<byte> payload) =>
+        throw new NotSupportedException("This host has no connection ids. A custom IBusinessHost must implement SendToConnection.");
+
+    /// <summary>Sends a text to one connection, on any worker.</summary>
+    /// <returns>False if too much is in flight. The client does not get the message then.</returns>
+    bool SendToConnection(string connectionId, string text) => SendToConnection(connectionId, MessageKind.Text, Encoding.UTF8.GetBytes(text));
+
+    /// <summary>Sends a message to one connection, on any worker, and waits while other workers lag.</summary>
+    /// <returns>True when the message is accepted; false if the node has stopped. Await it before the next send to keep the order.</returns>
+    ValueTask<bool> SendToConnectionAsync(string connectionId, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
+        new(SendToConnection(connectionId, kind, payload.Span));
+
+    /// <summary>Sends a text to one connection, on any worker, and waits while other workers lag.</summary>
+    /// <returns>True when the message is accepted; false if the node has stopped.</returns>
+    ValueTask<bool> SendToConnectionAsync(string connectionId, string text, CancellationToken cancellation = default) =>
+        SendToConnectionAsync(connectionId, MessageKind.Text, Encoding.UTF8.GetBytes(text), cancellation);
 
     /// <summary>Sends a message to every connection of a user, on any worker, with the same guarantees as for a group.</summary>
     /// <param name="user">The <see cref="ClientAdmission.User"/>, up to 1,024 bytes of UTF-8. An offline user gets

@@ -6,8 +6,26 @@ namespace ClusterActors.Actors.Worker;
 /// <summary>A client connection. All members are thread-safe.</summary>
 public interface IClient
 {
-    /// <summary>Gets the connection id, which is unique within the process.</summary>
+    /// <summary>Gets the number of the connection, which is unique within the process. Logs and operators use it.</summary>
     long Id { get; }
+
+    /// <summary>
+    /// Gets the id by which any worker or backend can reach this connection, such as <c>worker-1~q0mZb3Jx8RkT1vYc5LwN7g</c>.
+    /// It is never reused, so a client that reconnects gets a new one. It is not a secret.
+    /// </summary>
+    string ConnectionId => throw new NotSupportedException($"{GetType().Name} has no connection id.");
+
+    /// <summary>
+    /// Gets or sets the converter for the messages that arrive through a group, the user or <see cref="ConnectionId"/>. Set it
+    /// before the client joins a group. <see cref="IBusinessHost.SendToAll(string)"/> and
+    /// <see cref="IBusinessHost.SendToFleet"/> skip a client that has one.
+    /// </summary>
+    [EditorBrowsable(Never)]
+    IMessageEncoder? Encoder
+    {
+        get => null;
+        set => throw new NotSupportedException($"{GetType().Name} does not support encoders.");
+    }
 
     /// <summary>Gets the client's address and port.</summary>
     IPEndPoint Remote { get; }
@@ -17,7 +35,7 @@ public interface IClient
     /// </summary>
     ClientAdmission Admission => ClientAdmission.Anonymous;
 
-    /// <summary>Gets or sets your own state for this connection.</summary>
+    /// <summary>Gets or sets your own state for this connection. It starts as <see cref="ClientAdmission.State"/>.</summary>
     object? State { get; set; }
 
     /// <summary>
@@ -40,6 +58,15 @@ public interface IClient
     /// <summary>Sends a text message to the client.</summary>
     /// <returns>False if the client has disconnected or is closed as too slow.</returns>
     bool Send(string text) => Send(MessageKind.Text, Encoding.UTF8.GetBytes(text));
+
+    /// <summary>
+    /// Waits while more than <c>connection.outputHighWater</c> of output is pending. Await it before each send of a long
+    /// stream, so that a slow client is not closed at <c>connection.outputLimit</c>.
+    /// </summary>
+    /// <remarks>A client that reads nothing for <c>connection.slowConsumerTimeout</c> is still closed, which ends the wait.</remarks>
+    /// <param name="cancellation">Ends the wait with an <see cref="OperationCanceledException"/>.</param>
+    /// <returns>True when there is room; false if the client has disconnected.</returns>
+    ValueTask<bool> WaitToSendAsync(CancellationToken cancellation = default) => new(true);
 
     /// <summary>Sends pending messages, then closes the connection with code 1000 (RFC 6455 section 7.4.1).</summary>
     /// <remarks>The close waits up to 2 seconds for a call that is running for this client, and then cancels it.</remarks>

@@ -102,6 +102,10 @@ public sealed record ClientAdmission
         init => LazyPrincipal = new Lazy<ClaimsPrincipal>(value ?? throw new ArgumentNullException(nameof(value)));
     }
 
+    /// <summary>An object for the handler, such as a session that the gate has loaded. It becomes <see cref="IClient.State"/>.</summary>
+    [JsonIgnore]
+    public object? State { get; init; }
+
     /// <summary>The subprotocol to use, from those the client offers. <see langword="null"/> selects the first.</summary>
     public string? Subprotocol { get; init; }
 
@@ -113,6 +117,9 @@ public sealed record ClientAdmission
 
     /// <summary>The human-readable reason that a rejected client receives.</summary>
     public string Reason { get; private init; } = "";
+
+    /// <summary>The key in the client's connection id, if the gate has chosen one. It must be unique on this worker.</summary>
+    internal string? ConnectionKey { get; init; }
 
     /// <summary>Builds the principal on first use, because it takes more memory than an idle connection.</summary>
     internal Lazy<ClaimsPrincipal>? LazyPrincipal { get; init; }

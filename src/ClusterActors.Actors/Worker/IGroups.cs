@@ -48,6 +48,30 @@ public interface IGroups
     /// <exception cref="InvalidOperationException">A membership limit is reached. See <see cref="Add"/>.</exception>
     Task<bool> AddAsync(IClient client, string group, string? after = null, int most = int.MaxValue);
 
+    /// <summary>
+    /// Adds a connection of any worker to a group, without the history. When the task completes, all responding workers know
+    /// of the member. Adding it again has no effect.
+    /// </summary>
+    /// <param name="connectionId">The <see cref="IClient.ConnectionId"/>.</param>
+    /// <param name="group">Name of the group.</param>
+    /// <param name="cancellation">Ends the wait. The change may still take effect.</param>
+    /// <returns>False if there is no such connection.</returns>
+    /// <exception cref="ArgumentException">The id or the group name is invalid.</exception>
+    /// <exception cref="InvalidOperationException">A membership limit is reached. See <see cref="Add"/>.</exception>
+    /// <exception cref="TimeoutException">The worker of the connection did not confirm within 10 seconds.</exception>
+    Task<bool> AddAsync(string connectionId, string group, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not support connection ids.");
+
+    /// <summary>Removes a connection of any worker from a group. Has no effect if it is not a member.</summary>
+    /// <param name="connectionId">The <see cref="IClient.ConnectionId"/>.</param>
+    /// <param name="group">Name of the group.</param>
+    /// <param name="cancellation">Ends the wait. The change may still take effect.</param>
+    /// <returns>False if there is no such connection.</returns>
+    /// <exception cref="ArgumentException">The id or the group name is invalid.</exception>
+    /// <exception cref="TimeoutException">The worker of the connection did not confirm within 10 seconds.</exception>
+    Task<bool> RemoveAsync(string connectionId, string group, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not support connection ids.");
+
     /// <summary>Removes a client from a group. Has no effect if the client is not a member.</summary>
     /// <param name="client">A client of this worker.</param>
     /// <param name="group">Name of the group.</param>
@@ -61,7 +85,17 @@ public interface IGroups
     /// <returns>An approximate snapshot of the members. The task never faults.</returns>
     /// <exception cref="ArgumentException">The group name is invalid.</exception>
     Task<GroupMembers> WhoIsInAsync(string group, TimeSpan? timeout = null);
+
+    /// <summary>Like <see cref="WhoIsInAsync"/>, but cheaper: the result lists no users and no connections.</summary>
+    /// <inheritdoc cref="WhoIsInAsync"/>
+    Task<GroupMembers> CountAsync(string group, TimeSpan? timeout = null) => WhoIsInAsync(group, timeout);
 }
+
+/// <summary>A connection in a group.</summary>
+/// <param name="ConnectionId">Its <see cref="IClient.ConnectionId"/>.</param>
+/// <param name="User">Its <see cref="ClientAdmission.User"/>, or <see langword="null"/> for an anonymous client.</param>
+[EditorBrowsable(Never)]
+public sealed record GroupMember(string ConnectionId, string? User);
 
 /// <summary>The members of a group, as returned by <see cref="IGroups.WhoIsInAsync"/>.</summary>
 public sealed record GroupMembers
@@ -74,6 +108,11 @@ public sealed record GroupMembers
 
     /// <summary>The distinct <see cref="ClientAdmission.User"/> names in ordinal order, at most 1,000 per worker.</summary>
     public IReadOnlyList<string> Users { get; init; } = [];
+
+    /// <summary>
+    /// The connections in ordinal order of their ids, at most 1,000 per worker. Workers of version 0.6 are counted but list none.
+    /// </summary>
+    public IReadOnlyList<GroupMember> Connections { get; init; } = [];
 
     /// <summary>The number of members on each worker, by node id. Workers without members are omitted.</summary>
     public IReadOnlyDictionary<string, int> Workers { get; init; } = ImmutableDictionary<string, int>.Empty;

@@ -14,6 +14,9 @@ public sealed record MessageGap
     /// <summary>The affected users that are connected to this worker, in ordinal order.</summary>
     public IReadOnlyList<string> Users { get; init; } = [];
 
+    /// <summary>The ids of the connections at this worker that may have missed messages sent to their id, in ordinal order.</summary>
+    public IReadOnlyList<string> Connections { get; init; } = [];
+
     /// <summary>
     /// Whether messages of <see cref="IBusinessHost.TellWorkers"/> or <see cref="IBusinessHost.SendToFleet"/> are missing.
     /// No client is disconnected for these.

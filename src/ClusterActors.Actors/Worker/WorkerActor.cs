@@ -227,6 +227,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     {
         var before = _draining;
         _draining = on;
+        DrainSignal.Of(Context.System).Set(on);
         UpdateReadiness();
         return new CommandOutcome.Done(before ? "1" : "0", on ? "1" : "0") { Values = [new Parameter("clients", Format(_options.ClientCount()))] };
     }

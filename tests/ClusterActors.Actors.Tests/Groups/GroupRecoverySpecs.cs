@@ -46,6 +46,28 @@ public sealed class GroupRecoverySpecs
     }
 
     [RelayFact]
+    public async Task A_gap_closes_the_connection_that_has_missed_a_message_to_its_id()
+    {
+        await using var fleet = await RelayedFleet.StartAsync(NoResending);
+        var (missing, other) = (await fleet.Two.ConnectAsync(), await fleet.Two.ConnectAsync());
+        await fleet.AgreesAsync("tea", 0);
+        fleet.One.Host.SendToConnection(other.Client.ConnectionId, "1");
+        await ExpectAsync(other.Peer, "1");
+        await fleet.One.Door.FlushAsync();
+
+        fleet.Two.Relay.Cut();
+        fleet.One.Host.SendToConnection(missing.Client.ConnectionId, "lost");
+        await fleet.One.Meter.ShowsAsync("delivery.dropped_messages", 1);
+        fleet.Two.Relay.Heal();
+
+        Assert.Equal(3010, (await missing.Peer.ReadAsync()).CloseCode);
+        await Eventually.EqualsAsync(1, () => fleet.Two.Handler.Gaps.Count, "gap notices");
+        Assert.Equal([missing.Client.ConnectionId], fleet.Two.Handler.Gaps.Single().Connections);
+        fleet.One.Host.SendToConnection(other.Client.ConnectionId, "2");
+        await ExpectAsync(other.Peer, "2");
+    }
+
+    [RelayFact]
     public async Task A_gap_closes_only_the_affected_members_and_the_replay_fills_it()
     {
         await using var fleet = await RelayedFleet.StartAsync(NoResending);

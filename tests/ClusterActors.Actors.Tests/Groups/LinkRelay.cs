@@ -115,3 +115,9 @@ public sealed class RelayFactAttribute : FactAttribute
             Skip = $"This system has no loopback address {LinkRelay.Host}.";
     }
 }
+
+/// <summary>A theory that needs a <see cref="LinkRelay"/>.</summary>
+public sealed class RelayTheoryAttribute : TheoryAttribute
+{
+    public RelayTheoryAttribute() => Skip = new RelayFactAttribute().Skip;
+}

@@ -4,9 +4,46 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Tests.Groups;
 
-/// <summary>A worker that chats with one of version 0.5, which the test plays.</summary>
+/// <summary>A worker beside one of version 0.5 or 0.6, which the test plays.</summary>
 public sealed class OlderWorkerSpecs
 {
+    [Fact]
+    public async Task A_worker_that_knows_no_connection_ids_gets_plain_messages_and_is_counted()
+    {
+        using var port = TcpPort.Open();
+        var handler = new RoomsHandler();
+        await using var node = await TestNode.StartAsync("node = w-1", handler: handler);
+        using var reports = await FramePeer.OpenAsync(node.ClusterPort);
+        await reports.AskAsync($"action=31&seq=1&node=old&stream=1&address=127.0.0.1:{port.Port}&content=");
+        using var client = await FramePeer.UpgradeAsync(node.BusinessPort);
+        await Eventually.EqualsAsync(1, () => handler.Clients.Count, "connected clients");
+        handler.Host.SendToGroupExcept("tea", [handler.Clients.Single().ConnectionId], "hello");
+        var counting = handler.Host.Groups.WhoIsInAsync("tea", Eventually.Limit);
+
+        using var old = new FramePeer(await port.AcceptAsync());
+        await ManagerStub.AnswerAsync(old.Tcp, await ManagerStub.ReadRequestAsync(old.Tcp), null);
+        var (received, isAsked) = ((GroupMessage?)null, false);
+        while (received is null || !isAsked)
+        {
+            var frame = await old.ReadAsync();
+            if (frame.Opcode != Wire.BinaryOpcode || !ExchangeCodec.TryReadBinary(frame.Payload, out var message, out _))
+                continue;
+            var content = ((ExchangeRequest)message!).Content;
+            var read = content.Span[0] <= 4 ? GroupCodec.Read(content) : null;
+            (received, isAsked) = ((read as GroupContent.Messages)?.All.Single() ?? received, isAsked || read is GroupContent.Who);
+            await old.SendTextAsync(read switch
+            {
+                null => $"action=2000&seq={message.Seq}&code=out-of-range&msg=newer",
+                GroupContent.Who => $"action=1000&seq={message.Seq}&content=%00%00%00%01%00%02bo",
+                _ => $"action=1000&seq={message.Seq}&content=",
+            });
+        }
+
+        var members = await counting;
+        Assert.Equal("hello", Encoding.UTF8.GetString(received.Payload.Span));
+        Assert.Equal((1, "bo", 0, 0), (members.Count, members.Users.Single(), members.Connections.Count, members.Unanswered.Count));
+    }
+
     [Fact]
     public async Task A_worker_that_knows_no_groups_gets_the_chat_in_its_handler()
     {

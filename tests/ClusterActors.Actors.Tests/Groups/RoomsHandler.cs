@@ -28,7 +28,7 @@ internal sealed class RoomsHandler : IBusinessHandler, IClientGate
     public void Start(IBusinessHost host) => Host = host;
 
     public ValueTask<ClientAdmission> AdmitAsync(ClientRequest request, CancellationToken cancellation) =>
-        ValueTask.FromResult(ClientAdmission.Accept(request.Query.GetValueOrDefault("user")));
+        ValueTask.FromResult(ClientAdmission.Accept(request.Query.GetValueOrDefault("user")) with { State = request });
 
     public void OnConnected(IClient client) => Clients.Enqueue(client);
 

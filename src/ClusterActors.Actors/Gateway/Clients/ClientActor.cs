@@ -106,6 +106,7 @@ internal sealed class ClientActor : AcceptedActor
     /// <summary>Reads on or completes a delayed close, now that the dispatcher has made progress.</summary>
     internal void AfterDispatch()
     {
+        _handle.CheckRoom();
         UpdateReading();
         CloseWhenIdle();
     }
@@ -311,7 +312,7 @@ internal sealed class ClientActor : AcceptedActor
             return;
         }
 
-        _handle.Admission = admission;
+        (_handle.Admission, _handle.State) = (admission, admission.State);
         if (stay is { } time)
         {
             var goodbye = new CloseRequest(CloseCode.PolicyViolation, "Credentials expired. Reconnect with a new token.", CloseGrace);

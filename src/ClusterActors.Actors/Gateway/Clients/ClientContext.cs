@@ -52,6 +52,9 @@ internal sealed record ClientContext(
     /// <summary>Adds a client to its user's group. The task completes when the other workers know of the user.</summary>
     public Func<ClientHandle, Task>? AddToUserGroup { get; init; }
 
+    /// <summary>Finds clients by their connection id.</summary>
+    public ConnectionTable Connections { get; init; } = new("worker");
+
     /// <summary>Keeps direct sends in order with sends to groups.</summary>
     public required DeliveryOrder Order { get; init; }
 

@@ -18,7 +18,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 /// be in flight, it follows that message through the <see cref="DeliveryOrder"/>.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A cancellation source without a timer holds nothing.")]
-internal sealed class ClientHandle(Connection connection, IActorRef actor, ClientContext context) : IClient
+internal sealed partial class ClientHandle(Connection connection, IActorRef actor, ClientContext context) : IClient
 {
     /// <summary>Frames were pushed: <see cref="WritePushes"/>.</summary>
     internal sealed record PushesWait : INoSerializationVerificationNeeded, IDeadLetterSuppression
@@ -170,6 +170,7 @@ internal sealed class ClientHandle(Connection connection, IActorRef actor, Clien
     internal void Gone()
     {
         _gone = true;
+        Unregister();
         Cancel();
     }
 

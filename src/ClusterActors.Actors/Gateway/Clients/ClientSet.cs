@@ -90,21 +90,28 @@ internal sealed class ClientSet(LoopGroup loops)
         return next;
     }
 
-    /// <summary>Sends frames to all clients. Calls <paramref name="done"/> after each has tried to send them.</summary>
-    public void Send(SharedOutput frames, Action done) => Send(CollectionsMarshal.AsSpan(_clients), frames, done);
+    /// <summary>Sends frames to all clients without an encoder. Calls <paramref name="done"/> after each has tried to send them.</summary>
+    public void Send(SharedOutput frames, Action done) => Send(CollectionsMarshal.AsSpan(_clients), frames, done, skipsEncoded: true);
 
-    /// <summary>Sends frames to some clients. Those that cannot accept them yet share one buffer.</summary>
-    public void Send(ReadOnlySpan<ClientActor> clients, SharedOutput frames, Action done)
+    /// <summary>Sends frames to some clients. Calls <paramref name="done"/> after each has tried to send them.</summary>
+    public void Send(ReadOnlySpan<ClientActor> clients, SharedOutput frames, Action done, bool skipsEncoded = false)
     {
+        Write(clients, frames, skipsEncoded);
         if (clients.IsEmpty)
-        {
             done();
-            return;
-        }
+        else
+            clients[^1].AfterOutput(done);
+    }
 
+    /// <summary>Adds frames to the output of some clients. Those that cannot accept them yet share one buffer.</summary>
+    public void Write(ReadOnlySpan<ClientActor> clients, SharedOutput frames, bool skipsEncoded = false)
+    {
         var start = -1;
         foreach (var client in clients)
         {
+            if (skipsEncoded && client.Client.Encoder is not null)
+                continue;
+
             // What was pushed to the client earlier goes first.
             client.Client.WritePushes();
             if (frames.Length > PackUpTo || !client.IsStuck)
@@ -117,8 +124,6 @@ internal sealed class ClientSet(LoopGroup loops)
                 start = Pack(frames);
             client.Deliver(_pack!, start, _pack!.Length);
         }
-
-        clients[^1].AfterOutput(done);
     }
 
     // A slow reader has many small messages pending. Packed into one buffer, they have no overhead per message.
@@ -155,6 +160,13 @@ internal sealed class Broadcaster(LoopGroup loops)
     }
 
     private readonly ConcurrentDictionary<int, ClientSet> _sets = new();
+    private volatile bool _hasEncoders;
+
+    /// <summary>Whether any client has had an encoder.</summary>
+    public bool HasEncoders => _hasEncoders;
+
+    /// <summary>Records that a client is about to get an encoder.</summary>
+    public void NoteEncoder() => _hasEncoders = true;
 
     /// <summary>The clients of one lane.</summary>
     public ClientSet Of(int lane) => _sets.GetOrAdd(lane, _ => new ClientSet(loops));

@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 
@@ -14,11 +16,17 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
     /// <summary>A client has left a group, or could not be added.</summary>
     public sealed record Left(LaneMembers Members) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    // Per worker, so that a page of users fits into one message.
-    private const int MaxUsers = 1000;
+    // Per worker, so that a list of members fits into one message.
+    private const int MaxListed = 1000;
 
-    private static readonly FramedActor.CloseRequest GapGoodbye = new(
-        CloseCode.MessageGap, "Messages were lost between servers. Reconnect and catch up.", TimeSpan.FromSeconds(1));
+    private static readonly TimeSpan CloseGrace = TimeSpan.FromSeconds(1);
+
+    /// <summary>Closes a client that has missed messages.</summary>
+    public static FramedActor.CloseRequest GapGoodbye { get; } = new(
+        CloseCode.MessageGap, "Messages were lost between servers. Reconnect and catch up.", CloseGrace);
+
+    /// <summary>Closes a client on the request of a backend.</summary>
+    public static FramedActor.CloseRequest Goodbye(string reason) => new(CloseCode.PolicyViolation, reason, CloseGrace);
 
     /// <summary>Adds a client. If it has disconnected or is already a member, <see cref="Left"/> undoes the addition.</summary>
     public void Add(LaneMembers members, ClientHandle client) => loops.RunOnLane(members.Lane, _ => members.Admit(client));
@@ -27,12 +35,12 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
     /// Adds a client and replays messages to it before any later group message, even if it is already a member.
     /// </summary>
     /// <remarks><paramref name="report"/> is called on any thread with whether the client is still connected.</remarks>
-    public void Add(LaneMembers members, ClientHandle client, ImmutableArray<ExchangeMessage> messages, Action<bool> report)
+    public void Add(LaneMembers members, ClientHandle client, string group, ImmutableArray<ExchangeMessage> messages, Action<bool> report)
     {
         var isRunning = loops.RunOnLane(members.Lane, _ =>
         {
             members.Admit(client);
-            HistoryReplay.Start(client, messages);
+            HistoryReplay.Start(client, group, messages);
             report(client.Present is not null);
         });
         if (!isRunning)
@@ -42,29 +50,50 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
     /// <summary>Removes a client. <see cref="Left"/> confirms it.</summary>
     public void Remove(LaneMembers members, ClientHandle client) => loops.RunOnLane(members.Lane, _ => client.Present?.Memberships.Remove(members));
 
-    /// <summary>Disconnects the members of a group that have missed messages.</summary>
-    public void CloseAfterGap(ImmutableArray<LaneMembers> lanes)
+    /// <summary>Disconnects the members of a group.</summary>
+    public void Close(ImmutableArray<LaneMembers> lanes, FramedActor.CloseRequest goodbye)
     {
         foreach (var members in lanes)
         {
             loops.RunOnLane(members.Lane, _ =>
             {
-                // They leave first: the close waits for a running call, and a later message would hide the gap from the replay.
+                // They leave first: the close waits for a running call, and a later message would hide a gap from the replay.
                 foreach (var client in members.Clients.ToArray())
                 {
                     client.Memberships.Remove(members);
-                    client.Client.Tell(GapGoodbye);
+                    Close(goodbye, client.Client);
                 }
             });
         }
     }
 
-    /// <summary>Sends a message to all members, then calls <paramref name="done"/> on any thread.</summary>
-    public void Send(ImmutableArray<LaneMembers> lanes, ExchangeMessage message, Action done)
+    /// <summary>Disconnects one client.</summary>
+    public void Close(ClientHandle client, FramedActor.CloseRequest goodbye) => loops.RunOnLane(client.Lane, _ => Close(goodbye, client));
+
+    /// <summary>Sends a message to one client, then calls <paramref name="done"/> on any thread.</summary>
+    public void Send(ClientHandle client, ExchangeMessage message, Action done)
+    {
+        var isRunning = loops.RunOnLane(client.Lane, _ =>
+        {
+            client.Deliver(message);
+            client.Connection.AfterOutput(done);
+        });
+        if (!isRunning)
+            done();
+    }
+
+    /// <summary>Sends a message to all members but the excluded ones, then calls <paramref name="done"/> on any thread.</summary>
+    public void Send(ImmutableArray<LaneMembers> lanes, ExchangeMessage message, string? group, HashSet<ClientHandle>? except, Action done)
     {
         if (lanes.IsEmpty)
         {
             done();
+            return;
+        }
+
+        if (except is not null || broadcaster.HasEncoders)
+        {
+            SendSelectively(lanes, new SelectiveFanOut(loops, message, group, except, lanes.Length, done));
             return;
         }
 
@@ -73,37 +102,64 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
         broadcaster.Publish(frames, lanes, message.Payload.Length, done);
     }
 
-    /// <summary>Passes the number of members and their user names to <paramref name="report"/>, on any thread.</summary>
-    public void Count(ImmutableArray<LaneMembers> lanes, Action<int, IEnumerable<string>> report)
+    /// <summary>Passes the members to <paramref name="report"/>, on any thread.</summary>
+    public void Count(ImmutableArray<LaneMembers> lanes, bool isCountOnly, Action<GroupRoster> report)
     {
-        var roll = new MemberTally(lanes.Length, report);
+        if (lanes.IsEmpty)
+            report(GroupRoster.Empty);
+        var tally = new MemberTally(lanes.Length, isCountOnly, report);
         foreach (var members in lanes)
         {
-            if (!loops.RunOnLane(members.Lane, _ => roll.Add(members.Clients)))
-                roll.Add([]);
+            if (!loops.RunOnLane(members.Lane, _ => tally.Add(members.Clients)))
+                tally.Add([]);
         }
     }
 
-    private sealed class MemberTally(int lanes, Action<int, IEnumerable<string>> report)
+    private static void Close(FramedActor.CloseRequest goodbye, ClientHandle client)
     {
+        if (goodbye == GapGoodbye)
+            client.Tell(goodbye);
+        else
+            client.Expel(goodbye);
+    }
+
+    private void SendSelectively(ImmutableArray<LaneMembers> lanes, SelectiveFanOut fanOut)
+    {
+        foreach (var members in lanes)
+        {
+            if (!loops.RunOnLane(members.Lane, lane => fanOut.Send(broadcaster.Of(lane), members.Clients)))
+                fanOut.LaneDone();
+        }
+    }
+
+    private sealed class MemberTally(int lanes, bool isCountOnly, Action<GroupRoster> report)
+    {
+        private readonly ConcurrentQueue<(string Id, string User)> _connections = [];
         private ImmutableSortedSet<string> _users = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
         private int _count;
         private int _left = lanes;
 
         public void Add(ReadOnlySpan<ClientActor> clients)
         {
+            var before = Interlocked.Add(ref _count, clients.Length) - clients.Length;
+            if (!isCountOnly)
+                List(clients, Math.Clamp(MaxListed - before, 0, clients.Length));
+            if (Interlocked.Decrement(ref _left) == 0)
+                report(new GroupRoster(_count, [.. _users.Take(MaxListed)], [.. _connections]));
+        }
+
+        private void List(ReadOnlySpan<ClientActor> clients, int connections)
+        {
             var users = ImmutableArray.CreateBuilder<string>();
             foreach (var client in clients)
             {
-                if (client.Client.Admission.User is { } user && users.Count < MaxUsers)
+                if (client.Client.Admission.User is { } user && users.Count < MaxListed)
                     users.Add(user);
             }
 
-            var some = users.DrainToImmutable();
-            ImmutableInterlocked.Update(ref _users, static (all, some) => all.Union(some), some);
-            Interlocked.Add(ref _count, clients.Length);
-            if (Interlocked.Decrement(ref _left) == 0)
-                report(_count, _users.Take(MaxUsers));
+            ImmutableInterlocked.Update(ref _users, static (all, some) => all.Union(some), users.DrainToImmutable());
+            foreach (var client in clients[..connections])
+                _connections.Enqueue((client.Client.ConnectionId, client.Client.Admission.User ?? ""));
         }
     }
 }

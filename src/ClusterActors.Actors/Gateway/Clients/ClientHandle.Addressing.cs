@@ -1,0 +1,118 @@
+using ClusterActors.Actors.Gateway.Clients.Dispatch;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Transport.Connections;
+
+namespace ClusterActors.Actors.Gateway.Clients;
+
+// The connection id, the encoder, and the wait for room in the output.
+internal sealed partial class ClientHandle
+{
+    private string? _connectionId;
+    private volatile IMessageEncoder? _encoder;
+    private TaskCompletionSource<bool>? _room;
+
+    public string ConnectionId => Volatile.Read(ref _connectionId) ?? Register();
+
+    public IMessageEncoder? Encoder
+    {
+        get => _encoder;
+        set
+        {
+            if (value is not null)
+                Context.Broadcaster.NoteEncoder();
+            _encoder = value;
+        }
+    }
+
+    public ValueTask<bool> WaitToSendAsync(CancellationToken cancellation = default)
+    {
+        if (cancellation.IsCancellationRequested)
+            return ValueTask.FromCanceled<bool>(cancellation);
+        var scope = HandlerScope.OfThisThread;
+        var isFull = Connection.IsOnThisThread
+            ? IsOutputHigh
+            : HasBacklog || (scope.Client == this && scope.Replies is OutputBuffer replies && replies.Length > Context.OutputHighWater);
+        if (_gone || !isFull)
+            return new(!_gone);
+
+        scope.Flush();
+        var created = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var room = Interlocked.CompareExchange(ref _room, created, null) ?? created;
+        if (_gone)
+            EndWait(false);
+        else if (room == created)
+            Present?.Wake();
+        return new(room.Task.WaitAsync(cancellation));
+    }
+
+    /// <summary>Ends <see cref="WaitToSendAsync"/> if there is room, or has the check repeated. On the event loop only.</summary>
+    internal void CheckRoom()
+    {
+        if (Volatile.Read(ref _room) is not null && !WaitForOutput())
+            EndWait(true);
+    }
+
+    /// <summary>Applies an encoder of this client, if there is one. Never throws.</summary>
+    /// <returns>What the client receives; <see langword="null"/> for nothing.</returns>
+    internal ExchangeMessage? Encode(IMessageEncoder? encoder, ExchangeMessage message, string? group, bool isDirect)
+    {
+        try
+        {
+            return encoder is null ? message : encoder.Encode(message, group, isDirect ? this : null);
+        }
+        catch (Exception failure)
+        {
+            Context.Failures.Encoder(failure);
+            return null;
+        }
+    }
+
+    /// <summary>Writes a message that another worker has sent to this client's id. On the event loop only.</summary>
+    internal void Deliver(ExchangeMessage message)
+    {
+        if (_gone || Encode(Encoder, message, null, isDirect: true) is not { } encoded || Connection.IsClosing)
+            return;
+        WritePushes();
+        WriteFrame(Connection.Output, ToOpcode(encoded.Kind), encoded.Payload.Span);
+        LaneClients.Counters.Sent(1, encoded.Payload.Length);
+    }
+
+    /// <summary>Closes the client on the request of a backend. On the event loop only.</summary>
+    internal void Expel(FramedActor.CloseRequest goodbye)
+    {
+        try
+        {
+            (Context.Handler as IHubRouter)?.Disconnecting(this, goodbye.Reason);
+        }
+        catch (Exception failure)
+        {
+            Context.Failures.Client(failure, Id, Remote);
+        }
+
+        if (HasDiverted)
+            Divert(() => Tell(goodbye));
+        else
+            Tell(goodbye);
+    }
+
+    private string Register()
+    {
+        var id = Context.Connections.CreateId(this);
+        Context.Connections.Add(id, this);
+
+        // The exchange is a full fence: either this thread sees that the client is gone, or Unregister sees the id.
+        var first = Interlocked.CompareExchange(ref _connectionId, id, null) ?? id;
+        if (_gone || first != id)
+            Context.Connections.Remove(id, this);
+        return first;
+    }
+
+    private void Unregister()
+    {
+        EndWait(false);
+        if (Volatile.Read(ref _connectionId) is { } id)
+            Context.Connections.Remove(id, this);
+    }
+
+    private void EndWait(bool hasRoom) => Interlocked.Exchange(ref _room, null)?.TrySetResult(hasRoom);
+}
