@@ -98,6 +98,7 @@ internal static class CommandLine
         root.Add(ClientsCommand.CreateDisconnect(console));
         root.Add(BackupCommand.Create(console));
         root.Add(LocateCommand.Create(console));
+        root.Add(RoomsCommand.Create(console));
         root.Add(ExchangeCommand.Create(console));
         root.Add(HandoverCommand.CreateHandover(console));
         root.Add(HandoverCommand.CreateTakeover(console));

@@ -66,6 +66,7 @@ internal static class WebServer
         options.History.Map(routes);
         stream.Map(routes, stop);
         new DataEndpoint(options.Managers).Map(routes, stop);
+        routes.MapRooms(options.Managers, options.Node);
         OpenApiDocument.Map(routes, sessions);
     }
 

@@ -5,6 +5,8 @@ import { ActionDialog, actionsFor } from "./actions.js";
 import { Data, useData } from "./data.js";
 import { bytes, count, duration, isStandalone, isLost, Level, number, rates, sentence, servers, signs, totals, troubles } from "./fleet.js";
 import { History, Plot } from "./plots.js";
+import { roomTroubles } from "./roomfigures.js";
+import { Rooms, useRooms } from "./rooms.js";
 import { SignIn } from "./signin.js";
 import { dataTroubles } from "./stores.js";
 
@@ -21,6 +23,7 @@ function Page() {
   const [action, setAction] = useState();
   const isDark = useIsDark();
   const stored = useData(session?.maySee);
+  const rooms = useRooms(session?.maySee);
   const known = useRef({ rates: new Map(), history: new History() });
 
   const loadSession = async () => {
@@ -54,7 +57,7 @@ function Page() {
   const plot = { history: known.current.history, events: events.filter(event => marked.includes(event.kind)), isDark };
   return html`
     <${Top} session=${session} fleet=${fleet} onSession=${loadSession}/>
-    <${Summary} fleet=${fleet} rows=${rows} link=${link} stored=${stored}/>
+    <${Summary} fleet=${fleet} rows=${rows} link=${link} stored=${stored} rooms=${rooms}/>
     <${Totals} fleet=${fleet} rows=${rows}/>
     <div class="plots">
       <${Plot} title="Clients" what="clients" ...${plot}/>
@@ -63,6 +66,7 @@ function Page() {
     </div>
     <${Servers} rows=${rows} events=${events} maySteer=${session.maySteer && !isStandalone(fleet)} onAct=${setAction}/>
     <${Data} ...${stored} isStandalone=${isStandalone(fleet)}/>
+    <${Rooms} ...${rooms}/>
     <${Events} events=${events} isHidden=${fleet.eventsHidden}/>
     ${action && html`<${ActionDialog} key=${action.id} ...${action} rows=${rows} onEnd=${() => setAction()}/>`}`;
 }
@@ -90,10 +94,10 @@ function Top({ session, fleet, onSession }) {
   </header>`;
 }
 
-function Summary({ fleet, rows, link, stored }) {
+function Summary({ fleet, rows, link, stored, rooms }) {
   const found = link.state === "lost" ? [{ level: Level.trouble, text: "The dashboard server is not responding. The data shown is stale" }]
     : link.state === "unknown" ? [{ level: Level.trouble, text: `No manager is responding. The data shown is stale. ${link.why.replace(/\.$/, "")}` }]
-    : troubles(fleet, rows, dataTroubles(stored, rows.flatMap(server => server.troubles)));
+    : troubles(fleet, rows, [...dataTroubles(stored, rows.flatMap(server => server.troubles)), ...roomTroubles(rooms.view)]);
   const level = found[0]?.level ?? Level.fact;
   const worst = level > Level.fact ? sentence(found[0]) : stored.data ? headings[Level.fact] : "Checking the data …";
   const others = level > Level.fact ? found.slice(1) : found;
@@ -107,7 +111,7 @@ function Summary({ fleet, rows, link, stored }) {
       <strong>${worst}</strong>
       ${others.length > 0 && html`<ul>
         ${others.slice(0, maxNotices).map(other => html`<li>${sentence(other)}</li>`)}
-        ${others.length > maxNotices && html`<li>and ${number.format(others.length - maxNotices)} more (see Servers and Data)</li>`}
+        ${others.length > maxNotices && html`<li>and ${number.format(others.length - maxNotices)} more (see below)</li>`}
       </ul>`}
     </div>
   </section>`;
