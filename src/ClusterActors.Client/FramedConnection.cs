@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -13,7 +14,7 @@ namespace ClusterActors.Client;
 
 /// <summary>
 /// The dialing side of a connection: the handshake, then frames (PROTOCOL.md sections 1 and 2). Receiving also answers the peer's
-/// pings and close frames. One send and one receive can run concurrently.
+/// pings and close frames. Sends can run concurrently with each other and with one receive.
 /// </summary>
 internal sealed class FramedConnection : IAsyncDisposable
 {
@@ -27,6 +28,10 @@ internal sealed class FramedConnection : IAsyncDisposable
     private readonly ReceiveBuffer _received = new();
     private readonly TimeSpan _closeTimeout;
     private readonly TimeProvider _time;
+
+    // TLS allows one write at a time, and the receiver writes pongs.
+    [SuppressMessage("Usage", "CA2213", Justification = "A send may still be waiting when the connection is disposed.")]
+    private readonly SemaphoreSlim _writing = new(1);
     private Stream _stream;
     private bool _ended;
     private volatile bool _isAwaited;
@@ -293,6 +298,7 @@ internal sealed class FramedConnection : IAsyncDisposable
 
     private async Task WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
+        await _writing.WaitAsync(cancellation);
         try
         {
             await _stream.WriteAsync(bytes, cancellation);
@@ -300,6 +306,10 @@ internal sealed class FramedConnection : IAsyncDisposable
         catch (Exception failure) when (failure is IOException or ObjectDisposedException)
         {
             throw Broken(failure);
+        }
+        finally
+        {
+            _writing.Release();
         }
     }
 

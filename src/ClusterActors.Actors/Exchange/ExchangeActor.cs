@@ -184,6 +184,9 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
             case ExchangeUse.Clients:
                 _settings.ToClients(ExchangeInvoker.ToMessage(request), () => received.Reply(""));
                 break;
+            case ExchangeUse.Push:
+                _ = PushAsync(received);
+                break;
             case ExchangeUse.Gap:
                 // A notice that cannot be read still means that something is missing.
                 ReportGap(received.From, request.Content.IsEmpty ? null : GroupCodec.Read(request.Content) as GroupContent.Gap ?? new(0, IsAll: true, []));
@@ -194,6 +197,10 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
                 break;
         }
     }
+
+    private async Task PushAsync(ExchangeLinkEvents.Came received) => received.Reply(_settings.Push(received.Request.Content) is { } executing
+        ? await executing.ConfigureAwait(false)
+        : ExchangeReply.Failed(FailureCode.Unreachable, "This worker is starting. Nothing was done."));
 
     /// <param name="from">The worker whose messages are missing.</param>
     /// <param name="groups">The affected groups; <see langword="null"/> if broadcasts are missing.</param>
@@ -281,6 +288,9 @@ internal sealed record ExchangeSettings
 
     /// <summary>Sends a message to every client of this worker; calls back, on any thread, once it is on its way.</summary>
     public required Action<ExchangeMessage, Action> ToClients { get; init; }
+
+    /// <summary>Executes a backend's request; returns <see langword="null"/> while the worker is starting.</summary>
+    public Func<ReadOnlyMemory<byte>, Task<ExchangeReply>?> Push { get; init; } = static _ => null;
 
     /// <summary>The store that imports other workers' entries, if there is one.</summary>
     public IDataStore? Data { get; init; }

@@ -96,6 +96,7 @@ internal static class CommandLine
         root.Add(CanStopCommand.Create(console));
         root.Add(ClientsCommand.CreateList(console));
         root.Add(ClientsCommand.CreateDisconnect(console));
+        root.Add(SendCommand.Create(console));
         root.Add(BackupCommand.Create(console));
         root.Add(LocateCommand.Create(console));
         root.Add(RoomsCommand.Create(console));

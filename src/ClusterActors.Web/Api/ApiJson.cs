@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Client;
+using ClusterActors.Protocol.Push;
 using ClusterActors.Web.Http;
 
 namespace ClusterActors.Web.Api;
@@ -13,7 +14,10 @@ internal static class ApiJson
     public static JsonSerializerOptions Options { get; } = new(ReplyJson.Options)
     {
         TypeInfoResolver = JsonTypeInfoResolver.Combine(ReplyJsonContext.Default, ApiJsonContext.Default),
-        Converters = { new InputConverter<string>(), new InputConverter<long?>(), new InputConverter<bool?>() },
+        Converters =
+        {
+            new InputConverter<string>(), new InputConverter<long?>(), new InputConverter<bool?>(), new InputConverter<string[]>(), new InputConverter<JsonElement?>(),
+        },
     };
 
     public static JsonTypeInfo<T> Of<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
@@ -25,4 +29,5 @@ internal static class ApiJson
 [JsonSerializable(typeof(SessionJson)), JsonSerializable(typeof(HistoryJson)), JsonSerializable(typeof(LostJson))]
 [JsonSerializable(typeof(Problem)), JsonSerializable(typeof(JsonNode)), JsonSerializable(typeof(DataJson)), JsonSerializable(typeof(RoomsJson))]
 [JsonSerializable(typeof(Dictionary<string, string>)), JsonSerializable(typeof(WireArrays))]
+[JsonSerializable(typeof(PushBody)), JsonSerializable(typeof(PushDisconnectBody)), JsonSerializable(typeof(PushResult)), JsonSerializable(typeof(Presence))]
 internal sealed partial class ApiJsonContext : JsonSerializerContext;

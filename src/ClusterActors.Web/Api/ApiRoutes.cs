@@ -15,7 +15,7 @@ internal static class ApiRoutes
         where T : class =>
         routes.MapRead(path, context => ReplyAsync(context, handle)).WithMetadata(operation with { Response = typeof(T) });
 
-    public static void MapCommand<TBody, T>(
+    public static IEndpointConventionBuilder MapCommand<TBody, T>(
         this IEndpointRouteBuilder routes, string path, Operation operation, Func<HttpContext, TBody, Task<T?>> handle)
         where T : class => routes
         .MapPost(path, context => ReplyAsync(context, async _ => await handle(context, await JsonBody.ReadAsync<TBody>(context))))

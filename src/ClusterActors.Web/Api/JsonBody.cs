@@ -1,6 +1,8 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Unicode;
+using ClusterActors.Protocol;
 using Microsoft.AspNetCore.Http;
 
 namespace ClusterActors.Web.Api;
@@ -14,9 +16,18 @@ internal static class JsonBody
     {
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body, context.RequestAborted);
-        return Parse(body.ToArray()) is { ValueKind: JsonValueKind.Object } json
-            ? json.Deserialize(ApiJson.Of<T>())!
-            : throw new ArgumentException("The body must be a JSON object, such as {\"command\":\"drain\"}.");
+        if (Parse(body.ToArray()) is not { ValueKind: JsonValueKind.Object } json)
+            throw new ArgumentException("The body must be a JSON object, such as {\"command\":\"drain\"}.");
+        var type = ApiJson.Of<T>();
+        if (type.UnmappedMemberHandling == JsonUnmappedMemberHandling.Disallow)
+            RefuseUnknownFields(json, [.. type.Properties.Select(property => property.Name)]);
+        return json.Deserialize(type)!;
+    }
+
+    private static void RefuseUnknownFields(JsonElement json, string[] known)
+    {
+        if (json.EnumerateObject().Select(field => field.Name).FirstOrDefault(name => !known.Contains(name, StringComparer.Ordinal)) is { } unknown)
+            throw new ArgumentException($"The body has the unknown field {Wording.Quote(unknown)}. The fields are {string.Join(", ", known)}.");
     }
 
     private static JsonElement Parse(ReadOnlySpan<byte> body)

@@ -23,6 +23,10 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     private readonly SemaphoreSlim _free = new(MaxClients);
     private readonly ConcurrentBag<ManagerClient> _idle = [];
     private ImmutableArray<ServerAddress> _managers = [.. managers];
+    private PushRelay? _relay;
+
+    /// <summary>Forwards push requests to a worker.</summary>
+    public PushRelay Relay => LazyInitializer.EnsureInitialized(ref _relay, () => new PushRelay(cancellation => ViewAsync(0, cancellation), settings, time));
 
     /// <summary>Creates a pool for the managers that a node knows. The node itself comes first if it is a manager.</summary>
     public static ManagerPool Of(RunningNode node)
@@ -46,6 +50,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
             new ClientSettings
             {
                 Key = (security.OperatorSecret ?? security.Secret) is { } secret ? new AccessKey(secret, AccessScope.Operator, settings.Node) : null,
+                MaxMessageBytes = settings.Connection.MaxMessageBytes,
             },
             time);
     }
@@ -103,6 +108,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     {
         while (_idle.TryTake(out var client))
             await client.DisposeAsync().ConfigureAwait(false);
+        _relay?.Dispose();
         _free.Dispose();
     }
 }

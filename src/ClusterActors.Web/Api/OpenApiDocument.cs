@@ -21,7 +21,7 @@ internal sealed class OpenApiDocument
           "security": [{ "secret": [] }, { "session": [] }, {}],
           "paths": {},
           "components": { "securitySchemes": {
-            "secret": { "type": "http", "scheme": "bearer", "description": "The content of the operator or viewer secret file." },
+            "secret": { "type": "http", "scheme": "bearer", "description": "The content of the operator, viewer or push secret file." },
             "session": { "type": "apiKey", "in": "cookie", "description": "Set by signing in." }
           } }
         }
@@ -99,11 +99,12 @@ internal sealed class OpenApiDocument
         }
 
         var name = type.Name.Replace("Json", "", StringComparison.Ordinal);
+        var properties = info.Properties.Where(property => property.Get is not null).ToList();
         _schemas[name] ??= Annotate(type, new JsonObject
         {
             ["type"] = "object",
-            ["required"] = new JsonArray([.. info.Properties.Where(IsRequired).Select(property => (JsonNode)property.Name)]),
-            ["properties"] = new JsonObject(info.Properties.Select(property => KeyValuePair.Create<string, JsonNode?>(
+            ["required"] = new JsonArray([.. properties.Where(IsRequired).Select(property => (JsonNode)property.Name)]),
+            ["properties"] = new JsonObject(properties.Select(property => KeyValuePair.Create<string, JsonNode?>(
                 property.Name, Annotate(property.AssociatedParameter!.AttributeProvider!, SchemaOf(TypeOf(property)))))),
         });
         return new() { ["$ref"] = $"#/components/schemas/{name}" };

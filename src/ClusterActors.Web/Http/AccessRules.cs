@@ -15,6 +15,9 @@ internal sealed record AccessRules
 
     public ImmutableArray<SharedSecret> Viewers { get; init; } = [];
 
+    /// <summary>The secret of backends, which allows only the push API.</summary>
+    public SharedSecret? Pusher { get; init; }
+
     public bool HasSecrets => Operators.Length + Viewers.Length > 0;
 
     /// <summary>Returns whether a user may see events. They name operators, so they need a secret wherever one exists.</summary>
@@ -30,7 +33,11 @@ internal sealed record AccessRules
             Everyone = security.AnonymousView ? AccessScope.Viewer : AccessScope.Anonymous,
             Operators = [.. new[] { security.OperatorSecret, security.Secret }.OfType<SharedSecret>()],
             Viewers = [.. new[] { security.ViewerSecret }.OfType<SharedSecret>()],
+            Pusher = security.PushSecret,
         };
+
+    /// <summary>Returns whether a text is the content of the push secret file.</summary>
+    public bool IsPusher(string text) => Pusher is not null && SharedSecret.TryCreate(Encoding.UTF8.GetBytes(text), out var secret, out _) && secret.Equals(Pusher);
 
     /// <summary>
     /// Returns the scope that the content of a secret file grants, or <see cref="AccessScope.Anonymous"/> if it is wrong.
@@ -55,4 +62,11 @@ internal sealed record WebUser(AccessScope Scope, string Name, bool IsAuthentica
     public bool MaySee => Scope >= AccessScope.Viewer;
 
     public bool MayCommand => Scope >= AccessScope.Operator;
+
+    /// <summary>A caller with the push secret, which grants nothing else.</summary>
+    public static WebUser Backend { get; } = new(AccessScope.Anonymous, "backend", IsAuthenticated: true) { IsBackend = true };
+
+    public bool IsBackend { get; private init; }
+
+    public bool MayPush => IsBackend || MayCommand;
 }

@@ -12,6 +12,9 @@ internal enum RequiredAccess
     None,
     View,
     Command,
+
+    /// <summary>The push API, which backends and operators may use.</summary>
+    Push,
 }
 
 /// <summary>Middleware that authenticates and authorizes each request, and rejects cross-site requests.</summary>
@@ -29,6 +32,7 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         var isRead = HttpMethods.IsGet(method) || HttpMethods.IsHead(method);
         return path.StartsWithSegments("/api", StringComparison.OrdinalIgnoreCase)
             ? path.StartsWithSegments("/api/v1/session", StringComparison.OrdinalIgnoreCase) ? RequiredAccess.None
+                : path.StartsWithSegments("/api/v1/push", StringComparison.OrdinalIgnoreCase) ? RequiredAccess.Push
                 : HasPersonalData(path) ? RequiredAccess.Command
                 : isRead || path.StartsWithSegments("/api/v1/allocations", StringComparison.OrdinalIgnoreCase) ? RequiredAccess.View
                 : RequiredAccess.Command
@@ -55,7 +59,9 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
 
         var authorization = request.Headers.Authorization.ToString();
         var token = authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? authorization[Bearer.Length..] : null;
-        var user = token is null || !rules.HasSecrets ? null : await AuthenticateAsync(context, token, "token");
+        var user = token is null || !rules.HasSecrets ? null
+            : rules.IsPusher(token) ? WebUser.Backend
+            : await AuthenticateAsync(context, token, "token");
         if (user is null && context.Response.StatusCode == StatusCodes.Status401Unauthorized)
             return;
         var host = SameOrigin.HostOf(request).Host;
@@ -87,6 +93,8 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         context.Response.Headers.WWWAuthenticate = "Bearer";
         await Problem.WriteAsync(context, StatusCodes.Status401Unauthorized, FailureCode.NotAuthorized, !rules.HasSecrets
             ? "This node has no secret, so you cannot sign in. Set security.secretFile."
+            : RequiredAccessOf(context.Request.Method, context.Request.Path) == RequiredAccess.Push
+            ? "The secret is wrong. Use the content of the file in security.pushSecretFile, and set that on this node."
             : "The secret is wrong. Use the content of the file in security.operatorSecretFile, viewerSecretFile or secretFile.");
         return null;
     }
@@ -113,12 +121,21 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         }
 
         var need = RequiredAccessOf(request.Method, request.Path);
-        if (need == RequiredAccess.None || (need == RequiredAccess.View ? user.MaySee : user.MayCommand))
+        var (isAllowed, action) = need switch
+        {
+            RequiredAccess.None => (true, ""),
+            RequiredAccess.View => (user.MaySee, "view the fleet"),
+            RequiredAccess.Push => (user.MayPush, "use the push API"),
+            _ => (user.MayCommand, "command the fleet"),
+        };
+        if (isAllowed)
             return true;
         context.Response.Headers.WWWAuthenticate = "Bearer";
         await Problem.WriteAsync(context, user.IsAuthenticated ? StatusCodes.Status403Forbidden : StatusCodes.Status401Unauthorized, FailureCode.NotAuthorized,
-            $"{(user.IsAuthenticated ? "A viewer" : "An anonymous user")} may not {(need == RequiredAccess.View ? "view the fleet" : "command the fleet")}. "
-            + "Sign in to the dashboard, or send the content of the secret file as Authorization: Bearer.");
+            $"{(user.IsBackend ? "A backend" : user.IsAuthenticated ? "A viewer" : "An anonymous user")} may not {action}. "
+            + (need == RequiredAccess.Push
+                ? "Send the content of the file in security.pushSecretFile as Authorization: Bearer."
+                : "Sign in to the dashboard, or send the content of the secret file as Authorization: Bearer."));
         return false;
     }
 

@@ -29,6 +29,7 @@ internal sealed record Problem(
     public static Problem Of(FleetException failure) => failure switch
     {
         RequestRefusedException refusal => Of(StatusOf(refusal.Code), refusal.Code, refusal.Reason) with { Explain = WireArray.Of(refusal.Explanation) },
+        PushException push => Of(StatusOf(push.Code), push.Code, push.Message),
         CommandUncertainException or AuthorityUncertainException =>
             Of(StatusCodes.Status504GatewayTimeout, FailureCode.Timeout, failure.Message) with { Seq = (failure as CommandUncertainException)?.Seq },
         _ => Of(StatusCodes.Status503ServiceUnavailable, FailureCode.Unreachable, failure.Message),

@@ -62,6 +62,7 @@ internal static class WebServer
     {
         routes.MapSession(options, guard, sessions);
         new ApiEndpoints(options.Managers, options.Access).Map(routes);
+        new PushEndpoints(options.Managers, options.Node).Map(routes);
         routes.MapLog(options.Node);
         options.History.Map(routes);
         stream.Map(routes, stop);

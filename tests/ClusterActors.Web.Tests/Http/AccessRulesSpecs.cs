@@ -60,6 +60,9 @@ public class AccessRulesSpecs
     [InlineData("POST", "/api/v1/authority", 2)]
     [InlineData("GET", "/api/v1/servers/worker-1/clients", 2)] // it tells of people
     [InlineData("GET", "/api/v1/servers/worker-1/Clients/", 2)]
+    [InlineData("POST", "/api/v1/push/messages", 3)]
+    [InlineData("GET", "/API/v1/Push/presence", 3)]
+    [InlineData("POST", "/api/v1/pushy", 2)]
     [InlineData("DELETE", "/api/v1/anything", 2)]
     [InlineData("POST", "/", 2)]
     public void What_changes_something_takes_an_operator(string method, string path, int need) => Assert.Equal((RequiredAccess)need, Guard.RequiredAccessOf(method, path));

@@ -77,6 +77,7 @@ internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPN
         CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest => AccessScope.Operator,
         InventoryRequest.RecordBackup or InventoryRequest.Retire => AccessScope.Operator,
         BackupStreamRequest { Use: StreamUse.Read or StreamUse.Forward } => AccessScope.Operator,
+        ExchangeRequest { Use: ExchangeUse.Push, Node: null, Stream: 0 } => AccessScope.Operator,
         _ => AccessScope.Node,
     };
 }
