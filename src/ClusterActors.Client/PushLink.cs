@@ -7,7 +7,7 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Client;
 
-/// <summary>A link to a worker's cluster port that carries concurrent push requests (PROTOCOL.md section 4.15). Thread-safe.</summary>
+/// <summary>A link to a worker's cluster port that carries concurrent push requests (PROTOCOL.md section 4.17). Thread-safe.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
 internal sealed class PushLink
 {

@@ -8,7 +8,7 @@ using ClusterActors.Protocol.Push;
 namespace ClusterActors.Actors.Groups;
 
 /// <summary>
-/// Executes the requests of backends on a worker (PROTOCOL.md section 4.15). It replies when the other workers have
+/// Executes the requests of backends on a worker (PROTOCOL.md section 4.17). It replies when the other workers have
 /// confirmed, so a backend that awaits each request keeps its order through any node. Thread-safe.
 /// </summary>
 /// <param name="host">This worker.</param>

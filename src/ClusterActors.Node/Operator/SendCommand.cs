@@ -6,7 +6,7 @@ using ClusterActors.Protocol.Push;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>send --user NAME TEXT</c>: the push API on the console (PROTOCOL.md section 4.15).</summary>
+/// <summary><c>send --user NAME TEXT</c>: the push API on the console (PROTOCOL.md section 4.17).</summary>
 internal sealed class SendCommand(OperatorConsole console)
 {
     private readonly OperatorOptions _options = new();

@@ -18,7 +18,7 @@ public enum PushAction
     Presence,
 }
 
-/// <summary>A request of a backend: the content of action 31 with <c>for=push</c> (PROTOCOL.md section 4.15).</summary>
+/// <summary>A request of a backend: the content of action 31 with <c>for=push</c> (PROTOCOL.md section 4.17).</summary>
 /// <param name="Action">What it asks for.</param>
 [EditorBrowsable(Never)]
 public sealed record PushRequest(PushAction Action)

@@ -26,7 +26,11 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     private PushRelay? _relay;
 
     /// <summary>Forwards push requests to a worker.</summary>
-    public PushRelay Relay => LazyInitializer.EnsureInitialized(ref _relay, () => new PushRelay(cancellation => ViewAsync(0, cancellation), settings, time));
+    public PushRelay Relay => LazyInitializer.EnsureInitialized(
+        ref _relay, () => new PushRelay(cancellation => ViewAsync(0, cancellation), settings with { Key = NodeKey ?? settings.Key }, time));
+
+    /// <summary>The key for links to workers, which need not know the operator secret. <see langword="null"/> outside a node.</summary>
+    private AccessKey? NodeKey { get; init; }
 
     /// <summary>Creates a pool for the managers that a node knows. The node itself comes first if it is a manager.</summary>
     public static ManagerPool Of(RunningNode node)
@@ -52,7 +56,10 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
                 Key = (security.OperatorSecret ?? security.Secret) is { } secret ? new AccessKey(secret, AccessScope.Operator, settings.Node) : null,
                 MaxMessageBytes = settings.Connection.MaxMessageBytes,
             },
-            time);
+            time)
+        {
+            NodeKey = security.Secret is { } shared ? new AccessKey(shared, AccessScope.Node, settings.Node) : null,
+        };
     }
 
     /// <summary>Returns the view of a standalone server. <see langword="null"/> in a fleet.</summary>

@@ -6,7 +6,7 @@ using ClusterActors.TestSupport;
 
 namespace ClusterActors.Web.Tests.Harness;
 
-/// <summary>A manager without a worker, and two workers, with all secrets set.</summary>
+/// <summary>A manager without a worker, and two workers, with secrets. Only the manager knows that of the operators.</summary>
 public sealed class PushFleet : IAsyncLifetime
 {
     public const string PushSecret = "secret-of-the-backends";
@@ -27,6 +27,7 @@ public sealed class PushFleet : IAsyncLifetime
                 [
                     $"security.secretFile=\"{files.Write("fleet", FleetSecret)}\"",
                     $"security.viewerSecretFile=\"{files.Write("viewer", ViewerSecret)}\"",
+                    $"security.operatorSecretFile=\"{(name == "manager" ? files.Write("operator", "secret-of-the-operators") : "")}\"",
                     $"security.pushSecretFile=\"{files.Write("push", PushSecret + "\n")}\"",
                 ],
                 [
