@@ -20,6 +20,9 @@ public sealed record SecuritySettings
     /// <summary>The secret for read-only access. Key <c>viewerSecretFile</c>.</summary>
     public required SharedSecret? ViewerSecret { get; init; }
 
+    /// <summary>The secret for backends, which allows only the push API. Key <c>pushSecretFile</c>.</summary>
+    public SharedSecret? PushSecret { get; init; }
+
     /// <summary>Whether the fleet can be viewed without authentication. Key <c>anonymousView</c>, on or off.</summary>
     public required bool AnonymousView { get; init; }
 
@@ -38,6 +41,9 @@ public sealed record SecuritySettings
     /// <summary>What each network in <see cref="TrustedProxies"/> is declared to send. Undeclared networks are absent.</summary>
     internal ImmutableDictionary<IPNetwork, ProxyKind> ProxyKinds { get; init; } = ImmutableDictionary<IPNetwork, ProxyKind>.Empty;
 
+    /// <summary>The second secrets whose files are configured. Keys <c>secondSecretFile</c> and the like.</summary>
+    private ImmutableDictionary<SecretKind, (string File, SharedSecret? Secret)> Seconds { get; init; } = ImmutableDictionary<SecretKind, (string, SharedSecret?)>.Empty;
+
     /// <summary>Returns a warning if every local user can read the secret's file; otherwise <see langword="null"/>.</summary>
     /// <param name="secret">The secret.</param>
     public static string? WhyNoSecret(SharedSecret? secret) => secret?.FilePath is { } file && OwnerFiles.IsOpenToOthers(file)
@@ -47,6 +53,53 @@ public sealed record SecuritySettings
     /// <summary>Whether links must authenticate.</summary>
     public bool AsksForProof => Secret is not null && !Insecure;
 
+    /// <summary>Returns the secrets of a kind; <see langword="null"/> if it has none.</summary>
+    internal SecretPair? PairOf(SecretKind kind)
+    {
+        var own = kind switch { SecretKind.Fleet => Secret, SecretKind.Operator => OperatorSecret, SecretKind.Viewer => ViewerSecret, _ => PushSecret };
+        return own is null ? null : Seconds.TryGetValue(kind, out var second) ? new SecretPair(own, second.File, second.Secret) : new SecretPair(own);
+    }
+
+    /// <summary>Returns the accepted secrets of a kind, the node's own first.</summary>
+    internal ImmutableArray<SharedSecret> Accepted(SecretKind kind) => PairOf(kind)?.Accepted ?? [];
+
+    /// <summary>Returns the accepted secrets of all kinds.</summary>
+    internal IEnumerable<SharedSecret> Accepted() => SecretKinds.All.SelectMany(kind => Accepted(kind));
+
+    /// <summary>Returns the secrets that prove a scope on a link. A scope without its own uses those of the next higher one.</summary>
+    internal ImmutableArray<SharedSecret> SecretsOf(AccessScope scope) => scope switch
+    {
+        AccessScope.Node => Accepted(SecretKind.Fleet),
+        AccessScope.Operator => PairOf(SecretKind.Operator)?.Accepted ?? SecretsOf(AccessScope.Node),
+        AccessScope.Viewer => PairOf(SecretKind.Viewer)?.Accepted ?? SecretsOf(AccessScope.Operator),
+        _ => [],
+    };
+
+    /// <summary>Returns the fingerprint of each secret by the key of its setting.</summary>
+    internal Dictionary<string, string> Fingerprints() => SecretKinds.All
+        .SelectMany(kind => new[] { (Key: kind.Key(), Secret: PairOf(kind)?.Own), (Key: kind.SecondKey(), Secret: PairOf(kind)?.Second) })
+        .Where(setting => setting.Secret is not null)
+        .ToDictionary(setting => $"security.{setting.Key}", setting => setting.Secret!.Fingerprint, StringComparer.Ordinal);
+
+    /// <summary>Replaces the secrets of a kind.</summary>
+    internal SecuritySettings With(SecretKind kind, SecretPair? pair)
+    {
+        var settings = this with { Seconds = pair is { SecondFile.Length: > 0 } ? Seconds.SetItem(kind, (pair.SecondFile, pair.Second)) : Seconds.Remove(kind) };
+        return kind switch
+        {
+            SecretKind.Fleet => settings with { Secret = pair?.Own },
+            SecretKind.Operator => settings with { OperatorSecret = pair?.Own },
+            SecretKind.Viewer => settings with { ViewerSecret = pair?.Own },
+            _ => settings with { PushSecret = pair?.Own },
+        };
+    }
+
+    /// <summary>Returns the reasons why a running node must not change to other secrets.</summary>
+    internal IEnumerable<string> WhyNotReplace(SecuritySettings next) => SecretKinds.All
+        .Select(kind => PairOf(kind) is { } pair && next.PairOf(kind) is { } other ? pair.WhyNotReplace(kind, other) : null)
+        .Append(next.SharedPushSecret() is { } shared ? $"the push secret in {shared.FilePath} is also one of the other secrets, so it would allow more than pushing" : null)
+        .OfType<string>();
+
     internal static SecuritySettings Read(SettingsReader reader)
     {
         var settings = new SecuritySettings
@@ -54,14 +107,38 @@ public sealed record SecuritySettings
             Secret = Read(reader, "secretFile"),
             OperatorSecret = Read(reader, "operatorSecretFile"),
             ViewerSecret = Read(reader, "viewerSecretFile"),
+            PushSecret = Read(reader, "pushSecretFile"),
             AnonymousView = reader.OnOff("anonymousView"),
             Insecure = reader.OnOff("insecure"),
             AllowedOrigins = reader.List<string>(
                 "allowedOrigins", "a list of origins such as https://chat.example.com, null for local files, or * for all", SettingParsers.Origin),
         };
+        settings = SecretKinds.All.Aggregate(settings, (read, kind) => WithSecond(read, kind, reader));
         settings = reader.Complete(WithProxies(settings, reader));
         if (settings.Secret is null)
             RefuseWhatNeedsSecret(reader, settings);
+        if (settings.SharedPushSecret() is { } push)
+        {
+            var key = push.Equals(settings.PushSecret) ? SecretKind.Push.Key() : SecretKind.Push.SecondKey();
+            reader.Refuse(key, "it contains one of the other secrets, so it would allow more than pushing", "a file with a secret of its own, or empty");
+        }
+
+        return settings;
+    }
+
+    private SharedSecret? SharedPushSecret() =>
+        Accepted(SecretKind.Push).FirstOrDefault(push => SecretKinds.All.Any(kind => kind != SecretKind.Push && Accepted(kind).Contains(push)));
+
+    private static SecuritySettings WithSecond(SecuritySettings settings, SecretKind kind, SettingsReader reader)
+    {
+        var file = reader.Text(kind.SecondKey(), "the path of a file, or empty", static text => !text.Any(char.IsControl));
+        if (file.Length == 0)
+            return settings;
+        if (SecretPair.ReadSecond(file, out var second) is { } problem)
+            reader.Refuse(kind.SecondKey(), problem, $"a file with {SharedSecret.MinBytes} to {SharedSecret.MaxBytes} random bytes, or one that is empty or missing");
+        if (settings.PairOf(kind) is { } pair)
+            return settings.With(kind, pair with { SecondFile = file, Second = second });
+        reader.Refuse(kind.SecondKey(), $"{kind.Key()} is not set, so there is no secret to rotate", $"empty, or {kind.Key()} to be set too", kind.Key());
         return settings;
     }
 
@@ -92,6 +169,8 @@ public sealed record SecuritySettings
             reader.Refuse("operatorSecretFile", noAuthentication, "empty, or secretFile to be set too", "secretFile");
         if (settings.ViewerSecret is not null)
             reader.Refuse("viewerSecretFile", noAuthentication, "empty, or secretFile to be set too", "secretFile");
+        if (settings.PushSecret is not null)
+            reader.Refuse("pushSecretFile", noAuthentication, "empty, or secretFile to be set too", "secretFile");
         if (!settings.AnonymousView)
             reader.Refuse("anonymousView", "without secretFile, anyone who can reach the port can view the fleet", "on, or secretFile to be set too", "secretFile");
     }

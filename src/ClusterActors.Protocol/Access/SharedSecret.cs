@@ -23,6 +23,12 @@ public sealed class SharedSecret : IEquatable<SharedSecret>
     /// <summary>The file that <see cref="TryRead"/> read the secret from, or <see langword="null"/>.</summary>
     public string? FilePath { get; private set; }
 
+    /// <summary>Whether <see cref="FilePath"/> is a pipe, which cannot be read again.</summary>
+    public bool IsFromPipe { get; private set; }
+
+    /// <summary>Eight hexadecimal digits that tell secrets apart in logs. They reveal no more than a proof does.</summary>
+    public string Fingerprint => Convert.ToHexStringLower(DeriveKey("ClusterActors fingerprint 1", 4));
+
     private SharedSecret(byte[] bytes) => _bytes = bytes;
 
     /// <summary>Creates a secret from bytes.</summary>
@@ -32,8 +38,7 @@ public sealed class SharedSecret : IEquatable<SharedSecret>
     /// <param name="reason">The error, on failure.</param>
     public static bool TryCreate(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out SharedSecret? secret, [NotNullWhen(false)] out string? reason)
     {
-        var text = EncodedText.Read(bytes);
-        var trimmed = IsPrinted(text) ? Encoding.UTF8.GetBytes(text.Trim(' ', '\t', '\n')) : bytes.Trim(" \t\r\n"u8);
+        var trimmed = Normalize(bytes);
         reason = trimmed.Length switch
         {
             < MinBytes => $"a secret must have at least {MinBytes} bytes, but this one has {trimmed.Length}",
@@ -48,25 +53,21 @@ public sealed class SharedSecret : IEquatable<SharedSecret>
     /// <param name="path">The file.</param>
     /// <param name="secret">The secret.</param>
     /// <param name="reason">The error, on failure.</param>
-    public static bool TryRead(string path, [NotNullWhen(true)] out SharedSecret? secret, [NotNullWhen(false)] out string? reason)
-    {
-        secret = null;
-        try
-        {
-            using var file = File.OpenRead(path);
+    public static bool TryRead(string path, [NotNullWhen(true)] out SharedSecret? secret, [NotNullWhen(false)] out string? reason) =>
+        (reason = Read(path, isOptional: false, out secret)) is null && secret is not null;
 
-            // Leave room for UTF-16, which doubles the size, and for surrounding white space.
-            Span<byte> bytes = stackalloc byte[(2 * MaxBytes) + 64];
-            if (!TryCreate(bytes[..file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)], out secret, out reason))
-                return false;
-            secret.FilePath = path;
-            return true;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
-        {
-            reason = failure.Message.TrimEnd('.');
-            return false;
-        }
+    /// <summary>Reads a secret from a file that may be missing or empty.</summary>
+    /// <param name="path">The file.</param>
+    /// <param name="secret">The secret; <see langword="null"/> if the file is missing or empty.</param>
+    /// <param name="reason">The error, on failure.</param>
+    public static bool TryReadOptional(string path, out SharedSecret? secret, [NotNullWhen(false)] out string? reason) =>
+        (reason = Read(path, isOptional: true, out secret)) is null;
+
+    /// <summary>Returns whether this secret is the beginning of a longer one, as in a half-written file.</summary>
+    public bool IsPrefixOf(SharedSecret other)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        return _bytes.Length < other._bytes.Length && CryptographicOperations.FixedTimeEquals(_bytes, other._bytes.AsSpan(0, _bytes.Length));
     }
 
     /// <summary>HMAC-SHA256 of a text under this secret, in base64: 44 characters.</summary>
@@ -89,6 +90,35 @@ public sealed class SharedSecret : IEquatable<SharedSecret>
 
     /// <inheritdoc/>
     public override string ToString() => "(a secret)";
+
+    private static string? Read(string path, bool isOptional, out SharedSecret? secret)
+    {
+        secret = null;
+        try
+        {
+            // A node polls the file, and must not keep others from replacing it.
+            using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+
+            // Leave room for UTF-16, which doubles the size, and for surrounding white space.
+            Span<byte> bytes = stackalloc byte[(2 * MaxBytes) + 64];
+            bytes = bytes[..file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false)];
+            if (isOptional && Normalize(bytes).IsEmpty)
+                return null;
+            if (TryCreate(bytes, out secret, out var reason))
+                (secret.FilePath, secret.IsFromPipe) = (path, !file.CanSeek);
+            return reason;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
+        {
+            return isOptional && failure is FileNotFoundException or DirectoryNotFoundException ? null : failure.Message.TrimEnd('.');
+        }
+    }
+
+    private static ReadOnlySpan<byte> Normalize(ReadOnlySpan<byte> bytes)
+    {
+        var text = EncodedText.Read(bytes);
+        return IsPrinted(text) ? Encoding.UTF8.GetBytes(text.Trim(' ', '\t', '\n')) : bytes.Trim(" \t\r\n"u8);
+    }
 
     // Random bytes are almost never printable text throughout.
     private static bool IsPrinted(string text) => Enumerable.Range(0, text.Length).All(index =>

@@ -5,20 +5,16 @@ using ClusterActors.Protocol.Access;
 
 namespace ClusterActors.Web.Http;
 
-/// <summary>Decides who may view and command the fleet over HTTP, by the same secrets as the command line. Immutable.</summary>
+/// <summary>Decides who may view and command the fleet over HTTP, by the same secrets as the command line. Thread-safe.</summary>
 internal sealed record AccessRules
 {
     /// <summary>The scope of a caller without a secret.</summary>
     public required AccessScope Everyone { get; init; }
 
-    public ImmutableArray<SharedSecret> Operators { get; init; } = [];
+    /// <summary>Returns the secrets of a kind that are accepted now.</summary>
+    public Func<SecretKind, ImmutableArray<SharedSecret>> Secrets { get; init; } = _ => [];
 
-    public ImmutableArray<SharedSecret> Viewers { get; init; } = [];
-
-    /// <summary>The secret of backends, which allows only the push API.</summary>
-    public SharedSecret? Pusher { get; init; }
-
-    public bool HasSecrets => Operators.Length + Viewers.Length > 0;
+    public bool HasSecrets => SecretKinds.All.Any(kind => !Secrets(kind).IsEmpty);
 
     /// <summary>Returns whether a user may see events. They name operators, so they need a secret wherever one exists.</summary>
     public bool MaySeeEvents(WebUser user) => user.MaySee && (user.IsAuthenticated || !HasSecrets);
@@ -26,29 +22,29 @@ internal sealed record AccessRules
     /// <summary>
     /// Returns the rules of a node. <paramref name="isOnLoopback"/> means that only this machine can reach the port.
     /// </summary>
-    public static AccessRules Of(SecuritySettings security, bool isOnLoopback) => security.Secret is null
+    public static AccessRules Of(Func<SecuritySettings> current, bool isOnLoopback) => current() is var security && security.Secret is null
         ? new AccessRules { Everyone = isOnLoopback || security.Insecure ? AccessScope.Operator : AccessScope.Viewer }
-        : new AccessRules
-        {
-            Everyone = security.AnonymousView ? AccessScope.Viewer : AccessScope.Anonymous,
-            Operators = [.. new[] { security.OperatorSecret, security.Secret }.OfType<SharedSecret>()],
-            Viewers = [.. new[] { security.ViewerSecret }.OfType<SharedSecret>()],
-            Pusher = security.PushSecret,
-        };
+        : new AccessRules { Everyone = security.AnonymousView ? AccessScope.Viewer : AccessScope.Anonymous, Secrets = kind => current().Accepted(kind) };
 
     /// <summary>Returns whether a text is the content of the push secret file.</summary>
-    public bool IsPusher(string text) => Pusher is not null && SharedSecret.TryCreate(Encoding.UTF8.GetBytes(text), out var secret, out _) && secret.Equals(Pusher);
+    public bool IsPusher(string text) => SecretIn(text) is { } secret && Count(SecretKind.Push, secret) > 0;
 
-    /// <summary>
-    /// Returns the scope that the content of a secret file grants, or <see cref="AccessScope.Anonymous"/> if it is wrong.
-    /// </summary>
-    public AccessScope ScopeOf(string text)
+    /// <summary>Returns the user who presents the content of a secret file, or <see langword="null"/> if it is wrong.</summary>
+    public WebUser? SignIn(string text, string name) => SecretIn(text) is { } secret && ScopeOf(secret) is var scope and not AccessScope.Anonymous
+        ? new WebUser(scope, name, IsAuthenticated: true) { Secret = secret }
+        : null;
+
+    /// <summary>Returns whether the secret with which a user has signed in no longer grants that access.</summary>
+    public bool IsWithdrawn(WebUser user) => user.Secret is { } secret && ScopeOf(secret) < user.Scope;
+
+    private static SharedSecret? SecretIn(string text) => SharedSecret.TryCreate(Encoding.UTF8.GetBytes(text), out var secret, out _) ? secret : null;
+
+    private int Count(SecretKind kind, SharedSecret secret) => Secrets(kind).Count(secret.Equals);
+
+    private AccessScope ScopeOf(SharedSecret secret)
     {
-        if (!SharedSecret.TryCreate(Encoding.UTF8.GetBytes(text), out var secret, out _))
-            return AccessScope.Anonymous;
-
         // Compare all secrets, so that timing does not reveal which one matched.
-        var (mayAll, maySee) = (Operators.Count(secret.Equals), Viewers.Count(secret.Equals));
+        var (mayAll, maySee) = (Count(SecretKind.Fleet, secret) + Count(SecretKind.Operator, secret), Count(SecretKind.Viewer, secret));
         return mayAll > 0 ? AccessScope.Operator : maySee > 0 ? AccessScope.Viewer : AccessScope.Anonymous;
     }
 }
@@ -59,6 +55,9 @@ internal sealed record AccessRules
 /// <param name="IsAuthenticated">Whether the caller has presented a secret.</param>
 internal sealed record WebUser(AccessScope Scope, string Name, bool IsAuthenticated)
 {
+    /// <summary>The secret that the caller has presented, if any.</summary>
+    public SharedSecret? Secret { get; init; }
+
     public bool MaySee => Scope >= AccessScope.Viewer;
 
     public bool MayCommand => Scope >= AccessScope.Operator;

@@ -82,9 +82,8 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
     /// <summary>Authenticates a caller. If the secret is wrong, replies with 401 and returns <see langword="null"/>.</summary>
     public async Task<WebUser?> AuthenticateAsync(HttpContext context, string secret, string name)
     {
-        var scope = rules.ScopeOf(secret);
-        if (scope != AccessScope.Anonymous)
-            return new WebUser(scope, name, IsAuthenticated: true);
+        if (rules.SignIn(secret, name) is { } user)
+            return user;
         warn("a wrong secret", context.Connection.RemoteIpAddress);
         _wrong = _wrong.Add(time.GetUtcNow());
         if (Interlocked.Increment(ref _waiting) <= MaxDelayed)
@@ -99,8 +98,17 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         return null;
     }
 
-    private WebUser SessionUserOf(HttpContext context) =>
-        (context.Request.Cookies[sessions.CookieOf(context)] is { } id ? sessions.Find(id) : null) ?? new WebUser(rules.Everyone, "somebody", IsAuthenticated: false);
+    private WebUser SessionUserOf(HttpContext context)
+    {
+        if (context.Request.Cookies[sessions.CookieOf(context)] is { } id && sessions.Find(id) is { } user)
+        {
+            if (!rules.IsWithdrawn(user))
+                return user;
+            sessions.End(id);
+        }
+
+        return new WebUser(rules.Everyone, "somebody", IsAuthenticated: false);
+    }
 
     private async Task<bool> AuthorizeAsync(HttpContext context, WebUser user)
     {

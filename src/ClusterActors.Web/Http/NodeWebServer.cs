@@ -17,11 +17,11 @@ internal static class NodeWebServer
 
     public static async Task RunAsync(RunningNode node, ClaimedListener listener, PortTls? tls, HistoryRecorder history, ILoggingAdapter log, CancellationToken stop)
     {
-        var settings = node.Settings;
+        var (settings, live) = (node.Settings, node.Live);
         await using var managers = ManagerPool.Of(node);
         var options = new WebOptions
         {
-            Access = AccessRules.Of(settings.Security, settings.Http is { IsOnLoopback: true, PublicNames.IsEmpty: true }),
+            Access = AccessRules.Of(() => live.Current.Security, settings.Http is { IsOnLoopback: true, PublicNames.IsEmpty: true }),
             Names = HostNames.Of(settings),
             Proxies = TrustedProxies.Of(settings.Security),
             Managers = managers,

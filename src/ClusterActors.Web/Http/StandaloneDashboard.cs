@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Web.Api;
@@ -45,8 +46,8 @@ internal sealed class StandaloneDashboard(IReadOnlyList<ServerAddress> managers,
     private static AccessRules RulesOf(AccessKey? key) => key switch
     {
         null => new AccessRules { Everyone = AccessScope.Operator },
-        { Scope: AccessScope.Viewer } => new AccessRules { Everyone = AccessScope.Anonymous, Viewers = [key.Secret] },
-        _ => new AccessRules { Everyone = AccessScope.Anonymous, Operators = [key.Secret] },
+        { Scope: AccessScope.Viewer } => new AccessRules { Everyone = AccessScope.Anonymous, Secrets = kind => kind == SecretKind.Viewer ? [key.Secret] : [] },
+        _ => new AccessRules { Everyone = AccessScope.Anonymous, Secrets = kind => kind == SecretKind.Operator ? [key.Secret] : [] },
     };
 
     private static Socket Listen(int port)

@@ -25,7 +25,7 @@ public class AccessRulesSpecs
     {
         ArgumentNullException.ThrowIfNull(secrets);
         var rules = AccessRules.Of(
-            new SecuritySettings
+            () => new SecuritySettings
             {
                 Secret = Secret('s', Servers),
                 OperatorSecret = Secret('o', Operators),
@@ -36,14 +36,14 @@ public class AccessRulesSpecs
             onLoopback);
 
         Assert.Equal(everyone, rules.Everyone);
-        Assert.Equal(proven, string.Concat(new[] { Servers, Operators, Viewers }.Select(shown => rules.ScopeOf(shown + "\n") switch
+        Assert.Equal(proven, string.Concat(new[] { Servers, Operators, Viewers }.Select(shown => rules.SignIn(shown + "\n", "ann")?.Scope switch
         {
             AccessScope.Operator => 'o',
             AccessScope.Viewer => 'v',
             _ => '-',
         })));
-        Assert.Equal(AccessScope.Anonymous, rules.ScopeOf("secret-of-somebody-else"));
-        Assert.Equal(AccessScope.Anonymous, rules.ScopeOf(""));
+        Assert.Null(rules.SignIn("secret-of-somebody-else", "ann"));
+        Assert.Null(rules.SignIn("", "ann"));
 
         SharedSecret? Secret(char which, string text) =>
             secrets.Contains(which, StringComparison.Ordinal) && SharedSecret.TryCreate(Encoding.UTF8.GetBytes(text), out var secret, out _) ? secret : null;

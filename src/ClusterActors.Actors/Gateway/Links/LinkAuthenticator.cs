@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
@@ -6,41 +7,41 @@ using ClusterActors.Actors.Manager.Commands;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Reloading;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway.Links;
 
 /// <summary>Defines which messages need which scope, and which secret proves each scope (PROTOCOL.md section 6).</summary>
-/// <param name="Security">The secrets, and whether they are required.</param>
-/// <param name="CshBBrainPeers">The networks of the fleet's CshBBrain servers, which cannot authenticate.</param>
-internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPNetwork> CshBBrainPeers)
+/// <param name="security">Returns the current secrets, and whether they are required.</param>
+/// <param name="cshBBrainPeers">The networks of the fleet's CshBBrain servers, which cannot authenticate.</param>
+internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyList<IPNetwork> cshBBrainPeers)
 {
+    private static readonly SecuritySettings NoSecrets = new() { Secret = null, OperatorSecret = null, ViewerSecret = null, AnonymousView = true, Insecure = true };
+
     /// <summary>The policy of a fleet without a secret, which allows everything.</summary>
-    public static AccessPolicy Open { get; } = new(
-        new SecuritySettings { Secret = null, OperatorSecret = null, ViewerSecret = null, AnonymousView = true, Insecure = true }, []);
+    public static AccessPolicy Open { get; } = new(() => NoSecrets, []);
 
     /// <summary>Whether links must authenticate.</summary>
     public bool AsksForProof => Security.AsksForProof;
 
-    /// <summary>Returns the secret of a scope; null if none is configured or the scope is anonymous.</summary>
-    public SharedSecret? SecretOf(AccessScope scope) => scope switch
-    {
-        AccessScope.Node => Security.Secret,
-        AccessScope.Operator => Security.OperatorSecret ?? Security.Secret,
-        AccessScope.Viewer => Security.ViewerSecret ?? SecretOf(AccessScope.Operator),
-        _ => null,
-    };
+    private SecuritySettings Security => security();
+
+    /// <summary>Returns the secrets that prove a scope now; none if the scope is anonymous or authentication is off.</summary>
+    public IReadOnlyList<SharedSecret> SecretsOf(AccessScope scope) => Security.SecretsOf(scope);
 
     /// <summary>Returns the key with which a node authenticates; null if no secret is configured.</summary>
-    public AccessKey? KeyOf(string node) => Security.Secret is { } secret ? new AccessKey(secret, AccessScope.Node, node) : null;
+    public AccessKey? KeyOf(string node, AccessScope scope = AccessScope.Node) =>
+        SecretsOf(scope) is [var own, ..] ? new AccessKey(own, scope, node) { Source = () => SecretsOf(scope) } : null;
 
     /// <summary>Whether an existing CshBBrain server at this address belongs to the fleet.</summary>
     public bool Knows(IPAddress address) =>
-        !AsksForProof || CshBBrainPeers.Any(network => network.Contains(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address));
+        !AsksForProof || cshBBrainPeers.Any(network => network.Contains(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address));
 
     /// <summary>Verifies the handshake response of a dialed server.</summary>
     /// <param name="sent">The handshake request.</param>
@@ -48,13 +49,16 @@ internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPN
     /// <param name="node">This server's node id.</param>
     /// <param name="peer">The connection to the peer.</param>
     /// <param name="proof">The proof to send as the first message, if any.</param>
+    /// <param name="proven">What the peer has proven, if anything.</param>
     /// <returns>Why the peer is not trusted, or null if it is.</returns>
-    public string? WhyNot(HandshakeRequest sent, HandshakeResponse response, string node, Connection peer, out AuthenticateRequest? proof)
+    public string? WhyNot(HandshakeRequest sent, HandshakeResponse response, string node, Connection peer, out AuthenticateRequest? proof, out ProvenLink? proven)
     {
-        proof = null;
+        (proof, proven) = (null, null);
         if (response.Challenge is { } challenge && sent.Auth == AccessScope.Node && KeyOf(node) is { } key)
         {
-            return key.TryAnswer(sent, challenge, peer.TlsOutcome?.Binding ?? "", out proof) || !AsksForProof
+            if (key.Answer(sent, challenge, peer.TlsOutcome?.Binding ?? "", out proof) is { } proofs)
+                proven = new ProvenLink(proofs, AccessScope.Node, this);
+            return proven is not null || !AsksForProof
                 ? null
                 : "it does not know the secret of this server; security.secretFile must contain the same secret on both";
         }
@@ -75,11 +79,37 @@ internal sealed record AccessPolicy(SecuritySettings Security, IReadOnlyList<IPN
         ViewRequest { Events: > 0 } => AccessScope.Viewer,
         AllocateRequest or ViewRequest or InventoryRequest.View => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
         CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest => AccessScope.Operator,
-        InventoryRequest.RecordBackup or InventoryRequest.Retire => AccessScope.Operator,
+        InventoryRequest.RecordBackup or InventoryRequest.Retire or ReloadRequest => AccessScope.Operator,
         BackupStreamRequest { Use: StreamUse.Read or StreamUse.Forward } => AccessScope.Operator,
         ExchangeRequest { Use: ExchangeUse.Push, Node: null, Stream: 0 } => AccessScope.Operator,
         _ => AccessScope.Node,
     };
+}
+
+/// <summary>
+/// An open link whose peer has proven a secret. It stays open through a rotation if both sides know the new secret
+/// (PROTOCOL.md section 6.1).
+/// </summary>
+internal sealed class ProvenLink(LinkProofs proofs, AccessScope scope, AccessPolicy policy)
+{
+    private IReadOnlyList<SharedSecret> _announced = [];
+
+    /// <summary>Whether the peer has proven only secrets that this node no longer accepts.</summary>
+    public bool IsWithdrawn => policy.AsksForProof && !proofs.ProvesAny(policy.SecretsOf(scope));
+
+    /// <summary>Announces this node's secrets, unless the peer already has their proofs.</summary>
+    public void Announce(IBufferWriter<byte> output)
+    {
+        var secrets = policy.SecretsOf(scope);
+
+        // The handshake has proven a single secret.
+        if (secrets.Count > 1 && !secrets.SequenceEqual(_announced))
+            FrameWriter.WritePing(output, proofs.Announce(secrets));
+        _announced = secrets;
+    }
+
+    /// <summary>Handles the payload of a ping.</summary>
+    public void Receive(ReadOnlySpan<byte> payload) => proofs.Receive(payload);
 }
 
 /// <summary>
@@ -102,6 +132,9 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     /// <summary>Whether authentication is on and the peer has not authenticated.</summary>
     public bool IsAnonymous => _scope == AccessScope.Anonymous;
 
+    /// <summary>What the peer has proven; null until it has authenticated.</summary>
+    public ProvenLink? Proven { get; private set; }
+
     private string Binding => connection.TlsOutcome?.Binding ?? "";
 
     public void HandleHandshake(HandshakeRequest request)
@@ -112,16 +145,19 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
             _scope = AccessScope.Node;
         else if (_isCshBBrain)
             log.Warning("The CshBBrain server at {Remote} is not accepted as a member of this fleet: compat.peers does not list its address", connection.Remote);
-        if (_policy.SecretOf(request.Auth) is not { } secret)
+        if (_policy.SecretsOf(request.Auth) is not [var secret, ..] secrets)
             return;
         var nonce = AccessProof.CreateNonce();
-        Challenge = new AccessChallenge(nonce, AccessProof.OfListener(secret, request.Key, nonce, Binding));
+        Challenge = new AccessChallenge(nonce, AccessProof.OfListener(secret, request.Key, nonce, Binding))
+        {
+            SecondProof = secrets is [_, var second] ? AccessProof.OfListener(second, request.Key, nonce, Binding) : null,
+        };
     }
 
     /// <summary>Verifies a proof and replies. Each link gets one attempt.</summary>
     public void CheckProof(AuthenticateRequest proof)
     {
-        var reason = WhyNot(proof);
+        var reason = Verify(proof);
         _hasTried = true;
         if (reason is null && proof.Scope > _scope)
             _scope = proof.Scope;
@@ -151,7 +187,8 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     }
 
     private static bool IsOrder(Message message) =>
-        message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or InventoryRequest.RecordBackup or InventoryRequest.Retire;
+        message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or InventoryRequest.RecordBackup or InventoryRequest.Retire
+            or ReloadRequest;
 
     private static string WhatIsMissing(AccessScope needed) => needed switch
     {
@@ -173,14 +210,17 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
         _ => null,
     };
 
-    private string? WhyNot(AuthenticateRequest proof)
+    /// <returns>Why the proof is not accepted, or null.</returns>
+    private string? Verify(AuthenticateRequest proof)
     {
         if (_hasTried)
             return "this link has already sent a proof";
         if (Challenge is null || _request!.Auth != proof.Scope)
             return "the handshake did not request this scope (Auth), or this server has no secret for it";
-        var expected = AccessProof.OfDialer(_policy.SecretOf(proof.Scope)!, proof.Scope, _request.Key, Challenge.Nonce, proof.Node, Binding);
-        return AccessProof.AreEqual(proof.Proof, expected) ? null : "the proof does not match the secret";
+        if (AccessProof.Verify(proof, _policy.SecretsOf(proof.Scope), _request.Key, Challenge.Nonce, Binding) is not { } proofs)
+            return "the proof does not match the secret";
+        Proven = new ProvenLink(proofs, proof.Scope, _policy);
+        return null;
     }
 
     private void Audit(Message order, string reason)

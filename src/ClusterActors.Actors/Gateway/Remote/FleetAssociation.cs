@@ -8,14 +8,19 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
+using ClusterActors.Protocol.Access;
 using Google.Protobuf;
 
 namespace ClusterActors.Actors.Gateway.Remote;
 
-/// <summary>An Akka.Remote connection between two members. Each message has a four-byte little-endian length prefix.</summary>
+/// <summary>
+/// An Akka.Remote connection between two members. Each message has a four-byte little-endian length prefix. A negative length
+/// marks an announcement of <see cref="LinkProofs"/>, which Akka does not see.
+/// </summary>
 internal sealed class FleetAssociation : AssociationHandle
 {
     private const int LengthBytes = 4;
+    private const int MaxAnnouncementBytes = 125;
 
     /// <summary>The capacity of the send queue. Akka buffers further messages until there is room.</summary>
     private const int MaxQueued = 1000;
@@ -34,16 +39,40 @@ internal sealed class FleetAssociation : AssociationHandle
     private readonly int _maxBytes;
     private readonly Channel<ByteString> _output = Channel.CreateBounded<ByteString>(new BoundedChannelOptions(MaxQueued) { SingleReader = true });
     private readonly TaskCompletionSource _leaving = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly LinkProofs _proofs;
+    private readonly bool _canAnnounce;
+    private byte[]? _announcement;
 
-    public FleetAssociation(Socket socket, SslStream stream, Address local, Address remote, int maxBytes)
+    public FleetAssociation(Socket socket, SslStream stream, FleetIdentity identity, Address local, Address remote, int maxBytes)
         : base(local, remote)
     {
+        (_proofs, _canAnnounce) = identity.Track(stream);
         _socket = socket;
         _stream = stream;
         _maxBytes = maxBytes;
     }
 
     public override bool Write(ByteString payload) => _output.Writer.TryWrite(payload);
+
+    /// <summary>Announces the secrets that this node accepts, or drops the connection if the peer has proven none of them.</summary>
+    /// <returns>Whether the connection stays open.</returns>
+    public bool CheckSecrets(IReadOnlyList<SharedSecret> accepted)
+    {
+        if (!_proofs.ProvesAny(accepted))
+        {
+            _socket.Dispose();
+            return false;
+        }
+
+        if (_canAnnounce && accepted.Count > 1)
+        {
+            // The empty message only wakes the sender. If the queue is full, the sender is awake anyway.
+            Volatile.Write(ref _announcement, _proofs.Announce(accepted));
+            _output.Writer.TryWrite(ByteString.Empty);
+        }
+
+        return true;
+    }
 
     /// <summary>Closes the connection after sending the queued messages.</summary>
     [Obsolete("Akka calls the one that takes a reason, which calls this one.")]
@@ -76,6 +105,13 @@ internal sealed class FleetAssociation : AssociationHandle
     private static bool IsEnd(Exception failure) =>
         failure is IOException or SocketException or ObjectDisposedException or TimeoutException;
 
+    private static void WriteFrame(ArrayBufferWriter<byte> buffer, int length, ReadOnlySpan<byte> content)
+    {
+        BinaryPrimitives.WriteInt32LittleEndian(buffer.GetSpan(LengthBytes), length);
+        buffer.Advance(LengthBytes);
+        buffer.Write(content);
+    }
+
     private async Task SendAsync()
     {
         var buffer = new ArrayBufferWriter<byte>();
@@ -86,11 +122,12 @@ internal sealed class FleetAssociation : AssociationHandle
                 buffer.ResetWrittenCount();
                 while (buffer.WrittenCount < MaxBatchBytes && _output.Reader.TryRead(out var message))
                 {
-                    BinaryPrimitives.WriteInt32LittleEndian(buffer.GetSpan(LengthBytes), message.Length);
-                    buffer.Advance(LengthBytes);
-                    buffer.Write(message.Span);
+                    if (!message.IsEmpty)
+                        WriteFrame(buffer, message.Length, message.Span);
                 }
 
+                if (Interlocked.Exchange(ref _announcement, null) is { } announcement)
+                    WriteFrame(buffer, -announcement.Length, announcement);
                 await _stream.WriteAsync(buffer.WrittenMemory).ConfigureAwait(false);
             }
 
@@ -125,14 +162,20 @@ internal sealed class FleetAssociation : AssociationHandle
     private async Task<ByteString?> ReadAsync()
     {
         var length = new byte[LengthBytes];
-        if (await _stream.ReadAtLeastAsync(length, LengthBytes, throwOnEndOfStream: false).ConfigureAwait(false) < LengthBytes)
-            return null;
-        var count = BinaryPrimitives.ReadInt32LittleEndian(length);
-        if (count < 0 || count > _maxBytes)
-            throw new IOException($"a message of {count} bytes");
-        var message = new byte[count];
-        await _stream.ReadExactlyAsync(message).ConfigureAwait(false);
-        return UnsafeByteOperations.UnsafeWrap(message);
+        while (await _stream.ReadAtLeastAsync(length, LengthBytes, throwOnEndOfStream: false).ConfigureAwait(false) == LengthBytes)
+        {
+            var count = BinaryPrimitives.ReadInt32LittleEndian(length);
+            if (count < -MaxAnnouncementBytes || count > _maxBytes)
+                throw new IOException($"a message of {count} bytes");
+            var message = new byte[Math.Abs(count)];
+            await _stream.ReadExactlyAsync(message).ConfigureAwait(false);
+            if (count >= 0)
+                return UnsafeByteOperations.UnsafeWrap(message);
+            if (_canAnnounce)
+                _proofs.Receive(message);
+        }
+
+        return null;
     }
 }
 

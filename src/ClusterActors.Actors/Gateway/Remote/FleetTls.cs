@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using System.Net.Security;
 using System.Numerics;
+using System.Security.Authentication.ExtendedProtection;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor.Setup;
@@ -9,20 +11,59 @@ using ClusterActors.Transport.Tls;
 namespace ClusterActors.Actors.Gateway.Remote;
 
 /// <summary>
-/// Mutual TLS that accepts only a peer with the <see cref="FleetKey"/>. <see cref="FleetTransport"/> reads it from the actor
-/// system's setup.
+/// The secrets with which members authenticate each other by mutual TLS. <see cref="FleetTransport"/> reads it from the actor
+/// system's setup. Thread-safe.
 /// </summary>
-internal sealed class FleetTls : Setup
+internal sealed class FleetTls(params ImmutableArray<SharedSecret> secrets) : Setup
 {
+    private volatile FleetIdentity[] _identities = [.. secrets.Select(secret => new FleetIdentity(secret))];
+
+    /// <summary>Raised after <see cref="Replace"/> has changed the secrets.</summary>
+    public event Action? Changed;
+
+    /// <summary>One identity for each accepted secret, the node's own first.</summary>
+    public IReadOnlyList<FleetIdentity> Identities => _identities;
+
+    public IReadOnlyList<SharedSecret> Secrets => [.. _identities.Select(identity => identity.Secret)];
+
+    /// <summary>Returns the identity that a dialer has asked for by its server name, or else the node's own.</summary>
+    public FleetIdentity Find(string? serverName)
+    {
+        var identities = _identities;
+        return Array.Find(identities, identity => identity.Name == serverName) ?? identities[0];
+    }
+
+    public void Replace(ImmutableArray<SharedSecret> accepted)
+    {
+        if (Secrets.SequenceEqual(accepted))
+            return;
+        _identities = [.. accepted.Select(secret => Array.Find(_identities, known => known.Secret.Equals(secret)) ?? new FleetIdentity(secret))];
+        Changed?.Invoke();
+    }
+}
+
+/// <summary>Mutual TLS that accepts only a peer with the <see cref="FleetKey"/> of one secret.</summary>
+internal sealed class FleetIdentity
+{
+    // Version 0.6 negotiates no protocol, and would not understand announcements.
+    private static readonly SslApplicationProtocol WithAnnouncements = new("cluster-actors/2");
+
     private readonly SslStreamCertificateContext _own;
     private readonly byte[] _publicKey;
 
-    public FleetTls(SharedSecret secret)
+    public FleetIdentity(SharedSecret secret)
     {
         using var key = FleetKey.Derive(secret);
+        Secret = secret;
+        Name = $"{secret.Fingerprint}.cluster-actors";
         _publicKey = key.ExportSubjectPublicKeyInfo();
         _own = OwnCertificate.Of(key);
     }
+
+    public SharedSecret Secret { get; }
+
+    /// <summary>The server name (SNI) with which a dialer asks for this identity.</summary>
+    public string Name { get; }
 
     public SslServerAuthenticationOptions Server => new()
     {
@@ -30,19 +71,45 @@ internal sealed class FleetTls : Setup
         ClientCertificateRequired = true,
         RemoteCertificateValidationCallback = HasKey,
         CertificateChainPolicy = CertificateRules.Offline,
+        ApplicationProtocols = [WithAnnouncements],
         AllowRenegotiation = false,
         AllowTlsResume = false, // authenticate every connection
     };
 
     public SslClientAuthenticationOptions Client => new()
     {
-        TargetHost = "cluster-actors",
+        TargetHost = Name,
         ClientCertificateContext = _own,
         RemoteCertificateValidationCallback = HasKey,
         CertificateChainPolicy = CertificateRules.Offline,
+        ApplicationProtocols = [WithAnnouncements],
         AllowRenegotiation = false,
         AllowTlsResume = false,
     };
+
+    /// <summary>Starts to track the peer's secrets on a connection that this identity has authenticated.</summary>
+    /// <returns>
+    /// The proofs, and whether the two sides can announce further ones. That needs a value which is unique to the TLS session.
+    /// Without it, a relay that knows only the previous secret could pass proofs on.
+    /// </returns>
+    public (LinkProofs Proofs, bool CanAnnounce) Track(SslStream stream)
+    {
+        var session = stream.NegotiatedApplicationProtocol == WithAnnouncements ? SessionOf(stream) : null;
+        var (dialer, listener) = ($"member-dialer{session}", $"member-listener{session}");
+        return (stream.IsServer ? new LinkProofs(listener, dialer, Secret) : new LinkProofs(dialer, listener, Secret), session is not null);
+    }
+
+    // The binding starts with a header of 32 bytes (SEC_CHANNEL_BINDINGS), followed by "tls-unique:" and the value.
+    private static string? SessionOf(SslStream stream)
+    {
+        const int PrefixBytes = 32 + 11;
+        using var binding = stream.TransportContext.GetChannelBinding(ChannelBindingKind.Unique);
+        if (binding is not { Size: > PrefixBytes })
+            return null;
+        var value = new byte[binding.Size - PrefixBytes];
+        System.Runtime.InteropServices.Marshal.Copy(binding.DangerousGetHandle() + PrefixBytes, value, 0, value.Length);
+        return Convert.ToBase64String(value);
+    }
 
     /// <summary>
     /// Ignores names, dates and issuers. TLS has verified that the peer has the private key, which only the fleet can

@@ -56,6 +56,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
         _log = Logging.GetLogger(system, this);
         _tls = system.Settings.Setup.Get<FleetTls>().Value;
         _refusals = new Refusals(_log, TimeProvider.System);
+        _tls.Changed += CheckSecrets;
     }
 
     /// <summary>Opens the port.</summary>
@@ -82,20 +83,28 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     /// <exception cref="InvalidAssociationException">The member is unreachable or does not know the secret.</exception>
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
-        Socket? socket = null;
         using var limit = new CancellationTokenSource(HandshakeTimeout);
-        try
+
+        // During a rotation, the member may know only one of the two secrets.
+        foreach (var identity in _tls.Identities)
         {
-            socket = await AddressRace.ConnectAsync(remoteAddress.Host.Trim('[', ']'), remoteAddress.Port!.Value, limit.Token).ConfigureAwait(false);
-            var stream = StreamOn(socket);
-            await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsClientAsync(_tls.Client, limit.Token)).ConfigureAwait(false);
-            return Open(socket, stream, remoteAddress);
+            Socket? socket = null;
+            try
+            {
+                socket = await AddressRace.ConnectAsync(remoteAddress.Host.Trim('[', ']'), remoteAddress.Port!.Value, limit.Token).ConfigureAwait(false);
+                var stream = StreamOn(socket);
+                await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsClientAsync(identity.Client, limit.Token)).ConfigureAwait(false);
+                return Open(socket, stream, identity, remoteAddress);
+            }
+            catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or OperationCanceledException)
+            {
+                if (socket is null)
+                    throw new InvalidAssociationException($"{remoteAddress} cannot be connected to: {failure.Message}");
+                socket.Dispose();
+            }
         }
-        catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or OperationCanceledException)
-        {
-            socket?.Dispose();
-            throw new InvalidAssociationException($"{remoteAddress} {(socket is not null ? Unproven : $"cannot be connected to: {failure.Message}")}");
-        }
+
+        throw new InvalidAssociationException($"{remoteAddress} {Unproven}");
     }
 
     /// <summary>Closes the port, and closes each connection after it has sent its queue or timed out.</summary>
@@ -109,7 +118,11 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
     }
 
     /// <summary>Closes the port.</summary>
-    public void Dispose() => _listening?.Dispose();
+    public void Dispose()
+    {
+        _tls.Changed -= CheckSecrets;
+        _listening?.Dispose();
+    }
 
     private static async Task<IPAddress> AddressOf(string? host) => host switch
     {
@@ -164,10 +177,12 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
             if (from.Address.IsIPv4MappedToIPv6)
                 from.Address = from.Address.MapToIPv4();
             var stream = StreamOn(socket);
-            await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsServerAsync(_tls.Server, limit.Token)).ConfigureAwait(false);
+            FleetIdentity? identity = null;
+            await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsServerAsync(
+                (_, hello, _, _) => ValueTask.FromResult((identity = _tls.Find(hello.ServerName)).Server), state: null, limit.Token)).ConfigureAwait(false);
             if (!ReleaseSlot(slot, socket))
                 return; // a newer connection has evicted and closed this one
-            owner.Notify(new InboundAssociation(Open(socket, stream, ToAddress(from.Address.ToString(), from.Port))));
+            owner.Notify(new InboundAssociation(Open(socket, stream, identity!, ToAddress(from.Address.ToString(), from.Port))));
         }
         catch (Exception)
         {
@@ -181,13 +196,28 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IDisposa
 
     private bool ReleaseSlot(int slot, Socket socket) => Interlocked.CompareExchange(ref _handshakes[slot], null, socket) == socket;
 
-    private FleetAssociation Open(Socket socket, SslStream stream, Address remote)
+    private FleetAssociation Open(Socket socket, SslStream stream, FleetIdentity identity, Address remote)
     {
-        var association = new FleetAssociation(socket, stream, _self!, remote, (int)MaximumPayloadBytes + Envelope);
+        var association = new FleetAssociation(socket, stream, identity, _self!, remote, (int)MaximumPayloadBytes + Envelope);
         var running = association.RunAsync();
         _open[association] = running;
         _ = running.ContinueWith(_ => _open.TryRemove(association, out var _), TaskScheduler.Default);
+
+        // The secrets may have changed during the handshake.
+        CheckSecrets(association);
         return association;
+    }
+
+    private void CheckSecrets()
+    {
+        foreach (var association in _open.Keys)
+            CheckSecrets(association);
+    }
+
+    private void CheckSecrets(FleetAssociation association)
+    {
+        if (!association.CheckSecrets(_tls.Secrets))
+            _log.Warning("Closed the Akka.Remote connection with {Remote}, because its secret has been withdrawn", association.RemoteAddress);
     }
 
     private Address ToAddress(string host, int port) => new(

@@ -1,0 +1,170 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+using ClusterActors.Client;
+using ClusterActors.Node.Tests.Processes.Authority;
+using ClusterActors.Node.Tests.Processes.Rooms;
+using ClusterActors.Protocol.Access;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Rooms;
+using ClusterActors.TestRooms;
+using ClusterActors.TestSupport;
+using Xunit.Abstractions;
+
+namespace ClusterActors.Node.Tests.Processes.Reloading;
+
+/// <summary>
+/// The fleet's secret is rotated as the manual describes, while clients call rooms. That load uses Akka.Remote, the links between
+/// workers, replication and the leader's lease.
+/// </summary>
+[Trait("Category", "Slow")]
+public sealed class SecretRotationSpecs(ITestOutputHelper output) : IAsyncLifetime, IDisposable
+{
+    private const int RoomCount = 30;
+
+    private readonly TemporaryFiles _files = new();
+    private FleetMember[] _nodes = [];
+
+    private string Logs => string.Join('\n', _nodes.Select(node => $"--- {node.Node}\n{string.Join('\n', node.Output.Split('\n').TakeLast(40))}"));
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        foreach (var node in _nodes)
+            await node.DisposeAsync();
+    }
+
+    public void Dispose() => _files.Dispose();
+
+    [SkippableFact]
+    public async Task No_call_fails_no_link_ends_and_a_caller_without_the_secret_is_always_refused()
+    {
+        string[] secrets = [.. Enumerable.Range(0, 3).Select(_ => Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)))];
+        await StartAsync(secrets[0]);
+        using var stop = new CancellationTokenSource();
+        var refusals = Task.Run(() => CountRefusalsAsync(stop.Token));
+        var load = new CounterLoad(_nodes, RoomCount, TimeSpan.FromMilliseconds(20));
+        await using (load)
+        {
+            await AllReplyAsync(load);
+            var errorsOfStart = load.Errors.Count;
+            load.TakeSlowest();
+
+            // In the second rotation, the links no longer rest on the secret of their handshake.
+            await RotateAsync(secrets[0], secrets[1], load);
+            await RotateAsync(secrets[1], secrets[2], load);
+
+            Assert.Empty(load.Errors.Skip(errorsOfStart));
+            output.WriteLine($"the slowest call took {load.TakeSlowest().TotalMilliseconds:0} ms");
+            await stop.CancelAsync();
+        }
+
+        Assert.Empty(load.Duplicates);
+        Assert.True(_nodes.All(node => !node.Output.Contains("has been withdrawn", StringComparison.Ordinal)), Logs);
+        Assert.True(await refusals > 0);
+        output.WriteLine($"{load.Acknowledged().Sum(room => room.Count())} calls were acknowledged, and {await refusals} requests without the secret were refused");
+    }
+
+    private static SharedSecret SecretOf(string text) => SharedSecret.TryCreate(Encoding.ASCII.GetBytes(text), out var secret, out _) ? secret : null!;
+
+    private static ManagerClient ClientOf(FleetMember node, string? secret) =>
+        new([node.Address], new ClientSettings { Timeout = Eventually.Limit, HandshakeTimeout = Eventually.Limit, Key = secret is null ? null : new AccessKey(SecretOf(secret), AccessScope.Operator, "ann") });
+
+    private static async Task<bool> AcceptsAsync(FleetMember node, string secret)
+    {
+        await using var client = ClientOf(node, secret);
+        try
+        {
+            await client.ViewAsync();
+            return true;
+        }
+        catch (ManagerUnreachableException failure) when (failure.Message.Contains("secret", StringComparison.Ordinal))
+        {
+            return false;
+        }
+    }
+
+    private async Task StartAsync(string secret)
+    {
+        _nodes = [.. Enumerable.Range(1, 3).Select(number => new FleetMember($"n{number}", "127.0.0.1", _files.Root, () =>
+        [
+            $"clustersServer=[{string.Join(',', _nodes.Select(node => $"\"{node.Address}\""))}]",
+            $"worker.handler=\"{typeof(CounterHandler).FullName}, {typeof(CounterHandler).Assembly.GetName().Name}\"",
+            $"security.secretFile={_files.Write($"n{number}.secret", secret)}",
+            $"security.secondSecretFile={Path.Combine(_files.Root, $"n{number}.second")}",
+            "security.anonymousView=off",
+            "store.reserve=0",
+            "links.redialMax=1s",
+        ]))];
+        await Task.WhenAll(_nodes.Select(node => node.StartAsync()));
+        await using var client = ClientOf(_nodes[0], secret);
+        await Fleet.HoldsAsync(HaveLeasesAsync, () => $"all nodes run rooms\n{Logs}");
+
+        async Task<bool> HaveLeasesAsync()
+        {
+            try
+            {
+                return (await client.RoomsAsync(new RoomsRequest(), CancellationToken.None)).Workers.Count(worker => worker.HasLease) == _nodes.Length;
+            }
+            catch (FleetException)
+            {
+                return false;
+            }
+        }
+    }
+
+    private async Task RotateAsync(string old, string next, CounterLoad load)
+    {
+        foreach (var node in _nodes)
+            _files.Write($"{node.Node}.second", next);
+        foreach (var node in _nodes)
+            await Fleet.HoldsAsync(() => AcceptsAsync(node, next), () => $"{node.Node} accepts the new secret\n{Logs}");
+        await AllReplyAsync(load);
+
+        // For a while, the fleet has nodes that no longer accept the old secret, and nodes that still prefer it.
+        foreach (var nodes in new[] { _nodes[..1], _nodes[1..] })
+        {
+            foreach (var node in nodes)
+                File.Move(Path.Combine(_files.Root, $"{node.Node}.second"), Path.Combine(_files.Root, $"{node.Node}.secret"), overwrite: true);
+            foreach (var node in nodes)
+            {
+                // Polling with the old secret would open links that the node has to close.
+                var line = $"security.secretFile: {SecretOf(old).Fingerprint} -> {SecretOf(next).Fingerprint}";
+                await Fleet.HoldsAsync(() => Task.FromResult(node.Output.Contains(line, StringComparison.Ordinal)), () => $"{node.Node} withdraws the old secret\n{Logs}");
+                Assert.False(await AcceptsAsync(node, old));
+            }
+
+            await AllReplyAsync(load);
+        }
+    }
+
+    private Task AllReplyAsync(CounterLoad load)
+    {
+        var now = Stopwatch.GetTimestamp();
+        return Fleet.HoldsAsync(() => Task.FromResult(load.UnservedSince(now) == 0), () => $"all rooms reply. {string.Join('\n', load.Errors.TakeLast(3))}\n{Logs}");
+    }
+
+    /// <summary>Asks every node for the fleet's view and a room's state, without a secret. Any other outcome than a refusal fails the test.</summary>
+    private async Task<int> CountRefusalsAsync(CancellationToken stop)
+    {
+        var count = 0;
+        for (; !stop.IsCancellationRequested; await Task.Delay(20, CancellationToken.None))
+        {
+            foreach (var node in _nodes)
+            {
+                await using var client = ClientOf(node, secret: null);
+                Func<Task>[] requests =
+                [
+                    () => client.ViewAsync(cancellation: CancellationToken.None),
+                    () => client.RoomsAsync(new RoomsRequest { Type = "counter", Id = CounterLoad.NameOf(0) }, CancellationToken.None),
+                ];
+                foreach (var request in requests)
+                    Assert.Equal(FailureCode.NotAuthorized, (await Assert.ThrowsAsync<RequestRefusedException>(request)).Code);
+                count += requests.Length;
+            }
+        }
+
+        return count;
+    }
+}
