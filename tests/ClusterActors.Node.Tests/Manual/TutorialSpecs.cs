@@ -8,7 +8,7 @@ namespace ClusterActors.Node.Tests.Manual;
 /// <summary>Runs the handler and the token program of the tutorial from the page's text.</summary>
 public sealed partial class TutorialSpecs : IDisposable
 {
-    private static readonly ManualPage Tutorial = ManualPage.At("docs/start/tutorial.md");
+    private static readonly ManualPage Tutorial = ManualPage.At("docs/start/handler-tutorial.md");
 
     private readonly ScratchFolder _folder = new();
 
@@ -40,6 +40,19 @@ public sealed partial class TutorialSpecs : IDisposable
         Assert.Equal("Ann (post 2 on worker-1): Anybody here?", await bo.ReceiveAsync());
 
         await Assert.ThrowsAsync<WebSocketException>(() => worker.ConnectAsync());
+    }
+
+    [Fact]
+    public void The_code_in_the_auction_tutorial_is_that_of_the_sample()
+    {
+        var sample = string.Concat(Directory.GetDirectories(Path.Combine(NodeProcess.Root, "samples/Auction"))
+            .SelectMany(project => Directory.GetFiles(project, "*.cs")).Select(file => WithoutSpace(File.ReadAllText(file))));
+        var excerpts = ManualPage.At("docs/start/tutorial.md").Examples("csharp").ToList();
+
+        Assert.NotEmpty(excerpts);
+        Assert.All(excerpts, excerpt => Assert.Contains(WithoutSpace(excerpt.Code), sample, StringComparison.Ordinal));
+
+        static string WithoutSpace(string code) => string.Concat(code.Where(character => !char.IsWhiteSpace(character)));
     }
 
     [GeneratedRegex(@"tokens\.\w+=\S+")]

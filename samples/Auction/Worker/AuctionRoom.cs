@@ -1,0 +1,62 @@
+using System.Collections.Immutable;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Rooms;
+
+namespace Auction.Worker;
+
+/// <summary>The saved state of one lot. <c>Bids</c> holds the latest bids, the highest first.</summary>
+public sealed record Lot(ImmutableList<Bid> Bids, int BidCount = 0, DateTimeOffset? ClosesAt = null, DateTimeOffset? ClosedAt = null);
+
+/// <summary>What a page shows: the lot, the room's clock, and the worker that runs the room.</summary>
+public sealed record LotView(Lot Lot, DateTimeOffset Now, string Worker);
+
+/// <summary>Places a bid. The reply is null if it was accepted, and otherwise the reason.</summary>
+public sealed record Bid(string User, int Amount) : IRoomCall<string?>;
+
+/// <summary>Returns the current state.</summary>
+public sealed record Look : IRoomCall<LotView>;
+
+/// <summary>The bidding for one lot. The fleet runs one object per lot, and it handles one call at a time.</summary>
+[Room("auction")]
+public sealed class AuctionRoom(IBusinessHost host) : Room<Lot>, IHandle<Bid, string?>, IHandle<Look, LotView>
+{
+    private const int MaxAmount = 1_000_000;
+    private const int KeptBids = 100;
+
+    // A lot is sold when nobody has bid for this long.
+    private static readonly TimeSpan Countdown = TimeSpan.FromSeconds(30);
+
+    private LotView View => new(State, Now, host.Node);
+
+    public ValueTask<string?> HandleAsync(Bid bid, CancellationToken cancel) => new(Place(bid));
+
+    public ValueTask<LotView> HandleAsync(Look look, CancellationToken cancel) => new(View);
+
+    protected override Lot Initial() => new([]);
+
+    protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel)
+    {
+        Save(State with { ClosedAt = Now });
+        Publish(View);
+        return default;
+    }
+
+    private string? Place(Bid bid)
+    {
+        // A page repeats its bid if it lost the connection before the reply.
+        if (State.Bids.Contains(bid))
+            return null;
+        if (State.ClosedAt is not null || Now >= State.ClosesAt)
+            return "This lot is sold.";
+        if (bid.Amount is < 1 or > MaxAmount)
+            return $"Bid between 1 and {MaxAmount}.";
+        if (State.Bids is [var best, ..] && bid.Amount <= best.Amount)
+            return $"{best.User} was faster.";
+
+        var closesAt = Now + Countdown;
+        Save(new Lot([bid, .. State.Bids.Take(KeptBids - 1)], State.BidCount + 1, closesAt));
+        Alarms.Set("close", closesAt);
+        Publish(View);
+        return null;
+    }
+}

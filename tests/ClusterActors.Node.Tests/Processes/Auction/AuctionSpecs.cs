@@ -1,0 +1,89 @@
+using System.Text.Json;
+using ClusterActors.Node.Tests.Operator;
+using static ClusterActors.Node.Tests.Processes.Auction.RunningAuction;
+
+namespace ClusterActors.Node.Tests.Processes.Auction;
+
+/// <summary>The sample Auction in Chromium, with Microsoft's client.</summary>
+[Trait("Category", "Slow")]
+public sealed class AuctionSpecs
+{
+    private const string AllBids = "Ann 140, Bo 130, Ann 120, Bo 20, Ann 10";
+
+    // Counts how often the page begins to show a winner.
+    private const string CountSales = """
+        (window.sales = 0, new MutationObserver(() => {
+          const isSold = document.querySelector('#leader').textContent.endsWith(' won');
+          if (isSold && !window.wasSold) sales++;
+          window.wasSold = isSold;
+        }).observe(document.querySelector('#leader'), { childList: true }))
+        """;
+
+    /// <summary>Two bidders on different workers bid against each other while the worker that runs the lot is killed.</summary>
+    public static async Task<(BrowserTab Ann, BrowserTab Bo)> BidThroughAKillAsync(RunningAuction auction)
+    {
+        var (ann, bo) = await auction.JoinAsync();
+        await PressAsync(ann, 10);
+        await PressAsync(bo, 20);
+        await ListsAsync(ann, "Bo 20, Ann 10");
+        var holder = await HolderAsync(ann);
+
+        // This bid races with the kill. It is saved before it, with or without a reply, or after the failover.
+        await PressAsync(ann, 120);
+        auction.Kill(holder);
+        await PressAsync(bo, 130);
+        await PressAsync(ann, 140);
+
+        foreach (var tab in new[] { ann, bo })
+        {
+            await ListsAsync(tab, AllBids);
+            await tab.HoldsAsync("document.querySelector('#connection.online') !== null");
+            Assert.DoesNotContain(holder, new[] { await HolderAsync(tab), await WorkerOfAsync(tab) });
+        }
+
+        return (ann, bo);
+    }
+
+    [SkippableFact]
+    public async Task No_bid_is_lost_or_doubled_when_the_worker_is_killed_and_the_lot_closes_once_on_time()
+    {
+        SkipWithoutTools();
+        await using var auction = new RunningAuction();
+        await auction.StartAsync(
+            ["dotnet", Path.Combine(AppContext.BaseDirectory, "ClusterActors.Node.dll")],
+            Path.Combine(NodeProcess.Root, "samples/Auction"),
+            new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name);
+        var (ann, bo) = await BidThroughAKillAsync(auction);
+        await ann.RunAsync(CountSales);
+        await bo.RunAsync(CountSales);
+
+        await RunAsync("send", "--hub", "/auction", "--user", "Bo", "--method", "notice", """["<b>Going</b> once"]""");
+        await bo.HoldsAsync("document.querySelector('#notice').textContent === '<b>Going</b> once'");
+        Assert.Matches(@"^(worker-\d~\S+  (Ann|Bo)\n){2}2 connections", await RunAsync("send", "--hub", "/auction", "--everyone", "--who"));
+
+        await ann.HoldsAsync("document.querySelector('#leader').textContent === 'You won'");
+        await bo.HoldsAsync("document.querySelector('#leader').textContent === 'Ann won'");
+        var lot = await ann.RunAsync("document.querySelector('#lot').textContent");
+        var state = JsonElement.Parse(await RunAsync("rooms", "show", "auction", $"lot-{lot.Split(' ')[1]}", "--json")).GetProperty("state");
+        Assert.Equal(5, state.GetProperty("bidCount").GetInt32());
+        Assert.InRange(state.GetProperty("closedAt").GetDateTimeOffset() - state.GetProperty("closesAt").GetDateTimeOffset(), TimeSpan.Zero, TimeSpan.FromSeconds(5));
+        await ListsAsync(bo, AllBids);
+        Assert.Equal(("1", "1"), (await ann.RunAsync("sales"), await bo.RunAsync("sales")));
+
+        // The backend pushes the next item to both pages.
+        await bo.RunAsync("document.querySelector('#next').click()");
+        await ann.HoldsAsync($"document.querySelector('#lot').textContent !== '{lot}'");
+        await PressAsync(bo, 50);
+        await ListsAsync(ann, "Bo 50");
+
+        await RunAsync("send", "--user", "Bo", "--disconnect");
+        await bo.HoldsAsync("document.querySelector('#connection').textContent.endsWith('disconnected')");
+
+        async Task<string> RunAsync(params string[] arguments)
+        {
+            var console = new CapturedConsole();
+            Assert.True(await console.RunAsync([.. arguments, "--manager", auction.Manager]) == 0, console.Errors);
+            return console.Output;
+        }
+    }
+}
