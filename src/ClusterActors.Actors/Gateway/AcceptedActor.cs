@@ -1,9 +1,12 @@
 using Akka.Event;
+using Akka.Hosting;
+using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Handshake;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway;
@@ -13,12 +16,16 @@ namespace ClusterActors.Actors.Gateway;
 internal abstract class AcceptedActor(Connection connection, GatewaySettings settings, ConnectionLimit slots, bool takesHttp)
     : FramedActor(connection, settings)
 {
+    /// <summary>A negotiate request that waits for the leader. <c>Opening</c> is its head.</summary>
+    private sealed record Allocating(Peer.Negotiating Peer, byte[] Opening);
+
     private const string Answered = "the request was answered without opening a connection";
 
     private bool _counted;
     private ClientNetwork? _from;
     private bool _isHttp;
     private ClientIntent _intent;
+    private Allocating? _allocating;
 
     protected ILoggingAdapter Log { get; } = Context.GetPartLogger();
 
@@ -40,7 +47,9 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
 
     protected override void OnMessage(object message)
     {
-        if (message is not RollCall.Begun call)
+        if (_allocating is { } allocating && message is GatewayEvents.AllocationAnswered or LinkEvents.Answered)
+            Redirect(allocating, message is LinkEvents.Answered local ? local.Reply : ((GatewayEvents.AllocationAnswered)message).Reply);
+        else if (message is not RollCall.Begun call)
             base.OnMessage(message);
         else if (_counted && (call.Slots == slots || call.Slots.Equals(_from)))
             ProbeSoon(RollCall.ProbeAfter, RollCall.ProbeTimeout);
@@ -73,6 +82,13 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     /// <summary>Writes the handshake response and switches to frames.</summary>
     protected void Accept(Peer peer)
     {
+        if (peer is Peer.Negotiating)
+        {
+            peer.WriteAccept(Connection.Output);
+            EndNegotiation();
+            return;
+        }
+
         OnAccepted(peer);
         peer.WriteAccept(Connection.Output, Challenge);
         BeginFrames(peer.Rules(MaxMessageBytes));
@@ -204,7 +220,59 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         }
 
         _from = from;
-        Admit(peer, opening);
+        if (peer is Peer.Negotiating negotiating && NeedsAllocation(negotiating))
+            Allocate(new Allocating(negotiating, opening.ToArray()));
+        else
+            Admit(peer, opening);
+    }
+
+    // A worker that should get no new clients redirects too, so that a drain also moves clients that know only its URL.
+    private bool NeedsAllocation(Peer peer) => !Settings.IsWorker
+        || (peer.Lease is null && Settings.ClusterEndpoint is not null && (Settings.IsManager || Readiness.Of(Context.System).WhyNot is not null));
+
+    private void Allocate(Allocating allocating)
+    {
+        if (!ActorRegistry.For(Context.System).TryGet<GatewayActor>(out var gateway))
+        {
+            Redirect(allocating, reply: null);
+            return;
+        }
+
+        _allocating = allocating;
+        Connection.PauseReading();
+
+        // A client that uses TLS must not be sent to a port without it, because its token would follow.
+        var request = new AllocateRequest { Secure = Connection.TlsOutcome is { IsEncrypted: true } || allocating.Peer.Request.IsForwardedHttps };
+        gateway.Tell(new GatewayCommands.AskAllocation(request) { From = Connection.Remote.Address.ToString() }, Self);
+    }
+
+    private void Redirect(Allocating allocating, Reply? reply)
+    {
+        _allocating = null;
+        if (Connection.IsClosing)
+            return;
+        if (reply is { IsDone: true } && AllocationReply.TryRead(reply, out var worker, out _))
+        {
+            allocating.Peer.Request.WriteRedirect(Connection.Output, worker!);
+            EndNegotiation();
+        }
+        else if (Settings.IsWorker && Readiness.Of(Context.System).WhyNot is null)
+        {
+            // The client has reached a worker that can serve it, so it does not have to wait for an election.
+            Admit(allocating.Peer, allocating.Opening);
+        }
+        else
+        {
+            var reason = $"No worker could be allocated: {reply?.Msg ?? "the leader is not known or did not answer"}.";
+            Reject(allocating.Peer, HttpRefusal.TryLater(reason, Peer.RetryAfterSeconds), ClientCount.RefusedLeaving);
+        }
+    }
+
+    // The client connects immediately, and may need this slot.
+    private void EndNegotiation()
+    {
+        ReleaseSlot();
+        Refused(Answered);
     }
 
     private void Refuse(string reason, ClientCount why)

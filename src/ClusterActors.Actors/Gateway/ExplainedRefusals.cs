@@ -41,7 +41,7 @@ internal static class ExplainedRefusals
         // Existing CshBBrain clients never ask for a heartbeat, so they never receive the extra line.
         if (peer is Peer.Raw)
             return peer.HeartbeatSeconds is null ? ClientIntent.Connect : ClientIntent.Explain;
-        if (opening.IndexOf("clusteractors="u8) < 0)
+        if (peer is Peer.Negotiating || opening.IndexOf("clusteractors="u8) < 0)
             return ClientIntent.Connect;
         return RequestHead.Read(opening).ReadQuery().GetValueOrDefault(Parameter) switch
         {

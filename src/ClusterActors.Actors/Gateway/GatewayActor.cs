@@ -113,6 +113,9 @@ internal sealed class GatewayActor : UntypedActor
             case GatewayCommands.AskCluster ask:
                 AskCluster(ask);
                 break;
+            case GatewayCommands.AskAllocation { From: { } from } own when _options.Gate.Epoch is not null && _options.Manager.Current is { } manager:
+                Context.ActorOf(LocalRequestActor.Props(new LinkEvents.Ask(own.Request, Sender), from, manager, _options.Gate));
+                break;
             case GatewayCommands.ILeaderQuestion question:
                 _questions.Forward(new QuestionsActor.AskLeader(question, LeaderDial));
                 break;

@@ -60,7 +60,14 @@ public static class GatewayCommands
     /// The reply is <see cref="GatewayEvents.AllocationAnswered"/>.
     /// </summary>
     /// <param name="Request">The client's request.</param>
-    public sealed record AskAllocation(AllocateRequest Request) : ILeaderQuestion, INoSerializationVerificationNeeded;
+    public sealed record AskAllocation(AllocateRequest Request) : ILeaderQuestion, INoSerializationVerificationNeeded
+    {
+        /// <summary>
+        /// The client's address, if this node's own manager has not been asked yet. If this node is the leader, the reply is then
+        /// <see cref="LinkEvents.Answered"/>.
+        /// </summary>
+        public string? From { get; init; }
+    }
 
     /// <summary>Notifies the managers, then closes the gateway's ports. The reply is <see cref="GatewayEvents.Left"/>.</summary>
     public sealed record Leave : INoSerializationVerificationNeeded

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Frames;
@@ -23,6 +24,9 @@ internal abstract record Peer
 
     /// <summary>Whether it is an existing CshBBrain server or client (PROTOCOL.md section 5).</summary>
     public virtual bool IsCshBBrain => false;
+
+    /// <summary>Whether the request comes from a page of another host that <c>security.allowedOrigins</c> does not name.</summary>
+    public bool IsFromUnlistedPage { get; init; }
 
     /// <summary>Returns the rules that the peer's frames must follow.</summary>
     public abstract FrameRules Rules(int maxMessageBytes);
@@ -75,6 +79,33 @@ internal abstract record Peer
 
         public override void WriteRefusal(IBufferWriter<byte> output, HttpRefusal refusal) => WebSocketWriter.WriteRefusal(output, refusal);
     }
+
+    /// <summary>A SignalR client that asks how to connect (PROTOCOL.md section 7.4). The connection is closed after the response.</summary>
+    /// <param name="Request">The request.</param>
+    /// <param name="Node">The id of this node.</param>
+    public sealed record Negotiating(NegotiateRequest Request, string Node) : Peer
+    {
+        /// <summary>The response of a worker whose handler has no hubs.</summary>
+        public static HttpRefusal NoHubs { get; } =
+            new(404, "Not Found", "This worker has no SignalR hubs. Map them with AddClusterActorsHubs from the package ClusterActors.SignalR.");
+
+        public override string? Lease => Request.Lease;
+
+        public override int? HeartbeatSeconds => null;
+
+        public override FrameRules Rules(int maxMessageBytes) => throw new InvalidOperationException("No frames follow a negotiate request.");
+
+        public override void WriteAccept(IBufferWriter<byte> output, AccessChallenge? challenge = null)
+        {
+            var token = NegotiateRequest.CreateToken();
+            Request.WriteTransports(output, ConnectionIds.Of(Node, NegotiateRequest.KeyOf(token)), token);
+        }
+
+        public override void WriteFull(IBufferWriter<byte> output, string reason) => WriteRefusal(output, HttpRefusal.ServerFull(RetryAfterSeconds));
+
+        public override void WriteRefusal(IBufferWriter<byte> output, HttpRefusal refusal) =>
+            WebSocketWriter.WriteRefusal(output, refusal with { Headers = [.. refusal.Headers, .. Request.CorsHeaders] });
+    }
 }
 
 /// <summary>
@@ -90,7 +121,7 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
     private const int MaxBytesWithToken = 16 * 1024;
 
     /// <summary>Reads the handshake from all bytes received so far.</summary>
-    /// <remarks>On a violation, <paramref name="reason"/> is null if a health check or a file was served.</remarks>
+    /// <remarks>On a violation, <paramref name="reason"/> is null if a health check, a preflight or a file was served.</remarks>
     public ReadStatus TryRead(ReadOnlySpan<byte> bytes, out Peer? peer, out int consumed, out string? reason)
     {
         peer = null;
@@ -130,14 +161,27 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
         var status = WebSocketUpgradeReader.TryRead(bytes, settings.MaxHttpHeadBytes, out var upgrade, out consumed, out var refusal);
         if (status == ReadStatus.NeedMore || (refusal?.Plain is { } plain && TryAnswerHealth(plain)))
             return status;
-        if (settings.Origins?.WhyNot(upgrade?.Page ?? refusal?.Plain?.Page, port) is { } foreign)
+        if (settings.Origins?.WhyNot(upgrade?.Page ?? refusal?.Plain?.Page ?? refusal?.Negotiate?.Page, port) is { } foreign)
             refusal = foreign with { OmitsText = refusal?.OmitsText ?? false };
         else if (refusal?.Plain is { } asked && settings.Page?.TryWrite(asked, output) == true)
             return ReadStatus.Violation;
 
+        if (refusal?.Negotiate is { PreflightHeaders: not null } preflight)
+        {
+            preflight.WritePreflight(output);
+            return ReadStatus.Violation;
+        }
+
+        if (refusal?.Negotiate is { } negotiate)
+        {
+            // The request has no use for a body, and no other request follows it.
+            (peer, consumed) = (new Peer.Negotiating(negotiate, settings.Node) { IsFromUnlistedPage = IsUnlisted(negotiate.Page) }, bytes.Length);
+            return ReadStatus.Done;
+        }
+
         if (refusal is null)
         {
-            peer = new Peer.Web(upgrade! with { Compresses = upgrade.Compresses && settings.Compresses });
+            peer = new Peer.Web(upgrade! with { Compresses = upgrade.Compresses && settings.Compresses }) { IsFromUnlistedPage = IsUnlisted(upgrade.Page) };
             return ReadStatus.Done;
         }
 
@@ -145,6 +189,8 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
         reason = refusal.Text;
         return ReadStatus.Violation;
     }
+
+    private bool IsUnlisted(PageOrigin? page) => page is { IsOfHost: false } && settings.Origins?.Names(page.Origin) != true;
 
     /// <summary>Answers a health check. Some load balancers use OPTIONS by default.</summary>
     private bool TryAnswerHealth(PlainRequest request)
@@ -166,6 +212,9 @@ internal sealed class OriginPolicy(ImmutableArray<string> allowed, bool isPublic
 {
     /// <summary>Allows every page.</summary>
     public const string Any = "*";
+
+    /// <summary>Whether an origin is listed. The wildcard and the opaque origin do not count, because any page can match them.</summary>
+    public bool Names(string origin) => origin is not (PageOrigin.Opaque or Any) && allowed.Contains(origin, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Checks the origin of a request. A request without one is not from a browser and is allowed.</summary>
     /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>

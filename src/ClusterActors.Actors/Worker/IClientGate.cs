@@ -70,6 +70,9 @@ public sealed record ClientRequest
     /// <see cref="ClientAdmission.Anonymous"/>.
     /// </summary>
     public ClientAdmission Proven { get; init; } = ClientAdmission.Anonymous;
+
+    /// <summary>What the gate of hubs needs in addition; <see langword="null"/> for a raw client.</summary>
+    internal HttpOpening? Http { get; init; }
 }
 
 /// <summary>The decision to accept or reject a client, with the client's identity.</summary>

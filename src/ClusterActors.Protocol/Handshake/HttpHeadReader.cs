@@ -134,6 +134,15 @@ internal sealed class UpgradeHeaders
     /// <summary>Whether a proxy forwarded the request, judging by headers that neither a browser nor a page can send.</summary>
     public bool IsForwarded { get; private set; }
 
+    /// <summary>Whether a proxy has received the request over HTTPS; null if no proxy reports the scheme.</summary>
+    public bool? IsForwardedHttps { get; private set; }
+
+    /// <summary>Whether a browser asks for permission to send a request from another origin.</summary>
+    public bool IsPreflight { get; private set; }
+
+    /// <summary>The headers that the browser wants to send with that request.</summary>
+    public string? PreflightHeaders { get; private set; }
+
     public bool HasBody { get; private set; }
 
     /// <summary>The error message if a single-value header appeared twice.</summary>
@@ -161,6 +170,12 @@ internal sealed class UpgradeHeaders
             HasBody = true;
         else if (Ascii.EqualsIgnoreCase(name, "Content-Length"u8))
             HasBody |= !value.SequenceEqual("0"u8);
+        else if (Ascii.EqualsIgnoreCase(name, "Access-Control-Request-Method"u8))
+            IsPreflight = true;
+        else if (Ascii.EqualsIgnoreCase(name, "Access-Control-Request-Headers"u8))
+            PreflightHeaders = Encoding.UTF8.GetString(value);
+        else if (Ascii.EqualsIgnoreCase(name, "X-Forwarded-Proto"u8))
+            (IsForwarded, IsForwardedHttps) = (true, IsForwardedHttps is true || HttpHeadReader.ListContains(value, "https"u8));
         else
             IsForwarded |= IsSetByProxies(name);
     }

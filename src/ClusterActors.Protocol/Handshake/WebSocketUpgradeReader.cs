@@ -71,6 +71,8 @@ public static class WebSocketUpgradeReader
         if (!isOld && headers.Host is not { Length: > 0 })
             return HttpRefusal.Malformed("There is no Host header.");
         var isGet = method.SequenceEqual("GET"u8);
+        if (!isGet && NegotiateRequest.Find(method, target, headers) is { } negotiate)
+            return negotiate;
         if (!isGet && !method.SequenceEqual("HEAD"u8) && !method.SequenceEqual("OPTIONS"u8))
             return HttpRefusal.MethodNotAllowed(Encoding.ASCII.GetString(method));
         if (!RequestTarget.TrySplit(target, out var authority, out var path, out var query))

@@ -80,6 +80,9 @@ public sealed record HttpRefusal(int Status, string Phrase, string Text)
     /// </summary>
     public PlainRequest? Plain { get; init; }
 
+    /// <summary>The request, if it is SignalR's negotiate or its preflight. A client port answers it instead of refusing it.</summary>
+    public NegotiateRequest? Negotiate { get; init; }
+
     /// <summary>Whether to send only the headers, in response to <c>HEAD</c>.</summary>
     public bool OmitsText { get; init; }
 

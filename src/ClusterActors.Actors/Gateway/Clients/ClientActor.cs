@@ -162,6 +162,12 @@ internal sealed class ClientActor : AcceptedActor
         // The client has reached this worker, even if it is refused below.
         if (peer.Lease is { } lease)
             _context.Worker.Tell(new WorkerEvents.LeaseClaimed(lease));
+        if (peer is Peer.Negotiating && _context.Handler is not IHubRouter)
+        {
+            Reject(peer, Peer.Negotiating.NoHubs, ClientCount.RefusedOpening);
+            return;
+        }
+
         if (_context.Gatekeeper is not { } gatekeeper)
         {
             Accept(peer);

@@ -44,13 +44,14 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? application, 
             Certificate = connection.TlsOutcome?.ClientCertificate,
             Token = (peer as Peer.Raw)?.Request.Token,
         };
-        if (peer is not Peer.Web)
+        if (peer is Peer.Raw)
             return request;
         var head = RequestHead.Read(opening);
         var (query, cookies) = (head.ReadQuery(), head.ReadCookies());
         return request with
         {
-            IsWebSocket = true,
+            IsWebSocket = peer is Peer.Web,
+            Http = new HttpOpening(head.Query, connection.TlsOutcome is { IsEncrypted: true }, (peer as Peer.Negotiating)?.Request.HubPath, peer.IsFromUnlistedPage),
             Path = head.Path,
             Query = query,
             Headers = head.Headers,
