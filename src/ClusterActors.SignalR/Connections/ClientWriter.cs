@@ -1,0 +1,47 @@
+using System.Diagnostics.CodeAnalysis;
+using System.IO.Pipelines;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Transport.Connections;
+
+namespace ClusterActors.SignalR.Connections;
+
+/// <summary>
+/// Sends what SignalR writes to a client, with one WebSocket message per flush. SignalR flushes whole hub messages, so group
+/// messages that the worker sends between them corrupt nothing. It holds a buffer only between a write and its flush.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "Each flush returns the buffer.")]
+internal sealed class ClientWriter(IClient client) : PipeWriter
+{
+    private readonly OutputBuffer _buffer = new();
+
+    public IClient Client => client;
+
+    /// <summary>The kind of message that the connection's protocol uses.</summary>
+    public MessageKind Kind { get; set; } = MessageKind.Text;
+
+    public override bool CanGetUnflushedBytes => true;
+
+    public override long UnflushedBytes => _buffer.Length;
+
+    public override Memory<byte> GetMemory(int sizeHint = 0) => _buffer.GetMemory(sizeHint);
+
+    public override Span<byte> GetSpan(int sizeHint = 0) => _buffer.GetSpan(sizeHint);
+
+    public override void Advance(int bytes) => _buffer.Advance(bytes);
+
+    /// <summary>Sends the message, and then waits while the client has too much to read. That slows a stream to its reader's pace.</summary>
+    public override async ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
+    {
+        var isOpen = _buffer.Length == 0 || client.Send(Kind, _buffer.Pending);
+        _buffer.Dispose();
+        isOpen = isOpen && await client.WaitToSendAsync(cancellationToken).ConfigureAwait(false);
+        return new FlushResult(isCanceled: false, isCompleted: !isOpen);
+    }
+
+    // SignalR does not call this. A flush ends with the connection, which the worker closes if the client stops reading.
+    public override void CancelPendingFlush()
+    {
+    }
+
+    public override void Complete(Exception? exception = null) => _buffer.Dispose();
+}

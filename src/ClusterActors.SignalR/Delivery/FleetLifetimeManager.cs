@@ -1,0 +1,92 @@
+using System.Diagnostics.CodeAnalysis;
+using ClusterActors.Actors.Worker;
+using ClusterActors.SignalR.Connections;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Protocol;
+
+namespace ClusterActors.SignalR.Delivery;
+
+/// <summary>Implements SignalR's <c>Clients</c> and <c>Groups</c> with the groups and connection ids of the fleet.</summary>
+internal sealed class FleetLifetimeManager<THub>(FleetHub hub, ClientResults results) : HubLifetimeManager<THub>
+    where THub : Hub
+{
+    public override Task OnConnectedAsync(HubConnectionContext connection) => hub.OpenAsync(connection);
+
+    // The worker removes a client from its groups when the socket closes.
+    public override Task OnDisconnectedAsync(HubConnectionContext connection)
+    {
+        connection.Features.Get<HubSession>()?.Connection = null;
+        return Task.CompletedTask;
+    }
+
+    public override Task SendAllAsync(string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        hub.SendToGroupAsync(hub.Names.All, hub.Pack(methodName, args), except: null, cancellationToken);
+
+    public override Task SendAllExceptAsync(
+        string methodName, object?[] args, IReadOnlyList<string> excludedConnectionIds, CancellationToken cancellationToken = default) =>
+        hub.SendToGroupAsync(hub.Names.All, hub.Pack(methodName, args), excludedConnectionIds, cancellationToken);
+
+    public override Task SendConnectionAsync(string connectionId, string methodName, object?[] args, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(connectionId);
+        return hub.FindLocal(connectionId) is { } local
+            ? local.WriteAsync(new InvocationMessage(methodName, args), cancellationToken).AsTask()
+            : hub.SendToConnectionAsync(connectionId, hub.Pack(methodName, args), cancellationToken);
+    }
+
+    // Local connections take the route of groups here too, so that one slow client does not hold up the others.
+    public override async Task SendConnectionsAsync(
+        IReadOnlyList<string> connectionIds, string methodName, object?[] args, CancellationToken cancellationToken = default)
+    {
+        var envelope = hub.Pack(methodName, args);
+        foreach (var id in connectionIds.Distinct(StringComparer.Ordinal))
+            await hub.SendToConnectionAsync(id, envelope, cancellationToken).ConfigureAwait(false);
+    }
+
+    public override Task SendGroupAsync(string groupName, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        hub.SendToGroupAsync(hub.Names.OfGroup(groupName), hub.Pack(methodName, args), except: null, cancellationToken);
+
+    public override Task SendGroupExceptAsync(
+        string groupName, string methodName, object?[] args, IReadOnlyList<string> excludedConnectionIds, CancellationToken cancellationToken = default) =>
+        hub.SendToGroupAsync(hub.Names.OfGroup(groupName), hub.Pack(methodName, args), excludedConnectionIds, cancellationToken);
+
+    public override Task SendGroupsAsync(IReadOnlyList<string> groupNames, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        SendToEachAsync([.. groupNames.Select(hub.Names.OfGroup)], hub.Pack(methodName, args), cancellationToken);
+
+    public override Task SendUserAsync(string userId, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        hub.SendToGroupAsync(hub.Names.OfUser(userId), hub.Pack(methodName, args), except: null, cancellationToken);
+
+    public override Task SendUsersAsync(IReadOnlyList<string> userIds, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
+        SendToEachAsync([.. userIds.Distinct(StringComparer.Ordinal).Select(hub.Names.OfUser)], hub.Pack(methodName, args), cancellationToken);
+
+    public override Task AddToGroupAsync(string connectionId, string groupName, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(connectionId);
+        var group = hub.Names.OfGroup(groupName);
+        return ConnectionIds.TryGetNode(connectionId, out _) ? hub.Groups.AddAsync(connectionId, group, cancellationToken) : Task.CompletedTask;
+    }
+
+    public override Task RemoveFromGroupAsync(string connectionId, string groupName, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(connectionId);
+        var group = hub.Names.OfGroup(groupName);
+        return ConnectionIds.TryGetNode(connectionId, out _) ? hub.Groups.RemoveAsync(connectionId, group, cancellationToken) : Task.CompletedTask;
+    }
+
+    public override Task<T> InvokeConnectionAsync<T>(string connectionId, string methodName, object?[] args, CancellationToken cancellationToken) =>
+        results.InvokeAsync<T>(hub, connectionId ?? throw new ArgumentNullException(nameof(connectionId)), methodName, args, cancellationToken);
+
+    public override Task SetConnectionResultAsync(string connectionId, CompletionMessage result)
+    {
+        results.ReceiveFromClient(connectionId, result);
+        return Task.CompletedTask;
+    }
+
+    public override bool TryGetReturnType(string invocationId, [NotNullWhen(true)] out Type? type) => results.TryGetReturnType(invocationId, out type);
+
+    private async Task SendToEachAsync(string[] groups, byte[] envelope, CancellationToken cancellation)
+    {
+        foreach (var group in groups)
+            await hub.SendToGroupAsync(group, envelope, except: null, cancellation).ConfigureAwait(false);
+    }
+}

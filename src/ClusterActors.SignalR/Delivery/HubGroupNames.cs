@@ -1,0 +1,25 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.SignalR.Delivery;
+
+/// <summary>Maps the recipients of one hub to groups of the fleet. SignalR allows any string as the name of a group or user.</summary>
+/// <param name="path">The hub's path. It contains no space, so the names of two hubs never collide.</param>
+internal sealed class HubGroupNames(string path)
+{
+    private readonly string _groupPrefix = $"$hubs{path} group ";
+    private readonly string _userPrefix = $"$hubs{path} user ";
+
+    /// <summary>The group of all connections.</summary>
+    public string All { get; } = Fit($"$hubs{path}");
+
+    public string OfGroup(string groupName) => Fit(_groupPrefix + (groupName ?? throw new ArgumentNullException(nameof(groupName))));
+
+    public string OfUser(string userId) => Fit(_userPrefix + (userId ?? throw new ArgumentNullException(nameof(userId))));
+
+    // Half a surrogate pair has no UTF-8 form, so names with surrogates are hashed as UTF-16.
+    private static string Fit(string name) => CommandRequest.IsName(name) && !name.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF')
+        ? name
+        : $"$hubs#{Convert.ToHexStringLower(SHA256.HashData(MemoryMarshal.AsBytes(name.AsSpan())))}";
+}

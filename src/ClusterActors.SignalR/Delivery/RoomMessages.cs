@@ -1,0 +1,37 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using ClusterActors.Actors.Worker;
+using Microsoft.AspNetCore.SignalR.Protocol;
+
+namespace ClusterActors.SignalR.Delivery;
+
+/// <summary>Turns what a room publishes into an invocation of the client method that has the name of the room type.</summary>
+internal static class RoomMessages
+{
+    private const string Prefix = "$rooms/";
+
+    /// <summary>Whether a group holds the subscribers of a room, and its name contains the room's type and id instead of their hash.</summary>
+    public static bool IsRoom([NotNullWhen(true)] string? group) =>
+        group is not null && group.StartsWith(Prefix, StringComparison.Ordinal) && group.AsSpan(Prefix.Length).Contains('/');
+
+    /// <summary>Creates the invocation. Its arguments are the published value and the room's id.</summary>
+    public static InvocationMessage CreateInvocation(IHubProtocol protocol, string group, ExchangeMessage message)
+    {
+        var slash = group.IndexOf('/', Prefix.Length);
+        return new InvocationMessage(group[Prefix.Length..slash], [ValueOf(protocol, message), group[(slash + 1)..]]);
+    }
+
+    private static object? ValueOf(IHubProtocol protocol, ExchangeMessage message)
+    {
+        if (message.Kind == MessageKind.Binary)
+            return message.Payload.ToArray();
+        try
+        {
+            return JsonArguments.Convert(protocol, JsonElement.Parse(message.Payload.Span));
+        }
+        catch (JsonException)
+        {
+            return message.Text;
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using System.Collections.Frozen;
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol;
+using ClusterActors.SignalR.Connections;
+using ClusterActors.SignalR.Delivery;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.SignalR;
+
+/// <summary>
+/// The handler that connects a worker's clients to SignalR hubs. You name it only where you add the node yourself; see
+/// <see cref="HubServices.AddHubHandler"/>. To have <c>worker.handler</c> load your assembly, derive an empty class from it there.
+/// </summary>
+[SuppressMessage("Design", "CA1033", Justification = "Only the worker calls these methods. A derived class just names an assembly.")]
+public class HubHandler : IAsyncBusinessHandler, IClientGate, IHubRouter
+{
+    private readonly FrozenDictionary<string, HubRoute> _routes;
+    private readonly HubGate _gate;
+    private readonly HubSessions _sessions;
+    private readonly ClientResults _results;
+
+    /// <summary>Creates the handler. The container calls this.</summary>
+    /// <param name="services">The services, on which <see cref="HubServices.AddHubHandler"/> was called.</param>
+    /// <exception cref="InvalidOperationException">No hubs are registered.</exception>
+    public HubHandler(IServiceProvider services)
+    {
+        var map = services.GetService<HubMap>()
+            ?? throw new InvalidOperationException("No hubs are registered. Call services.AddHubHandler(hubs => hubs.MapHub<THub>(\"/path\")).");
+        _routes = map.Endpoints.ToFrozenDictionary(endpoint => endpoint.Path, endpoint => new HubRoute(endpoint, services));
+        _sessions = services.GetRequiredService<HubSessions>();
+        _results = services.GetRequiredService<ClientResults>();
+        _gate = new HubGate(services, _routes, _sessions);
+    }
+
+    void IBusinessHandler.Start(IBusinessHost host) => _sessions.Start();
+
+    ValueTask<ClientAdmission> IClientGate.AdmitAsync(ClientRequest request, CancellationToken cancellation) => _gate.AdmitAsync(request, cancellation);
+
+    ValueTask IAsyncBusinessHandler.OnConnectedAsync(IClient client, CancellationToken cancellation)
+    {
+        HubSession.Of(client).Start(client, _sessions);
+        return ValueTask.CompletedTask;
+    }
+
+    ValueTask IAsyncBusinessHandler.OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation) =>
+        HubSession.Of(client).ReceiveAsync(message.Bytes, cancellation);
+
+    ValueTask IAsyncBusinessHandler.OnDisconnectedAsync(IClient client) => HubSession.Of(client).EndAsync();
+
+    ValueTask<ExchangeReply> IAsyncBusinessHandler.OnExchangeAsync(string from, ExchangeMessage message) => new(_results.ReceiveForwarded(message));
+
+    string IHubRouter.GroupOfAll(string hub) => Find(hub).Names.All;
+
+    string IHubRouter.GroupOfGroup(string hub, string group) => Find(hub).Names.OfGroup(group);
+
+    string IHubRouter.GroupOfUser(string hub, string user) => Find(hub).Names.OfUser(user);
+
+    ExchangeMessage IHubRouter.CreateInvocation(string hub, string method, JsonElement arguments) => new(
+        MessageKind.Binary, Find(hub).Pack(protocol => JsonArguments.CreateInvocation(protocol, method, arguments.EnumerateArray())));
+
+    void IHubRouter.Disconnecting(IClient client, string reason) => (client.State as HubSession)?.ForbidReconnect(reason);
+
+    private FleetHub Find(string path) => _routes.GetValueOrDefault(HubMap.Normalize(path))?.Hub
+        ?? throw new ArgumentException($"There is no hub at {Wording.Quote(path)}. The hubs are {string.Join(", ", _routes.Keys.Order(StringComparer.Ordinal))}.");
+}

@@ -1,0 +1,48 @@
+using ClusterActors.Actors;
+using ClusterActors.SignalR.Connections;
+using ClusterActors.SignalR.Delivery;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace ClusterActors.SignalR;
+
+/// <summary>Extension methods that run SignalR hubs on a ClusterActors node.</summary>
+public static class HubServices
+{
+    /// <summary>
+    /// Adds a node whose worker serves SignalR hubs. Settings are read from the <c>ClusterActors</c> section. Configure
+    /// SignalR, authentication and authorization as in any ASP.NET Core application.
+    /// </summary>
+    /// <example><c>services.AddClusterActorsHubs(configuration, hubs => hubs.MapHub&lt;ChatHub&gt;("/chat"))</c></example>
+    /// <param name="services">The services of the host.</param>
+    /// <param name="configuration">The configuration of the host.</param>
+    /// <param name="configure">Maps the hubs to paths. Use the same paths on every worker.</param>
+    /// <exception cref="ArgumentException">No hub is mapped, or a path is invalid.</exception>
+    /// <exception cref="Actors.Configuration.ConfigurationException">The configuration is invalid.</exception>
+    public static IServiceCollection AddClusterActorsHubs(this IServiceCollection services, IConfiguration configuration, Action<HubMap> configure) =>
+        services.AddHubHandler(configure).AddClusterActors<HubHandler>(configuration);
+
+    /// <summary>
+    /// Registers <see cref="HubHandler"/> and its hubs without adding a node. Use it where the node is added in another way, as in
+    /// <c>TestFleet.StartAsync&lt;HubHandler&gt;</c> or inside <c>AddAkka</c>. A further call adds hubs.
+    /// </summary>
+    /// <param name="services">The services of the handler.</param>
+    /// <param name="configure">Maps the hubs to paths.</param>
+    /// <exception cref="ArgumentException">No hub is mapped, or a path is invalid.</exception>
+    public static IServiceCollection AddHubHandler(this IServiceCollection services, Action<HubMap> configure)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(configure);
+        var map = services.FirstOrDefault(service => service.ServiceType == typeof(HubMap))?.ImplementationInstance as HubMap ?? new HubMap(services);
+        configure(map);
+        if (map.Endpoints.Count == 0)
+            throw new ArgumentException("No hub is mapped. Call hubs.MapHub<THub>(\"/path\").", nameof(configure));
+        services.AddSignalR();
+        services.TryAddSingleton(map);
+        services.TryAddSingleton<HubSessions>();
+        services.TryAddSingleton<ClientResults>();
+        services.TryAddSingleton<HubHandler>();
+        return services;
+    }
+}

@@ -1,0 +1,46 @@
+using ClusterActors.Actors.Worker;
+using ClusterActors.SignalR.Delivery;
+using Microsoft.AspNetCore.SignalR;
+
+namespace ClusterActors.SignalR;
+
+/// <summary>Lists and counts the members of a hub's groups on all workers. Inject it into the hub or any other service.</summary>
+/// <remarks>Each call queries the workers that have members, and waits up to 5 seconds for them.</remarks>
+/// <typeparam name="THub">A hub that is mapped with <see cref="HubMap.MapHub{THub}(string)"/>.</typeparam>
+public interface IHubPresence<THub>
+    where THub : Hub
+{
+    /// <summary>Returns the connection ids and users in a group, at most 1,000 per worker, and their full count.</summary>
+    /// <param name="groupName">The name of the group.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    Task<GroupMembers> GetMembersAsync(string groupName, CancellationToken cancellation = default);
+
+    /// <summary>
+    /// Returns the number of connections in a group. Those of a worker that does not reply are missing;
+    /// <see cref="GetMembersAsync"/> names such workers.
+    /// </summary>
+    /// <param name="groupName">The name of the group.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    Task<int> CountAsync(string groupName, CancellationToken cancellation = default);
+
+    /// <summary>Returns whether a user has a connection to this hub.</summary>
+    /// <param name="userId">The <see cref="HubCallerContext.UserIdentifier"/>.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    Task<bool> IsOnlineAsync(string userId, CancellationToken cancellation = default);
+}
+
+/// <summary>Queries the fleet's groups under the names of one hub.</summary>
+internal sealed class HubPresence<THub>(FleetHub hub) : IHubPresence<THub>
+    where THub : Hub
+{
+    public Task<GroupMembers> GetMembersAsync(string groupName, CancellationToken cancellation = default) =>
+        hub.Groups.WhoIsInAsync(hub.Names.OfGroup(groupName)).WaitAsync(cancellation);
+
+    public Task<int> CountAsync(string groupName, CancellationToken cancellation = default) => CountInAsync(hub.Names.OfGroup(groupName), cancellation);
+
+    public async Task<bool> IsOnlineAsync(string userId, CancellationToken cancellation = default) =>
+        await CountInAsync(hub.Names.OfUser(userId), cancellation).ConfigureAwait(false) > 0;
+
+    private async Task<int> CountInAsync(string group, CancellationToken cancellation) =>
+        (await hub.Groups.CountAsync(group).WaitAsync(cancellation).ConfigureAwait(false)).Count;
+}

@@ -1,0 +1,57 @@
+using System.Net.WebSockets;
+using System.Text;
+using System.Text.Json;
+using ClusterActors.TestSupport;
+
+namespace ClusterActors.SignalR.Tests.Harness;
+
+/// <summary>A client of SignalR's JSON protocol that reads only when the test says so, and can send any message.</summary>
+public sealed class RawHubClient : IDisposable
+{
+    private readonly ClientWebSocket _socket = new();
+    private readonly CancellationTokenSource _limit = new(Eventually.Limit);
+    private readonly byte[] _buffer = new byte[256 * 1024];
+
+    public static async Task<RawHubClient> ConnectAsync(string url)
+    {
+        var client = new RawHubClient();
+        await client._socket.ConnectAsync(new Uri($"ws{url["http".Length..]}"), client._limit.Token);
+        await client.SendAsync(new { protocol = "json", version = 1 });
+        Assert.Equal("{}", (await client.ReceiveAsync()).GetRawText());
+        return client;
+    }
+
+    public Task SendAsync(object message) =>
+        _socket.SendAsync(Encoding.UTF8.GetBytes($"{JsonSerializer.Serialize(message)}\u001e"), WebSocketMessageType.Text, endOfMessage: true, _limit.Token);
+
+    /// <summary>Reads one WebSocket message, which must hold one hub message.</summary>
+    public async Task<JsonElement> ReceiveAsync()
+    {
+        var length = 0;
+        ValueWebSocketReceiveResult part;
+        do
+        {
+            part = await _socket.ReceiveAsync(_buffer.AsMemory(length), _limit.Token);
+            length += part.Count;
+        }
+        while (!part.EndOfMessage);
+        Assert.Equal(WebSocketMessageType.Text, part.MessageType);
+        return JsonElement.Parse(_buffer.AsSpan(0, length - 1));
+    }
+
+    /// <summary>Calls a hub method that returns a string.</summary>
+    public async Task<string> CallAsync(string target, params object[] arguments)
+    {
+        await SendAsync(new { type = 1, invocationId = "1", target, arguments });
+        return (await ReceiveAsync()).GetProperty("result").GetString()!;
+    }
+
+    /// <summary>Ends the connection without a close frame.</summary>
+    public void Abort() => _socket.Abort();
+
+    public void Dispose()
+    {
+        _socket.Dispose();
+        _limit.Dispose();
+    }
+}
