@@ -23,6 +23,14 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     private readonly SemaphoreSlim _free = new(MaxClients);
     private readonly ConcurrentBag<ManagerClient> _idle = [];
     private ImmutableArray<ServerAddress> _managers = [.. managers];
+    private PushRelay? _relay;
+
+    /// <summary>Forwards push requests to a worker.</summary>
+    public PushRelay Relay => LazyInitializer.EnsureInitialized(
+        ref _relay, () => new PushRelay(cancellation => ViewAsync(0, cancellation), settings with { Key = NodeKey ?? settings.Key }, time));
+
+    /// <summary>The key for links to workers, which need not know the operator secret. <see langword="null"/> outside a node.</summary>
+    private AccessKey? NodeKey { get; init; }
 
     /// <summary>Creates a pool for the managers that a node knows. The node itself comes first if it is a manager.</summary>
     public static ManagerPool Of(RunningNode node)
@@ -46,8 +54,12 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
             new ClientSettings
             {
                 Key = (security.OperatorSecret ?? security.Secret) is { } secret ? new AccessKey(secret, AccessScope.Operator, settings.Node) : null,
+                MaxMessageBytes = settings.Connection.MaxMessageBytes,
             },
-            time);
+            time)
+        {
+            NodeKey = security.Secret is { } shared ? new AccessKey(shared, AccessScope.Node, settings.Node) : null,
+        };
     }
 
     /// <summary>Returns the view of a standalone server. <see langword="null"/> in a fleet.</summary>
@@ -103,6 +115,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     {
         while (_idle.TryTake(out var client))
             await client.DisposeAsync().ConfigureAwait(false);
+        _relay?.Dispose();
         _free.Dispose();
     }
 }
