@@ -78,7 +78,7 @@ internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyLis
         // Events reveal the sender and source address of commands.
         ViewRequest { Events: > 0 } => AccessScope.Viewer,
         AllocateRequest or ViewRequest or InventoryRequest.View => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
-        CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest => AccessScope.Operator,
+        CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or VoterChangeRequest => AccessScope.Operator,
         InventoryRequest.RecordBackup or InventoryRequest.Retire or ReloadRequest => AccessScope.Operator,
         BackupStreamRequest { Use: StreamUse.Read or StreamUse.Forward } => AccessScope.Operator,
         ExchangeRequest { Use: ExchangeUse.Push, Node: null, Stream: 0 } => AccessScope.Operator,
@@ -188,7 +188,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
 
     private static bool IsOrder(Message message) =>
         message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or InventoryRequest.RecordBackup or InventoryRequest.Retire
-            or ReloadRequest;
+            or VoterChangeRequest or ReloadRequest;
 
     private static string WhatIsMissing(AccessScope needed) => needed switch
     {
