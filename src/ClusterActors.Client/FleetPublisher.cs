@@ -24,6 +24,7 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
     private readonly FleetPublisherOptions _options;
     private readonly Uri[] _urls;
     private readonly HttpClient _http;
+    private readonly PublisherSecret _secret;
     private volatile int _current;
 
     /// <summary>Creates a publisher. It connects on first use.</summary>
@@ -45,8 +46,7 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
         };
         options.ConfigureHttp?.Invoke(handler);
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        if (options.Secret is { } secret)
-            _http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", $"Bearer {secret.Trim()}");
+        _secret = new PublisherSecret(options.Secret, options.SecretFile);
     }
 
     /// <inheritdoc/>
@@ -104,7 +104,7 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
             throw new ArgumentException("Specify the URL of at least one node's HTTP port, such as http://manager-1:9280.", nameof(options));
         if (options.Urls.FirstOrDefault(url => url is not { IsAbsoluteUri: true, Scheme: "http" or "https", UserInfo: "" }) is { } invalid)
             throw InvalidUrl(invalid.OriginalString);
-        if (options.Secret is { } secret && (secret.Trim().Length == 0 || secret.AsSpan().Trim().ContainsAnyExceptInRange(' ', '~')))
+        if (options.Secret is { } secret && !PublisherSecret.IsUsable(secret))
             throw new ArgumentException("The push secret must be one line of ASCII, such as the output of 'head -c 32 /dev/urandom | base64'.", nameof(options));
     }
 
@@ -194,7 +194,23 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
     private async Task<T> RequestAsync<T>(Uri url, string route, ReadOnlyMemory<byte>? body, CancellationToken cancellation)
         where T : class
     {
+        var secret = _secret.Current;
+        try
+        {
+            return await RequestAsync<T>(url, route, body, secret, cancellation).ConfigureAwait(false);
+        }
+        catch (PushException failure) when (failure.Code == FailureCode.NotAuthorized && _secret.ReadAgain() != secret)
+        {
+            return await RequestAsync<T>(url, route, body, _secret.Current, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<T> RequestAsync<T>(Uri url, string route, ReadOnlyMemory<byte>? body, string? secret, CancellationToken cancellation)
+        where T : class
+    {
         using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, new Uri(url, Api + route));
+        if (secret is not null)
+            request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {secret}");
         if (body is { } json)
             request.Content = new ReadOnlyMemoryContent(json) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

@@ -13,6 +13,9 @@ public sealed record FleetPublisherOptions
     /// <summary>The content of the fleet's <c>security.pushSecretFile</c>. A local fleet without secrets needs none.</summary>
     public string? Secret { get; init; }
 
+    /// <summary>The file that <see cref="Secret"/> came from, which is read again when the secret is rotated.</summary>
+    internal string? SecretFile { get; init; }
+
     /// <summary>How long a request that had no effect is repeated while the fleet is busy or unreachable. Default: 30 s.</summary>
     public TimeSpan RetryTimeout { get; init; } = TimeSpan.FromSeconds(30);
 

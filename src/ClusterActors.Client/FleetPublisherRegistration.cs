@@ -19,6 +19,7 @@ public static class FleetPublisherRegistration
         {
             Urls = [.. urls.Split(',', StringSplitOptions.TrimEntries).Select(url => Uri.TryCreate(url, UriKind.Absolute, out var parsed) ? parsed : throw FleetPublisher.InvalidUrl(url))],
             Secret = string.IsNullOrEmpty(secretFile) ? null : EncodedText.Read(File.ReadAllBytes(secretFile)),
+            SecretFile = string.IsNullOrEmpty(secretFile) ? null : secretFile,
         });
     }
 

@@ -263,10 +263,10 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
             return false;
         if (response.Challenge is not { } challenge)
             throw new LinkException("cannot prove that it belongs to the fleet: it has no secret");
-        if (!key.TryAnswer(sent, challenge, connection.Binding, out var proof))
+        if (key.Answer(sent, challenge, connection.Binding, out var proof) is not { } proofs)
             throw new LinkException($"does not know the given {key.Scope.ToWord()} secret");
         var payload = new ArrayBufferWriter<byte>();
-        MessageWriter.Write(payload, proof);
+        MessageWriter.Write(payload, proof!);
         progress.Missing = "answered the handshake but not the authentication request";
         await connection.SendAsync(Opcode.Text, payload.WrittenSpan, cancellation);
         var received = await connection.ReceiveAsync(cancellation);
@@ -274,6 +274,8 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
             throw new LinkException("did not answer the authentication request");
         if (!reply.IsDone)
             throw new LinkException($"refused ({reply.Code}): {reply.Msg?.TrimEnd('.')}");
+        if (key.Secrets is { Count: > 1 } secrets)
+            await connection.SendAsync(Opcode.Ping, proofs.Announce(secrets), cancellation);
         return true;
     }
 

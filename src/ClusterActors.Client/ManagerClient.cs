@@ -296,6 +296,14 @@ public sealed class ManagerClient : IAsyncDisposable
     internal Task<Protocol.Rooms.RoomsView> RoomsAsync(Protocol.Rooms.RoomsRequest request, CancellationToken cancellation) =>
         AskAsync(new ManagerCall(request, _settings.CommandTimeout), Replies.ReadRooms, cancellation);
 
+    /// <summary>Makes the first server in the list read its configuration again.</summary>
+    internal Task<Protocol.Reloading.ReloadResult> ReloadAsync(Protocol.Reloading.ReloadRequest request, CancellationToken cancellation) => AskAsync(
+        new ManagerCall(request, _settings.CommandTimeout) { StaysWithFirst = true },
+        answer => Protocol.Reloading.ReloadResult.Read(answer.Reply) ?? throw Replies.Refusal(answer.Reply.IsDone
+            ? answer with { Reply = Reply.Failed(FailureCode.Internal, "its result is missing or malformed") }
+            : answer),
+        cancellation);
+
     private static void CheckKey(string? key)
     {
         if (key is { Length: 0 or > AllocateRequest.MaxKeyLength })

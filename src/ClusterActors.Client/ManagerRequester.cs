@@ -13,13 +13,17 @@ internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, Cl
 {
     private readonly LinkDialer _dialer = new(settings, settings.MaxReplyBytes, time, settings.Key);
     private (ServerAddress Manager, ManagerLink Link)? _current;
+    private IReadOnlyList<Protocol.Access.SharedSecret> _secrets = [];
 
     /// <summary>Sends a request. <paramref name="read"/> converts the reply, or throws if it is a refusal.</summary>
     public async Task<T> AskAsync<T>(ManagerCall call, Func<ManagerReply, T> read, CancellationToken cancellation)
     {
         // The open connection may lead to another manager than the first.
-        if (call.StaysWithFirst)
+        // After a rotation, both sides prove the current secrets on a new one.
+        var secrets = settings.Key?.Secrets ?? [];
+        if (call.StaysWithFirst || !secrets.SequenceEqual(_secrets))
             await CloseAsync();
+        _secrets = secrets;
         var (start, sent) = (time.GetTimestamp(), false);
         await using var dials = new ManagerDials(_dialer, settings.HandshakeTimeout, call.Timeout, time, cancellation);
         for (var round = 0; ; round++)

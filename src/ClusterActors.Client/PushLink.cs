@@ -33,6 +33,9 @@ internal sealed class PushLink
     /// <summary>The node id of the worker.</summary>
     public string Worker { get; }
 
+    /// <summary>The secrets with which the link was dialed.</summary>
+    public IReadOnlyList<Protocol.Access.SharedSecret> Secrets { get; init; } = [];
+
     /// <summary>Whether the link can take further requests.</summary>
     public bool IsUsable => _end is null && !_isRetired;
 
@@ -73,6 +76,15 @@ internal sealed class PushLink
             if (_isRetired && _pending.IsEmpty)
                 End("takes no requests");
         }
+    }
+
+    /// <summary>Closes the link after its pending requests.</summary>
+    public void Retire()
+    {
+        _isRetired = true;
+        Interlocked.MemoryBarrier();
+        if (_pending.IsEmpty)
+            End("takes no requests");
     }
 
     /// <summary>Closes the link. Pending requests fail.</summary>

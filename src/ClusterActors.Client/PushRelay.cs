@@ -32,7 +32,7 @@ internal sealed class PushRelay(Func<CancellationToken, Task<ViewReply>> view, C
         var failures = new Dictionary<string, string>(StringComparer.Ordinal);
         while (true)
         {
-            var link = _link is { IsUsable: true } open ? open : await DialAsync(failures, cancellation).ConfigureAwait(false);
+            var link = _link is { IsUsable: true } open && IsCurrent(open) ? open : await DialAsync(failures, cancellation).ConfigureAwait(false);
             try
             {
                 var reply = await link.AskAsync(content, cancellation).ConfigureAwait(false);
@@ -40,7 +40,8 @@ internal sealed class PushRelay(Func<CancellationToken, Task<ViewReply>> view, C
             }
             catch (PushException failure) when (failure.Code == FailureCode.Unreachable)
             {
-                failures[link.Worker] = failure.Message;
+                if (IsCurrent(link))
+                    failures[link.Worker] = failure.Message;
             }
         }
     }
@@ -59,21 +60,26 @@ internal sealed class PushRelay(Func<CancellationToken, Task<ViewReply>> view, C
         .ThenBy(server => server.State == ServerState.Draining)
         .ThenBy(_ => Random.Shared.Next());
 
+    // After a rotation, both sides prove the current secrets on a new link.
+    private bool IsCurrent(PushLink link) => link.Secrets.SequenceEqual(settings.Key?.Secrets ?? []);
+
     private async Task<PushLink> DialAsync(Dictionary<string, string> failures, CancellationToken cancellation)
     {
         if (!await _dialing.WaitAsync(DialQueueTimeout, cancellation).ConfigureAwait(false))
             throw new PushException(FailureCode.Unreachable, "No worker has accepted a connection yet. Nothing was done; try again.");
         try
         {
-            if (_link is { IsUsable: true } open)
+            if (_link is { IsUsable: true } open && IsCurrent(open))
                 return open;
+            _link?.Retire();
+            var secrets = settings.Key?.Secrets ?? [];
             foreach (var worker in Candidates(await view(cancellation).ConfigureAwait(false)).Where(worker => !failures.ContainsKey(worker.Node)))
             {
                 try
                 {
                     var dialer = new LinkDialer(settings, settings.MaxReplyBytes, time, settings.Key);
                     var connection = await dialer.DialAsync(new ServerAddress(worker.Ip, worker.ClustersPort), settings.Timeout, cancellation).ConfigureAwait(false);
-                    return _link = new PushLink(worker.Node, connection);
+                    return _link = new PushLink(worker.Node, connection) { Secrets = secrets };
                 }
                 catch (LinkException failure)
                 {

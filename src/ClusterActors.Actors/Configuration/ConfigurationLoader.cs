@@ -17,7 +17,7 @@ public static class ConfigurationLoader
     /// <c>clusterActors.</c> or <c>akka.</c>.</param>
     /// <exception cref="ConfigurationException">The configuration is invalid. The exception lists all errors.</exception>
     public static LoadedConfiguration Load(string? file, IReadOnlyList<string> sets) =>
-        Load(file, sets, Environment.GetEnvironmentVariable, MachineNames.Own);
+        ConfigurationSource.Open(() => Load(file, sets, Environment.GetEnvironmentVariable, MachineNames.Own));
 
     /// <summary>
     /// Reads the section <c>ClusterActors</c> of a .NET host's configuration. It has the keys of reference.hocon.
@@ -28,6 +28,13 @@ public static class ConfigurationLoader
     public static LoadedConfiguration Load(IConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
+
+        // A provider that watches its file drops all values when the file is malformed. Reload throws instead.
+        return ConfigurationSource.Open(() => LoadSection(configuration), refresh: () => (configuration as IConfigurationRoot)?.Reload());
+    }
+
+    private static LoadedConfiguration LoadSection(IConfiguration configuration)
+    {
         var reference = Reference();
         var section = HostSettings.ToSection(configuration, KnownKeys.Root, (HoconSection)reference.Members[KnownKeys.Root]);
         var written = Reading(() => HoconResolver.Resolve(reference.With([KnownKeys.Root], section), Environment.GetEnvironmentVariable));

@@ -1,6 +1,5 @@
 using System.Net;
 using ClusterActors.Actors.Gateway.Certificates;
-using ClusterActors.Protocol.Access;
 
 namespace ClusterActors.Actors.Configuration;
 
@@ -39,8 +38,7 @@ public static class ConfigurationSummary
     {
         ArgumentNullException.ThrowIfNull(settings);
         var warnings = new List<string>();
-        SharedSecret?[] secrets = [settings.Security.Secret, settings.Security.OperatorSecret, settings.Security.ViewerSecret];
-        warnings.AddRange(secrets.Select(SecuritySettings.WhyNoSecret).OfType<string>().Distinct());
+        warnings.AddRange(settings.Security.Accepted().Select(SecuritySettings.WhyNoSecret).OfType<string>().Distinct());
         warnings.AddRange(CertificatesOf(settings.Tls).Concat(settings.Http.Tls?.Loaded is { } own ? [own] : []).SelectMany(certificate => certificate.Warnings).Distinct());
         warnings.AddRange(CertificateMismatches(settings));
         if (settings.Unused.Count > 0)

@@ -124,6 +124,9 @@ public sealed record NodeSettings
     /// <summary>Top-level variables that no substitution uses, each with its location.</summary>
     internal IReadOnlyList<string> Unused { get; init; } = [];
 
+    /// <summary>Reads the configuration again for a reload; <see langword="null"/> if it cannot be.</summary>
+    internal ConfigurationSource? Source { get; init; }
+
     /// <summary>Whether this node serves clients: it has role 1 or 3, or is standalone.</summary>
     public bool RunsWorker => !ClustersSwitch || ClustersRole.HasFlag(NodeRole.Worker);
 

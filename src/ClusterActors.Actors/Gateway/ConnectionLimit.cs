@@ -12,7 +12,7 @@ public sealed class ConnectionLimit(int limit)
     private long _total;
 
     /// <summary>The number of connection slots.</summary>
-    public int Limit { get; } = limit;
+    public int Limit { get; internal set; } = limit;
 
     /// <summary>The number of slots in use.</summary>
     public int Taken => Volatile.Read(ref _taken);
@@ -23,8 +23,8 @@ public sealed class ConnectionLimit(int limit)
     /// <summary>Finds dead connections when all slots are in use; null disables the check.</summary>
     internal RollCall? RollCall { get; init; }
 
-    /// <summary>Further limits on new connections; null for none.</summary>
-    internal NewcomerLimits? Newcomers { get; init; }
+    /// <summary>Further limits on new connections; null if there have never been any.</summary>
+    internal NewcomerLimits? Newcomers { get; set; }
 
     /// <summary>Acquires a slot if one is free.</summary>
     public bool TryAcquire()

@@ -66,7 +66,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
     /// </summary>
     protected bool TryOpen(HandshakeResponse response)
     {
-        if (Settings.Access.WhyNot(request, response, Settings.Node, Connection, out var proof) is { } reason)
+        if (Settings.Access.WhyNot(request, response, Settings.Node, Connection, out var proof, out var proven) is { } reason)
         {
             // The peer accepted the CshBBrain handshake but is not such a server. Request its proof on the next attempt.
             if (request.IsCshBBrain && !response.IsCshBBrain)
@@ -79,6 +79,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
         _awaitsProofReply = proof is not null;
         if (proof is not null)
             Connection.Output.WriteMessage(proof);
+        Track(proven);
         return true;
     }
 

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Actors.Logs;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Frames;
@@ -27,6 +28,16 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     internal sealed record CloseRequest(int Code, string Reason, TimeSpan? GracePeriod = null, TimeSpan? Linger = null, bool SparesStreams = false)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    /// <summary>The node's settings or secrets have been reloaded.</summary>
+    internal sealed record SettingsChanged : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static SettingsChanged Instance { get; } = new();
+    }
+
+    private static readonly CloseRequest SecretWithdrawn =
+        new(CloseCode.PolicyViolation, "the secret that authenticated this link has been withdrawn", TimeSpan.FromSeconds(2));
+
+    private ProvenLink? _proven;
     private FrameReader? _frames;
     private PeerStream? _stream;
     private TimeSpan? _idleTimeout = settings.IdleTimeout;
@@ -136,6 +147,29 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         OnOpened();
         if (ProbesIdle)
             Connection.SetIdleLimit(PingAfter);
+    }
+
+    /// <summary>Keeps the link open only while the peer has proven a secret that this node accepts. Null does nothing.</summary>
+    protected void Track(ProvenLink? proven)
+    {
+        _proven = proven;
+        _proven?.Announce(Connection.Output);
+    }
+
+    /// <summary>Called after a reload.</summary>
+    protected virtual void OnSettingsChanged()
+    {
+        if (_proven is null || Connection.IsClosing)
+            return;
+        if (!_proven.IsWithdrawn)
+        {
+            _proven.Announce(Connection.Output);
+            return;
+        }
+
+        const string Line = "Closing the link with {Remote}, because its secret has been withdrawn";
+        LogThrottle.Of(Context.System).Log(Context.GetPartLogger(), LogLevel.WarningLevel, $"withdrawn {Connection.Remote.Address}", Line, Connection.Remote);
+        Leave(SecretWithdrawn);
     }
 
     /// <summary>Applies a changed <see cref="MaxMessageBytes"/> from the next message on.</summary>
@@ -322,8 +356,11 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
             case CloseRequest closeRequest:
                 Leave(closeRequest);
                 break;
+            case SettingsChanged:
+                OnSettingsChanged();
+                break;
             case ReadThrottle.Refilled:
-                Throttle!.Refill();
+                Throttle?.Refill();
                 ResumeIfReady();
                 break;
             case PeerLinkCommands.Send send when _stream is not null:
@@ -443,6 +480,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
                 OnFrame(found.Kind, found.Payload);
                 break;
             case FrameEventKind.Ping:
+                _proven?.Receive(found.Payload);
                 FrameWriter.WritePong(Connection.Output, found.Payload);
                 break;
             case FrameEventKind.Close:

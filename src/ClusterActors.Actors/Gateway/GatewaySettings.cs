@@ -102,7 +102,13 @@ public sealed record GatewaySettings
     internal WorkerPage? Page { get; init; }
 
     /// <summary>The web origins that may use the client ports; null allows all, for ports that are not on loopback.</summary>
-    internal OriginPolicy? Origins { get; init; }
+    internal OriginPolicy? Origins => CurrentOrigins();
+
+    /// <summary>Returns <see cref="Origins"/>, which a reload can change.</summary>
+    internal Func<OriginPolicy?> CurrentOrigins { get; init; } = () => null;
+
+    /// <summary>The node's current settings; null outside a node.</summary>
+    internal LiveSettings? Live { get; init; }
 
     /// <summary>The proxies that may report a client's address; null if there are none. <c>security.trustedProxies</c>.</summary>
     internal TrustedProxies? Proxies { get; init; }

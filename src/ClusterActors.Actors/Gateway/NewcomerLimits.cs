@@ -12,8 +12,13 @@ namespace ClusterActors.Actors.Gateway;
 /// <param name="time">The clock.</param>
 internal sealed class NewcomerLimits(int perAddress, int perSecond, TimeProvider time)
 {
+    private sealed record Limits(int PerAddress, int PerSecond, TimeProvider Time)
+    {
+        public RateLimit? Rate { get; } = PerSecond == 0 ? null : new RateLimit(PerSecond, TimeSpan.FromSeconds(1), Time.TimestampFrequency);
+    }
+
     private readonly ConcurrentDictionary<ClientNetwork, int> _open = new();
-    private readonly RateLimit? _rate = perSecond == 0 ? null : new RateLimit(perSecond, TimeSpan.FromSeconds(1), time.TimestampFrequency);
+    private volatile Limits _limits = new(perAddress, perSecond, time);
     private long _fullAt;
 
     /// <summary>Finds dead connections of an address that has reached its limit; null disables the check.</summary>
@@ -22,18 +27,22 @@ internal sealed class NewcomerLimits(int perAddress, int perSecond, TimeProvider
     /// <summary>Addresses that have connections.</summary>
     public int AddressCount => _open.Count;
 
+    /// <summary>Changes the limits. Open connections stay open and still count.</summary>
+    public void Change(int connectionsPerAddress, int connectionsPerSecond) => _limits = new Limits(connectionsPerAddress, connectionsPerSecond, time);
+
     /// <summary>Counts a new connection if the limits allow it. Call <see cref="Leave"/> when it closes.</summary>
     public bool TryAdmit(ClientNetwork from, [NotNullWhen(false)] out string? reason)
     {
         reason = null;
-        if (perAddress > 0 && !TryCount(from))
+        var limits = _limits;
+        if (!TryCount(from, limits.PerAddress))
         {
-            reason = $"this server allows {perAddress} connections from one address, and yours has reached that limit; close one or try again later";
+            reason = $"this server allows {limits.PerAddress} connections from one address, and yours has reached that limit; close one or try again later";
             RollCall?.Start(from, RollCall.Interval);
         }
-        else if (_rate is not null && !TryTakeToken(_rate))
+        else if (limits.Rate is { } rate && !TryTakeToken(rate))
         {
-            reason = $"this server allows {perSecond} new connections per second, and that limit is reached; try again later";
+            reason = $"this server allows {limits.PerSecond} new connections per second, and that limit is reached; try again later";
             Leave(from);
         }
 
@@ -44,26 +53,26 @@ internal sealed class NewcomerLimits(int perAddress, int perSecond, TimeProvider
     public void Withdraw(ClientNetwork from)
     {
         Leave(from);
-        if (_rate is not null)
-            Interlocked.Add(ref _fullAt, -_rate.TimeOf(1));
+        if (_limits.Rate is { } rate)
+            Interlocked.Add(ref _fullAt, -rate.TimeOf(1));
     }
 
     /// <summary>Notes that a counted connection has closed.</summary>
     public void Leave(ClientNetwork from)
     {
-        while (perAddress > 0 && _open.TryGetValue(from, out var count))
+        while (_open.TryGetValue(from, out var count))
         {
             if (count == 1 ? _open.TryRemove(KeyValuePair.Create(from, count)) : _open.TryUpdate(from, count - 1, count))
                 return;
         }
     }
 
-    private bool TryCount(ClientNetwork from)
+    private bool TryCount(ClientNetwork from, int limit)
     {
         while (true)
         {
             var isKnown = _open.TryGetValue(from, out var count);
-            if (count >= perAddress)
+            if (limit > 0 && count >= limit)
                 return false;
             if (isKnown ? _open.TryUpdate(from, count + 1, count) : _open.TryAdd(from, 1))
                 return true;

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
-using Akka.Event;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Backup.Partitions;
 using ClusterActors.Actors.Configuration;
@@ -8,6 +7,8 @@ using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Transport.Loops;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -52,13 +53,16 @@ internal sealed class NodeParts : IExtension
             RollCall = new RollCall(Loops, time),
             Newcomers = SettingsMapping.ToNewcomers(settings.Worker.Limits, Loops, time),
         };
+        Live = new LiveSettings(settings);
+        Live.Changed += (_, next) => Apply(next, time);
         Broadcaster = new Broadcaster(Loops);
         Order = new DeliveryOrder(Loops, Broadcaster);
         Host = new BusinessHost(Clients, Order)
         {
             Node = settings.Node,
-            Log = Logging.GetLogger(system, setup.Handler ?? typeof(BusinessHost)),
+            Log = PartLogger.Of(system, setup.Handler ?? typeof(BusinessHost)),
             Stopping = WhenLeaving(system),
+            Drain = DrainSignal.Of(system),
 
             // The store rejects requests until it is open. The worker removes it if the handler turns out not to use data.
             Store = Stores.Own,
@@ -70,6 +74,9 @@ internal sealed class NodeParts : IExtension
         else
             Router.Actor = system.ActorOf(StoreRouterActor.Props(Router), "fleet-store");
     }
+
+    /// <summary>The settings in use, which a reload changes.</summary>
+    public LiveSettings Live { get; }
 
     /// <summary>The event loops.</summary>
     public LoopGroup Loops { get; }
@@ -107,6 +114,15 @@ internal sealed class NodeParts : IExtension
     public static NodeParts Of(ActorSystem system) => system.Settings.Setup.Get<NodeSetup>().HasValue
         ? new Id().Apply(system)
         : throw new InvalidOperationException($"The actor system {system.Name} has no ClusterActors node. Call AddClusterActors inside AddAkka.");
+
+    private void Apply(NodeSettings settings, TimeProvider time)
+    {
+        var limits = settings.Worker.Limits;
+        Clients.Limit = settings.Worker.MaxClientCount;
+        Clients.Newcomers ??= SettingsMapping.ToNewcomers(limits, Loops, time);
+        Clients.Newcomers?.Change(limits.ConnectionsPerAddress, limits.NewConnectionsPerSecond);
+        Loops.TellConnections(FramedActor.SettingsChanged.Instance);
+    }
 
     /// <summary>Returns a token that is cancelled when the node begins to leave, while its clients are still connected.</summary>
     private static CancellationToken WhenLeaving(ActorSystem system)

@@ -99,6 +99,7 @@ internal sealed class NodeStart
         {
             startup.AkkaPort = member.Port;
             system.RegisterOnTermination(member.Dispose);
+            NodeParts.Of(system).Live.Changed += (_, next) => member.UseSecrets(next.Security);
         }
 
         if (settings.ClustersSwitch || usesData)
@@ -115,7 +116,7 @@ internal sealed class NodeStart
     {
         LogThrottle.Install(system, time);
         var metrics = NodeMetrics.Install(system, settings.Node);
-        var gateway = SettingsMapping.ToGateway(settings);
+        var gateway = SettingsMapping.ToGateway(settings, NodeParts.Of(system).Live);
         var loops = NodeParts.Of(system).Loops;
         var engine = SettingsMapping.ToEngine(settings.Connection.Engine);
         var io = system.ActorOf(IoActor.Props(loops, SettingsMapping.ReaderWriters(settings), engine, time, reserves: usesData), "io");
@@ -168,6 +169,9 @@ internal sealed class NodeStart
     {
         var links = new ConnectionLimit(Settings.Links.MaxCount) { RollCall = new RollCall(_node.Loops, _node.Time) };
         var portalClients = new ConnectionLimit(Settings.Worker.MaxClientCount) { RollCall = new RollCall(_node.Loops, _node.Time) };
+        var live = _node.Parts.Live;
+        live.Changed += (_, next) => (links.Limit, portalClients.Limit) = (next.Links.MaxCount, next.Worker.MaxClientCount);
+        live.Reloader = System.ActorOf(ReloadActor.Props(live, _node.Time), "reload");
         var options = new GatewayOptions(
             _node.Gateway, _node.Io, _node.Loops, links, portalClients, _manager, _node.Startup, _node.Time, Random.Shared,
             _node.Gate, _leadership, _cluster, _worker?.Backup, _worker?.Exchange)

@@ -13,7 +13,11 @@ internal sealed class RunningNode(ActorSystem system, NodeSettings settings, Sta
 
     public ActorSystem System { get; } = system;
 
+    /// <summary>The settings at startup.</summary>
     public NodeSettings Settings { get; } = settings;
+
+    /// <summary>The settings in use, which a reload changes.</summary>
+    public LiveSettings Live => NodeParts.Of(System).Live;
 
     /// <summary>Signals when the node's ports are open.</summary>
     public Startup Startup { get; } = startup;

@@ -110,8 +110,11 @@ internal static class SettingsMapping
     public static ReporterSettings ToReporter(NodeSettings settings) =>
         new(settings.Node, (int)settings.ClustersRole, settings.Report.Interval) { UrlsOf = PublicAddress.Of(settings) };
 
-    public static GatewaySettings ToGateway(NodeSettings settings) => new()
+    public static GatewaySettings ToGateway(NodeSettings settings) => ToGateway(settings, new LiveSettings(settings));
+
+    public static GatewaySettings ToGateway(NodeSettings settings, LiveSettings live) => new()
     {
+        Live = live,
         Node = settings.Node,
         Host = settings.Host,
         ClusterHost = settings.ClustersHost,
@@ -137,9 +140,9 @@ internal static class SettingsMapping
         RedialMax = settings.Links.RedialMax,
         CommandAnswerLimit = (settings.Manager.CommandTimeout * 2) + CommandAnswerMargin,
         Page = settings.RunsWorker ? WorkerPage.Of(settings.Worker) : null,
-        Origins = OriginsOf(settings),
+        CurrentOrigins = live.Derive(OriginsOf),
         Proxies = TrustedProxies.Of(settings.Security),
-        Access = new AccessPolicy(settings.Security, settings.Compat.Peers),
+        Access = new AccessPolicy(() => live.Current.Security, settings.Compat.Peers),
         ClusterTls = settings.Security.Secret is null ? null : new TlsRole.Listener(OwnCertificate.Create(), TakesPlain: true),
         BusinessTls = new BusinessTls(settings.Tls),
         CshBBrainAllocationReplies = settings.Compat.AllocationReply == AllocationReply.CshBBrain,

@@ -9,7 +9,6 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Gateway.Clients.Dispatch;
-using ClusterActors.Actors.Gateway.Tokens;
 using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Telemetry;
@@ -19,6 +18,7 @@ using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Actors.Worker.Processors;
 using ClusterActors.Actors.Worker.Threads;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Push;
 
 namespace ClusterActors.Actors.Hosting;
 
@@ -31,9 +31,6 @@ internal sealed record StartedWorker(LeavingWorker Leaving, IActorRef Exchange, 
 /// <summary>Starts the parts of a worker: its store, exchange, groups, handler, client ports and commands.</summary>
 internal sealed class WorkerStart
 {
-    // A gate may use this share of the handshake timeout, so that the client still gets a reply.
-    private const double GateShareOfHandshake = 0.8;
-
     private readonly StartContext _node;
     private readonly IBusinessHandler _handler;
     private readonly ILoggingAdapter _log;
@@ -66,6 +63,7 @@ internal sealed class WorkerStart
         var exchange = StartExchange(store);
         var groups = Parts.Host.GroupService = StartGroups(exchange);
         _handler.Start(Parts.Host);
+        Parts.Host.Push = new PushService(Parts.Host, groups, _handler as IHubRouter);
 
         if (Settings.Worker.ProcessorsAwake)
             System.ActorOf(ProcessorActor.Props(() => _node.Loops.Rounds, new ProcessorLatency()), "processors");
@@ -119,6 +117,7 @@ internal sealed class WorkerStart
             Handler = _handler,
             Failures = _failures,
             ToClients = Parts.Host.Publish,
+            Push = content => Parts.Host.Push?.ExecuteAsync(PushRequest.Read(content)),
             Data = store,
             ThreadProps = WorkerThreadActor.Props,
             Time = _node.Time,
@@ -135,6 +134,8 @@ internal sealed class WorkerStart
         {
             Node = Settings.Node,
             Clients = new GroupLanes(_node.Loops, Parts.Broadcaster),
+            Connections = new ConnectionTable(Settings.Node),
+            Limit = new MembershipLimit(limits.PerClient, limits.Memberships),
             IsAlone = !Settings.ClustersSwitch,
             Exchange = exchange,
             NotifiesOldHandlers = _handler is ChatHandler,
@@ -147,27 +148,18 @@ internal sealed class WorkerStart
             Counters = _delivery,
             Time = _node.Time,
         };
+        Parts.Live.Changed += (_, next) => (options.Limit.PerClient, options.Limit.Total) = (next.Worker.Groups.PerClient, next.Worker.Groups.Memberships);
         var groups = System.ActorOf(GroupsActor.Props(options), "groups");
         Parts.Order.RunWithGroups = action => groups.Tell(new GroupCommands.RunInOrder(action), ActorRefs.NoSender);
-        return new GroupService(groups, new MembershipLimit(limits.PerClient, limits.Memberships), options, Parts.Order);
-    }
-
-    private Gatekeeper? StartGatekeeper()
-    {
-        var tokens = TokenGate.Start(System, Settings.Tokens, _node.Time);
-        var gate = _handler as IClientGate;
-        var cookie = Settings.Tokens.Cookie.Length == 0 ? null : new TokenCookie(Settings.Tokens.Cookie, Settings.Security.AllowedOrigins);
-        return tokens is null && gate is null
-            ? null
-            : new Gatekeeper(tokens, gate, cookie, Settings.Connection.HandshakeTimeout * GateShareOfHandshake, _node.Time, _log);
+        return new GroupService(groups, options, Parts.Order);
     }
 
     /// <summary>Returns the function with which the worker actor opens a client port.</summary>
     private Func<IActorRef, int, Props> PortFactory(GroupService groups, HandlerWork calls)
     {
-        var gatekeeper = StartGatekeeper();
+        var gatekeepers = new GatekeeperSource(System, Parts.Live, _handler as IClientGate, _node.Time, _log);
         var dispatchers = ClientDispatcher.For(_handler, Settings.Worker.Execution);
-        var reading = SettingsMapping.ToReading(Settings.Worker.Limits, _node.Time);
+        var reading = Parts.Live.Derive(settings => SettingsMapping.ToReading(settings.Worker.Limits, _node.Time));
         var wantsReserved = _handler is DataHandler && Settings.Worker.Execution != HandlerExecution.Threads;
         return (worker, port) =>
         {
@@ -176,9 +168,10 @@ internal sealed class WorkerStart
                 Settings.Connection.OutputLimit, Settings.Connection.OutputHighWater, new PortOpening(), _node.Metrics)
             {
                 Tls = _node.Gateway.BusinessTls?.Of(port),
-                Gatekeeper = gatekeeper,
+                Gatekeepers = gatekeepers,
                 Reading = reading,
                 AddToUserGroup = groups.AddToOwnAsync,
+                Connections = groups.Connections,
                 Order = Parts.Order,
                 Work = calls,
                 Scopes = HandlerServices.ScopesOf(System),
@@ -196,7 +189,7 @@ internal sealed class WorkerStart
             [.. Settings.Ports],
             ports,
             SettingsMapping.ToLimits(Settings.Worker),
-            Settings.Worker.MaxClientCount,
+            () => clients.Limit,
             () => clients.Taken,
             () => _node.Loops.TellConnections(ClientActor.ThreadsWithdrawn.Instance),
             backup)

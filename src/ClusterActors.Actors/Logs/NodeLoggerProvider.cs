@@ -40,7 +40,7 @@ internal sealed class NodeLoggerProvider(ActorSystem system, Type handler) : ILo
     }
 
     /// <inheritdoc/>
-    public ILogger CreateLogger(string categoryName) => new Logger(Logging.GetLogger(system, handler.Assembly.GetType(categoryName) ?? handler));
+    public ILogger CreateLogger(string categoryName) => new Logger(PartLogger.Of(system, handler.Assembly.GetType(categoryName) ?? handler));
 
     /// <inheritdoc/>
     public void Dispose()

@@ -31,16 +31,18 @@ internal sealed class LogLevels : IExtension
     }
 
     private readonly LoggingBus _bus;
-    private readonly LogLevel _configured;
     private ImmutableDictionary<string, Part> _parts = ImmutableDictionary.Create<string, Part>(StringComparer.Ordinal);
 
     private LogLevels(LoggingBus bus)
     {
         _bus = bus;
-        _configured = bus.LogLevel;
+        Configured = new Part(bus.LogLevel);
     }
 
     public static LogLevels Of(ActorSystem system) => Id.Instance.Apply(system);
+
+    /// <summary>The level of <c>akka.loglevel</c>, for loggers outside the parts.</summary>
+    public Part Configured { get; }
 
     /// <summary>The parts that have a logger, with their levels.</summary>
     public IReadOnlyDictionary<string, PartLogLevel> All => _parts.ToImmutableSortedDictionary(part => part.Key, part => Word(part.Value.Level), StringComparer.Ordinal);
@@ -50,7 +52,7 @@ internal sealed class LogLevels : IExtension
     {
         // akka://system/user/part/...
         var name = path.Elements is [_, var part, ..] ? part : path.Name;
-        return ImmutableInterlocked.GetOrAdd(ref _parts, name, static (_, level) => new Part(level), _configured);
+        return ImmutableInterlocked.GetOrAdd(ref _parts, name, static (_, level) => new Part(level), Configured.Level);
     }
 
     /// <summary>Sets a part's level and returns the previous one. Returns false if the part does not exist.</summary>
@@ -66,13 +68,23 @@ internal sealed class LogLevels : IExtension
             PartLogLevel.Info => LogLevel.InfoLevel,
             PartLogLevel.Warning => LogLevel.WarningLevel,
             PartLogLevel.Error => LogLevel.ErrorLevel,
-            _ => _configured,
+            _ => Configured.Level,
         };
-
-        // The bus must pass the events of the most verbose part.
-        _bus.SetLogLevel(_parts.Values.Select(each => each.Level).Append(_configured).Min());
+        UpdateBus();
         return true;
     }
+
+    /// <summary>Changes the configured level. Parts that a command has set to another level keep theirs.</summary>
+    public void Configure(LogLevel level)
+    {
+        var before = Configured.Level;
+        foreach (var part in _parts.Values.Append(Configured).Where(part => part.Level == before))
+            part.Level = level;
+        UpdateBus();
+    }
+
+    // The bus must pass the events of the most verbose part.
+    private void UpdateBus() => _bus.SetLogLevel(_parts.Values.Append(Configured).Min(each => each.Level));
 
     private static PartLogLevel Word(LogLevel level) => level switch
     {
@@ -118,6 +130,10 @@ internal sealed class PartLogger : LoggingAdapterBase
         return new PartLogger(
             system, LogLevels.Of(system).Of(context.Self.Path), LogSource.FromActorRef(context.Self, system), context.Props.Type);
     }
+
+    /// <summary>Returns a logger for code outside the actors, such as a handler. It follows the configured level.</summary>
+    public static PartLogger Of(ActorSystem system, Type type) =>
+        new((ExtendedActorSystem)system, LogLevels.Of(system).Configured, LogSource.FromType(type, system), type);
 
     /// <inheritdoc/>
     protected override void NotifyLog(LogLevel logLevel, object message, Exception? cause = null) => _bus.Publish(logLevel switch

@@ -32,7 +32,7 @@ internal sealed class MembershipSystem : IDisposable
     public MembershipSystem(ActorSystem node, NodeSettings settings, Config akka)
     {
         _node = node;
-        _tls = settings.Security is { AsksForProof: true, Secret: { } secret } ? new FleetTls(secret) : null;
+        _tls = settings.Security is { AsksForProof: true } security ? new FleetTls(security.Accepted(SecretKind.Fleet)) : null;
         _config = ConfigurationFactory.ParseString($"akka.loglevel = {node.Settings.LogLevel}")
             .WithFallback(akka)
             .WithFallback(AkkaClusterConfig.SetInCode(node))
@@ -44,6 +44,9 @@ internal sealed class MembershipSystem : IDisposable
 
     /// <summary>The Akka.Remote port. A dynamically chosen port is reused unless another process takes it.</summary>
     public int Port => _held.Port;
+
+    /// <summary>Follows a rotation of the fleet's secret.</summary>
+    public void UseSecrets(SecuritySettings security) => _tls?.Replace(security.Accepted(SecretKind.Fleet));
 
     /// <summary>Releases the port if no system was ever created.</summary>
     public void Dispose() => _held.Dispose();

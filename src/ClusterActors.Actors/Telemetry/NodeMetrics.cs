@@ -37,6 +37,7 @@ internal sealed class NodeMetrics : IExtension, IDisposable
         HandlerDuration = Durations("clusteractors.handler.duration", "Time the handler took for the messages of one read from a client.", ShortTimes);
         TimeInQueue = Durations("clusteractors.handler.time_in_queue", "Time the messages of one read from a client waited for a worker thread.", ShortTimes);
         SyncDuration = Durations("clusteractors.data.sync.duration", "Time taken to sync a batch of writes to disk.", ShortTimes);
+        Reloads = Meter.CreateCounter<long>("clusteractors.settings.reloads", "{reload}", "Reloads of the configuration or of changed secret files, by their result.");
         TokenKeyLoads = Meter.CreateCounter<long>("clusteractors.token_keys.loads", "{load}", "Attempts to load the keys that verify tokens, by their result.");
     }
 
@@ -51,6 +52,9 @@ internal sealed class NodeMetrics : IExtension, IDisposable
     public Histogram<double> SyncDuration { get; }
 
     public Counter<long> TokenKeyLoads { get; }
+
+    /// <summary>Reloads of the configuration or of secret files.</summary>
+    public Counter<long> Reloads { get; }
 
     public static NodeMetrics Of(ActorSystem system) => Id.Instance.Apply(system);
 

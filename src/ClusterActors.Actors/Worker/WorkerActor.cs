@@ -351,13 +351,13 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private WorkerQueries.Status Describe()
     {
         var status = new WorkerQueries.Status(
-            _options.ClientCount(), _options.MaxClientCount, _threads.Count, _threads.Waiting, _ports.Open, [.. _leases], _draining || _rejectsWrites || _diskStall is not null)
+            _options.ClientCount(), _options.MaxClientCount(), _threads.Count, _threads.Waiting, _ports.Open, [.. _leases], _draining || _rejectsWrites || _diskStall is not null)
         {
             ClientTotal = _options.ClientTotal(),
             MessageTotal = _options.MessageTotal(),
         };
         _leases.Clear();
-        if (status.ClientCount >= _options.MaxClientCount)
+        if (status.ClientCount >= status.MaxClientCount)
             _options.IsFull();
         return status;
     }
@@ -377,7 +377,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
 /// <param name="PortProps">Creates a port actor, which sends <see cref="PortEvents"/> and receives
 /// <see cref="PortCommands"/>.</param>
 /// <param name="Limits">The upper limits for commands.</param>
-/// <param name="MaxClientCount">The maximum number of clients.</param>
+/// <param name="MaxClientCount">Returns the maximum number of clients.</param>
 /// <param name="ClientCount">Returns the number of connected clients.</param>
 /// <param name="ThreadsWithdrawn">Notifies all clients that worker threads are retiring.</param>
 /// <param name="Backup">The store's actor, if any. Ports open after the store, and allocation stops while it rejects
@@ -387,7 +387,7 @@ internal sealed record WorkerOptions(
     ImmutableArray<int> Ports,
     Func<IActorRef, int, Props> PortProps,
     WorkerLimits Limits,
-    int MaxClientCount,
+    Func<int> MaxClientCount,
     Func<int> ClientCount,
     Action ThreadsWithdrawn,
     IActorRef? Backup = null)

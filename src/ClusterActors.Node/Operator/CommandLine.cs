@@ -85,6 +85,7 @@ internal static class CommandLine
         run.AddTo(root, runNode);
         root.Add(DevCommand.Create(console));
         root.Add(CheckConfigCommand.Create(console));
+        root.Add(ReloadCommand.Create(console));
         root.Add(StatusCommand.Create(console));
         root.Add(DashboardCommand.Create(console));
         root.Add(AllocateCommand.Create(console));

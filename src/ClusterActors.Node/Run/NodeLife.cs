@@ -36,7 +36,7 @@ internal static class NodeLife
             // Akka ignores the token, and a handler's hosted services can take long to start.
             await host.StartAsync(stop).WaitAsync(stop).ConfigureAwait(false);
             var system = host.Services.GetRequiredService<ActorSystem>();
-            using var hangup = StopSignals.HasTerminal ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => IgnoreSignal(signal, system.Log));
+            using var hangup = StopSignals.HasTerminal ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => Reload(signal, system));
             if (await StartWait.IsReadyAsync(
                 startup, system.WhenTerminated, StartNotice, reason => system.Log.Warning("Not ready yet, clients are not accepted: {Reason}", reason), stop).ConfigureAwait(false))
             {
@@ -63,13 +63,11 @@ internal static class NodeLife
         }
     }
 
-    /// <summary>
-    /// Ignores SIGHUP. Services receive it on log rotation or file changes, and exiting would disconnect the clients.
-    /// </summary>
-    private static void IgnoreSignal(PosixSignalContext signal, ILoggingAdapter log)
+    /// <summary>Reloads the configuration on SIGHUP. The log has the result.</summary>
+    private static void Reload(PosixSignalContext signal, ActorSystem system)
     {
         signal.Cancel = true;
-        log.Info("SIGHUP is ignored: this server writes no log file and reads its configuration only at startup. Use SIGTERM to stop it");
+        RunningNode.In(system)?.Live.Reloader?.Tell(new ReloadOrder(new Protocol.Reloading.ReloadRequest { By = "SIGHUP" }, "this machine"), ActorRefs.NoSender);
     }
 
     private static IHost Build(LoadedConfiguration configuration, Startup startup)

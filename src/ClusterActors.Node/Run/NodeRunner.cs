@@ -59,6 +59,9 @@ internal static class NodeRunner
             if (stop.IsCancellationRequested)
                 break;
             startedAt = time.GetTimestamp();
+
+            // The node must keep what was reloaded, and must not return to withdrawn secrets.
+            configuration = configuration.Settings.Source?.InUse ?? configuration;
             end = await NodeLife.RunAsync(configuration, isFirst: false, stop).ConfigureAwait(false);
         }
 

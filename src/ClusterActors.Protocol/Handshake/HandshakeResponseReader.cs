@@ -63,6 +63,8 @@ public static class HandshakeResponseReader
                 nonce = Encoding.UTF8.GetString(value);
             if (Ascii.EqualsIgnoreCase(name, "Proof"u8))
                 parsed = parsed with { Challenge = new AccessChallenge(nonce, Encoding.UTF8.GetString(value)) };
+            if (Ascii.EqualsIgnoreCase(name, "SecondProof"u8) && parsed.Challenge is { } challenge)
+                parsed = parsed with { Challenge = challenge with { SecondProof = Encoding.UTF8.GetString(value) } };
             if (!Ascii.EqualsIgnoreCase(name, "Accept"u8))
                 continue;
             accepted = HandshakeKey.IsAcceptFor(sent.Key, value);

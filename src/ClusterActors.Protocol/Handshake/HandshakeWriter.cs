@@ -72,6 +72,8 @@ public static class HandshakeWriter
         {
             WriteHeader(writer, "Nonce:"u8, challenge.Nonce);
             WriteHeader(writer, "Proof:"u8, challenge.Proof);
+            if (challenge.SecondProof is { } second)
+                WriteHeader(writer, "SecondProof:"u8, second);
         }
 
         WriteHeader(writer, "Protocol:"u8, request.Protocol);

@@ -41,6 +41,7 @@ public static class MessageReader
                 ExchangeRequest.Action => ExchangeCodec.Read(payload, isHead),
                 BackupStreamRequest.Action => BackupStreamRequest.Read(payload),
                 AuthenticateRequest.Action => AuthenticateRequest.Read(payload),
+                Reloading.ReloadRequest.Action => Reloading.ReloadRequest.Read(payload),
                 48 => RegisterParameters.Read(payload),
                 70 => ClusterAddresses.ReadQuery(payload),
                 73 => RegisterParameters.ReadWorkers(payload),

@@ -53,6 +53,9 @@ public static class MessageWriter
             case AuthenticateRequest authenticate:
                 authenticate.Write(Begin(writer, AuthenticateRequest.Action, authenticate.Seq));
                 break;
+            case Reloading.ReloadRequest reload:
+                reload.Write(Begin(writer, Reloading.ReloadRequest.Action, reload.Seq));
+                break;
             case AuthorityNote note:
                 WriteNote(writer, note);
                 break;

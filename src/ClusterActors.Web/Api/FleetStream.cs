@@ -120,6 +120,8 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
             var maySeeEvents = access.MaySeeEvents(Guard.UserOf(context));
             await foreach (var snapshot in listener.Reader.ReadAllAsync(end.Token))
             {
+                if (access.IsWithdrawn(Guard.UserOf(context)))
+                    break;
                 await context.Response.WriteAsync(maySeeEvents ? snapshot.Full : snapshot.Redacted, end.Token);
                 await context.Response.Body.FlushAsync(end.Token);
             }

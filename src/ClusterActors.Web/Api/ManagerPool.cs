@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
+using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Client;
@@ -48,17 +49,18 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
 
         var loopback = settings.ClustersBindAddress.Equals(IPAddress.IPv6Loopback) ? "::1" : "127.0.0.1";
         var own = settings.RunsManager ? new ServerAddress[] { new(loopback, clusterPort ?? settings.ClustersPort) } : [];
-        var security = settings.Security;
+        var live = node.Live;
+        var access = new AccessPolicy(() => live.Current.Security, []);
         return new ManagerPool(
             [.. own.Concat(settings.ClustersServer.Select(server => new ServerAddress(server.Host, server.Port))).Distinct()],
             new ClientSettings
             {
-                Key = (security.OperatorSecret ?? security.Secret) is { } secret ? new AccessKey(secret, AccessScope.Operator, settings.Node) : null,
+                Key = access.KeyOf(settings.Node, AccessScope.Operator),
                 MaxMessageBytes = settings.Connection.MaxMessageBytes,
             },
             time)
         {
-            NodeKey = security.Secret is { } shared ? new AccessKey(shared, AccessScope.Node, settings.Node) : null,
+            NodeKey = access.KeyOf(settings.Node),
         };
     }
 

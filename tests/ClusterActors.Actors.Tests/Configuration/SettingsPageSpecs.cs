@@ -1,3 +1,4 @@
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Configuration.Hocon;
 
 namespace ClusterActors.Actors.Tests.Configuration;
@@ -27,6 +28,8 @@ public class SettingsPageSpecs
 
         Write durations as `500ms`, `1s`, `10m`, `1h` or `1d`, and sizes as `1024`, `64KiB` or `1MiB`. `64MB` is 64,000,000 bytes.
         A node does not start if its configuration has an unknown key. Run `clusteractors check-config` to validate it.
+
+        A running node can [reload](../operate/reload.md) the settings that are marked as reloadable. The others need a restart.
         """;
 
     private static readonly string Reference = File.ReadAllText(Repository.PathOf(Source)).ReplaceLineEndings("\n");
@@ -72,7 +75,7 @@ public class SettingsPageSpecs
 
         IEnumerable<string> KeysOf(string section) => entries
             .Where(entry => entry.Default is not null && entry.Section == section)
-            .Select(entry => $"### `{entry.Path}`\n\nDefault: `{entry.Default}`\n\n{entry.Description}");
+            .Select(entry => $"### `{entry.Path}`\n\nDefault: `{entry.Default}`{(ReloadPlan.IsReloadable(entry.Path) ? " (reloadable)" : "")}\n\n{entry.Description}");
     }
 
     // The HOCON parser drops comments and sorts keys, so this reads the lines: one key per line, below its comment.

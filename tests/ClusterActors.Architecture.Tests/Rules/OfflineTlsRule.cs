@@ -37,5 +37,6 @@ internal static class OfflineTlsRule
     private static bool IsAuthenticationWithoutOptions(MethodReference call) =>
         call.DeclaringType.FullName == $"{Security}Stream"
         && call.Name.Contains("AuthenticateAs", StringComparison.Ordinal)
-        && !call.Parameters[0].ParameterType.Name.EndsWith(Options, StringComparison.Ordinal);
+        && !call.Parameters[0].ParameterType.Name.EndsWith(Options, StringComparison.Ordinal)
+        && call.Parameters[0].ParameterType.Name != "ServerOptionsSelectionCallback"; // It returns options, which are checked where they are made.
 }

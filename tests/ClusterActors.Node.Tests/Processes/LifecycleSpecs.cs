@@ -37,7 +37,7 @@ public static class LifecycleSpecs
 
             node.Send(Signal.HangUp);
 
-            await Eventually.HoldsAsync(() => node.Output.Contains("SIGHUP is ignored", StringComparison.Ordinal), "it says so");
+            await Eventually.HoldsAsync(() => node.Output.Contains("reload by SIGHUP from this machine: done, no change", StringComparison.Ordinal), "it says so");
             Assert.Equal("still here", await client.AskAsync("still here"));
             node.Send(Signal.Terminate);
             Assert.Equal(0, await node.EndAsync());

@@ -187,11 +187,22 @@ internal sealed class ClientActor : AcceptedActor
         _heartbeatSeconds = peer.HeartbeatSeconds;
     }
 
+    protected override void OnSettingsChanged()
+    {
+        if (!IsOpen || Connection.IsClosing)
+            return;
+        var wasPaused = Throttle is { IsSpent: true };
+        Throttle?.Dispose();
+        Throttle = _context.ThrottleOf(Self);
+        if (wasPaused)
+            ResumeIfReady();
+    }
+
     protected override void OnOpened()
     {
         _wasOpen = true;
         _handle.LaneClients.Counters.Add(ClientCount.Accepted);
-        Throttle = _context.Reading is { } limits ? new ReadThrottle(limits, Self) : null;
+        Throttle = _context.ThrottleOf(Self);
         _handle.LaneClients.Add(this);
         _handle.Present = this;
         if (_heartbeatSeconds is { } seconds)

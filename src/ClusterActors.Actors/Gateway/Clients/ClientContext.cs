@@ -44,10 +44,13 @@ internal sealed record ClientContext(
     public PortTls? Tls { get; init; }
 
     /// <summary>Decides which clients may connect; null admits all.</summary>
-    public Gatekeeper? Gatekeeper { get; init; }
+    public Gatekeeper? Gatekeeper => Gatekeepers?.Current;
 
-    /// <summary>The rate limits of each client; null for none.</summary>
-    public ReadLimits? Reading { get; init; }
+    /// <summary>Provides <see cref="Gatekeeper"/>, which a reload can replace.</summary>
+    public GatekeeperSource? Gatekeepers { get; init; }
+
+    /// <summary>Returns the current rate limits of each client; null for none.</summary>
+    public Func<ReadLimits?> Reading { get; init; } = () => null;
 
     /// <summary>Adds a client to its user's group. The task completes when the other workers know of the user.</summary>
     public Func<ClientHandle, Task>? AddToUserGroup { get; init; }
@@ -66,6 +69,9 @@ internal sealed record ClientContext(
 
     /// <summary>The period over which the current clients should spread their reconnects if this worker is lost.</summary>
     public TimeSpan ReturnTime => TimeSpan.FromSeconds((double)Clients.Taken / ReturnsPerSecond);
+
+    /// <summary>Creates the throttle of a client's actor; null if there are no rate limits.</summary>
+    public ReadThrottle? ThrottleOf(IActorRef client) => Reading() is { } limits ? new ReadThrottle(limits, client) : null;
 }
 
 /// <summary>Serves the connections of a worker's client ports.</summary>

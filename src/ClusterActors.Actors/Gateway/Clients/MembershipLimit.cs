@@ -16,6 +16,12 @@ internal sealed class MembershipLimit(int perClient, int total)
     private readonly ConcurrentDictionary<IClient, ulong[]> _groups = new();
     private int _taken;
 
+    /// <summary>How many groups a client may be in. Lowering it removes no member.</summary>
+    public int PerClient { get; set; } = perClient;
+
+    /// <summary>How many memberships all clients together may have. Lowering it removes no member.</summary>
+    public int Total { get; set; } = total;
+
     /// <summary>How many memberships there are.</summary>
     public int Taken => Volatile.Read(ref _taken);
 
@@ -29,12 +35,12 @@ internal sealed class MembershipLimit(int perClient, int total)
             var groups = _groups.GetValueOrDefault(client) ?? [];
             if (groups.AsSpan().Contains(key))
                 return;
-            if (groups.Length >= perClient)
-                throw new InvalidOperationException($"Client {client.Id} is in {perClient} groups, which is the limit (worker.groups.perClient).");
-            if (Interlocked.Increment(ref _taken) > total)
+            if (groups.Length >= PerClient)
+                throw new InvalidOperationException($"Client {client.Id} is in {PerClient} groups, which is the limit (worker.groups.perClient).");
+            if (Interlocked.Increment(ref _taken) > Total)
             {
                 Interlocked.Decrement(ref _taken);
-                throw new InvalidOperationException($"The groups of this worker have {total} memberships, which is the limit (worker.groups.memberships).");
+                throw new InvalidOperationException($"The groups of this worker have {Total} memberships, which is the limit (worker.groups.memberships).");
             }
 
             if (groups.Length == 0 ? _groups.TryAdd(client, [key]) : _groups.TryUpdate(client, [.. groups, key], groups))

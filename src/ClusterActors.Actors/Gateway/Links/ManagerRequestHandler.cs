@@ -7,6 +7,7 @@ using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Protocol.Reloading;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Transport.Connections;
 
@@ -106,6 +107,7 @@ internal sealed class ManagerRequestHandler(RequestContext context, Connection c
         ForceAuthorityRequest force => (context.Authority, new LeadershipQueries.Force(force, From)),
         RoomsRequest => (context.Cluster?.RoomSurveys, request),
         VoterChangeRequest change => (context.Manager.Current is null ? null : context.Authority, new LeadershipQueries.ChangeVoters(change, From)),
+        ReloadRequest reload => (context.Settings.Live?.Reloader, new Configuration.ReloadOrder(reload, From)),
         ReadmitRequest readmit => (context.Authority, new LeadershipQueries.Readmit(readmit, From)),
         _ => (context.Manager.Current, ManagerReplies.Question(request, From)),
     };
@@ -159,6 +161,7 @@ internal static class ManagerReplies
             ManagerQueries.FleetView view => Of(view).ToReply(),
             ManagerQueries.CommandAnswer command => command.Reply,
             Reply rooms when request is RoomsRequest => rooms,
+            Reply reloaded when request is ReloadRequest => reloaded,
             PeerLinkCommands.Accept accept => Reply.Done(new Parameter("node", accept.Node)),
             PeerLinkCommands.Refuse refuse => Reply.Failed(refuse.Code, refuse.Msg),
             _ => null,

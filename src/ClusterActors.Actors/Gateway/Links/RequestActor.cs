@@ -269,6 +269,7 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
     private void HandleProof(AuthenticateRequest proof)
     {
         _access.CheckProof(proof);
+        Track(_access.Proven);
         AllowMessages();
     }
 

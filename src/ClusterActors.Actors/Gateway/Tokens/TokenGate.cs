@@ -31,18 +31,26 @@ internal sealed class TokenGate : IClientGate
     private TokenGate(TokenSettings settings, TokenKeyStore keys, IActorRef loader, TimeProvider time) =>
         (_settings, _audiences, _keys, _loader, _time) = (settings, settings.Audiences, keys, loader, time);
 
+    private int Reloads { get; init; }
+
     /// <summary>Logs the warnings about the settings and starts to load keys. Does not wait for a provider.</summary>
+    /// <remarks>After a reload, the keys of <paramref name="replaced"/> stay in use until the same source has replied.</remarks>
     /// <returns><see langword="null"/> if clients need no token.</returns>
-    public static TokenGate? Start(ActorSystem system, TokenSettings settings, TimeProvider time)
+    public static TokenGate? Start(ActorSystem system, TokenSettings settings, TimeProvider time, TokenGate? replaced = null)
     {
         var log = Logging.GetLogger(system, typeof(TokenGate));
         foreach (var warning in settings.Warnings())
             log.Warning("{Warning}", warning);
         if (settings.Keys.Length == 0)
             return null;
-        var keys = new TokenKeyStore(settings.FileKeys?.Keys ?? []);
-        return new TokenGate(settings, keys, system.ActorOf(TokenKeyActor.Props(settings, keys, time), "token-keys"), time);
+        var keys = new TokenKeyStore(settings.FileKeys?.Keys ?? (replaced?._settings.Keys == settings.Keys ? replaced._keys.Current.Keys : []));
+        var reloads = replaced is null ? 0 : replaced.Reloads + 1;
+        var name = reloads == 0 ? "token-keys" : FormattableString.Invariant($"token-keys-{reloads}");
+        return new TokenGate(settings, keys, system.ActorOf(TokenKeyActor.Props(settings, keys, time), name), time) { Reloads = reloads };
     }
+
+    /// <summary>Stops loading keys after a delay.</summary>
+    public void StopAfter(ActorSystem system, TimeSpan delay) => system.Scheduler.ScheduleTellOnce(delay, _loader, PoisonPill.Instance, ActorRefs.NoSender);
 
     /// <inheritdoc/>
     public async ValueTask<ClientAdmission> AdmitAsync(ClientRequest request, CancellationToken cancellation)
