@@ -85,6 +85,7 @@ internal static class CommandLine
         run.AddTo(root, runNode);
         root.Add(DevCommand.Create(console));
         root.Add(CheckConfigCommand.Create(console));
+        root.Add(ReloadCommand.Create(console));
         root.Add(StatusCommand.Create(console));
         root.Add(DashboardCommand.Create(console));
         root.Add(AllocateCommand.Create(console));
@@ -96,6 +97,7 @@ internal static class CommandLine
         root.Add(CanStopCommand.Create(console));
         root.Add(ClientsCommand.CreateList(console));
         root.Add(ClientsCommand.CreateDisconnect(console));
+        root.Add(SendCommand.Create(console));
         root.Add(BackupCommand.Create(console));
         root.Add(LocateCommand.Create(console));
         root.Add(RoomsCommand.Create(console));

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
+using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Client;
@@ -23,6 +24,14 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     private readonly SemaphoreSlim _free = new(MaxClients);
     private readonly ConcurrentBag<ManagerClient> _idle = [];
     private ImmutableArray<ServerAddress> _managers = [.. managers];
+    private PushRelay? _relay;
+
+    /// <summary>Forwards push requests to a worker.</summary>
+    public PushRelay Relay => LazyInitializer.EnsureInitialized(
+        ref _relay, () => new PushRelay(cancellation => ViewAsync(0, cancellation), settings with { Key = NodeKey ?? settings.Key }, time));
+
+    /// <summary>The key for links to workers, which need not know the operator secret. <see langword="null"/> outside a node.</summary>
+    private AccessKey? NodeKey { get; init; }
 
     /// <summary>Creates a pool for the managers that a node knows. The node itself comes first if it is a manager.</summary>
     public static ManagerPool Of(RunningNode node)
@@ -40,14 +49,19 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
 
         var loopback = settings.ClustersBindAddress.Equals(IPAddress.IPv6Loopback) ? "::1" : "127.0.0.1";
         var own = settings.RunsManager ? new ServerAddress[] { new(loopback, clusterPort ?? settings.ClustersPort) } : [];
-        var security = settings.Security;
+        var live = node.Live;
+        var access = new AccessPolicy(() => live.Current.Security, []);
         return new ManagerPool(
             [.. own.Concat(settings.ClustersServer.Select(server => new ServerAddress(server.Host, server.Port))).Distinct()],
             new ClientSettings
             {
-                Key = (security.OperatorSecret ?? security.Secret) is { } secret ? new AccessKey(secret, AccessScope.Operator, settings.Node) : null,
+                Key = access.KeyOf(settings.Node, AccessScope.Operator),
+                MaxMessageBytes = settings.Connection.MaxMessageBytes,
             },
-            time);
+            time)
+        {
+            NodeKey = access.KeyOf(settings.Node),
+        };
     }
 
     /// <summary>Returns the view of a standalone server. <see langword="null"/> in a fleet.</summary>
@@ -103,6 +117,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     {
         while (_idle.TryTake(out var client))
             await client.DisposeAsync().ConfigureAwait(false);
+        _relay?.Dispose();
         _free.Dispose();
     }
 }

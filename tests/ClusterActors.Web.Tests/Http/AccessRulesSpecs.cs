@@ -25,7 +25,7 @@ public class AccessRulesSpecs
     {
         ArgumentNullException.ThrowIfNull(secrets);
         var rules = AccessRules.Of(
-            new SecuritySettings
+            () => new SecuritySettings
             {
                 Secret = Secret('s', Servers),
                 OperatorSecret = Secret('o', Operators),
@@ -36,14 +36,14 @@ public class AccessRulesSpecs
             onLoopback);
 
         Assert.Equal(everyone, rules.Everyone);
-        Assert.Equal(proven, string.Concat(new[] { Servers, Operators, Viewers }.Select(shown => rules.ScopeOf(shown + "\n") switch
+        Assert.Equal(proven, string.Concat(new[] { Servers, Operators, Viewers }.Select(shown => rules.SignIn(shown + "\n", "ann")?.Scope switch
         {
             AccessScope.Operator => 'o',
             AccessScope.Viewer => 'v',
             _ => '-',
         })));
-        Assert.Equal(AccessScope.Anonymous, rules.ScopeOf("secret-of-somebody-else"));
-        Assert.Equal(AccessScope.Anonymous, rules.ScopeOf(""));
+        Assert.Null(rules.SignIn("secret-of-somebody-else", "ann"));
+        Assert.Null(rules.SignIn("", "ann"));
 
         SharedSecret? Secret(char which, string text) =>
             secrets.Contains(which, StringComparison.Ordinal) && SharedSecret.TryCreate(Encoding.UTF8.GetBytes(text), out var secret, out _) ? secret : null;
@@ -60,6 +60,9 @@ public class AccessRulesSpecs
     [InlineData("POST", "/api/v1/authority", 2)]
     [InlineData("GET", "/api/v1/servers/worker-1/clients", 2)] // it tells of people
     [InlineData("GET", "/api/v1/servers/worker-1/Clients/", 2)]
+    [InlineData("POST", "/api/v1/push/messages", 3)]
+    [InlineData("GET", "/API/v1/Push/presence", 3)]
+    [InlineData("POST", "/api/v1/pushy", 2)]
     [InlineData("DELETE", "/api/v1/anything", 2)]
     [InlineData("POST", "/", 2)]
     public void What_changes_something_takes_an_operator(string method, string path, int need) => Assert.Equal((RequiredAccess)need, Guard.RequiredAccessOf(method, path));

@@ -106,6 +106,7 @@ internal sealed class ClientActor : AcceptedActor
     /// <summary>Reads on or completes a delayed close, now that the dispatcher has made progress.</summary>
     internal void AfterDispatch()
     {
+        _handle.CheckRoom();
         UpdateReading();
         CloseWhenIdle();
     }
@@ -161,6 +162,12 @@ internal sealed class ClientActor : AcceptedActor
         // The client has reached this worker, even if it is refused below.
         if (peer.Lease is { } lease)
             _context.Worker.Tell(new WorkerEvents.LeaseClaimed(lease));
+        if (peer is Peer.Negotiating && _context.Handler is not IHubRouter)
+        {
+            Reject(peer, Peer.Negotiating.NoHubs, ClientCount.RefusedOpening);
+            return;
+        }
+
         if (_context.Gatekeeper is not { } gatekeeper)
         {
             Accept(peer);
@@ -180,11 +187,22 @@ internal sealed class ClientActor : AcceptedActor
         _heartbeatSeconds = peer.HeartbeatSeconds;
     }
 
+    protected override void OnSettingsChanged()
+    {
+        if (!IsOpen || Connection.IsClosing)
+            return;
+        var wasPaused = Throttle is { IsSpent: true };
+        Throttle?.Dispose();
+        Throttle = _context.ThrottleOf(Self);
+        if (wasPaused)
+            ResumeIfReady();
+    }
+
     protected override void OnOpened()
     {
         _wasOpen = true;
         _handle.LaneClients.Counters.Add(ClientCount.Accepted);
-        Throttle = _context.Reading is { } limits ? new ReadThrottle(limits, Self) : null;
+        Throttle = _context.ThrottleOf(Self);
         _handle.LaneClients.Add(this);
         _handle.Present = this;
         if (_heartbeatSeconds is { } seconds)
@@ -311,7 +329,7 @@ internal sealed class ClientActor : AcceptedActor
             return;
         }
 
-        _handle.Admission = admission;
+        (_handle.Admission, _handle.State) = (admission, admission.State);
         if (stay is { } time)
         {
             var goodbye = new CloseRequest(CloseCode.PolicyViolation, "Credentials expired. Reconnect with a new token.", CloseGrace);
