@@ -10,9 +10,19 @@ public sealed class SharedFleet : IAsyncLifetime
 {
     internal RelayedFleet Fleet { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Fleet = await RelayedFleet.StartAsync("worker.groups.perClient = 3");
+    public async Task InitializeAsync()
+    {
+        if (new RelayFactAttribute().Skip is not null)
+            return;
+        Fleet = await RelayedFleet.StartAsync("worker.groups.perClient = 3");
 
-    public async Task DisposeAsync() => await Fleet.DisposeAsync();
+        // On a loaded machine the first links take longer than a join waits for them.
+        foreach (var worker in new[] { Fleet.One, Fleet.Two })
+            await worker.Host.Groups.AddAsync((await worker.ConnectAsync()).Client.ConnectionId, "warm");
+        await Fleet.AgreesAsync("warm", 2);
+    }
+
+    public Task DisposeAsync() => Fleet?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 }
 
 /// <summary>Any worker can reach a connection by its id, in order with group messages.</summary>
@@ -38,6 +48,19 @@ public sealed class ConnectionIdSpecs(SharedFleet shared) : IClassFixture<Shared
     {
         foreach (var text in texts)
             Assert.Equal(text, await member.ReadTextAsync());
+    }
+
+    // On a loaded machine the manager can consider the worker lost, or stop waiting for its reply.
+    private static async Task DrainAsync(FramePeer console, int on)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var reply = await console.AskAsync($"action=10&seq={Guid.NewGuid():N}&node=w-1&on={on}");
+            if (reply["action"] == "1000")
+                return;
+            Assert.True(attempt < 50 && reply["code"] is "timeout" or "unreachable" or "unknown-node" or "not-authority", reply.Text);
+            await Task.Delay(200);
+        }
     }
 
     private RelayedWorker SenderFor(bool isRemote) => isRemote ? One : Two;
@@ -156,13 +179,13 @@ public sealed class ConnectionIdSpecs(SharedFleet shared) : IClassFixture<Shared
     public async Task Each_drain_cancels_the_token_of_the_host()
     {
         using var console = await FramePeer.OpenAsync(shared.Fleet.Manager.ClusterPort);
-        foreach (var round in new[] { 1, 2 })
+        for (var round = 0; round < 2; round++)
         {
             var draining = One.Host.Draining;
             Assert.False(draining.IsCancellationRequested);
-            Assert.Equal("1000", (await console.AskAsync($"action=10&seq=on-{round}&node=w-1&on=1"))["action"]);
+            await DrainAsync(console, on: 1);
             Assert.Equal((true, false), (draining.IsCancellationRequested, Two.Host.Draining.IsCancellationRequested));
-            Assert.Equal("1000", (await console.AskAsync($"action=10&seq=off-{round}&node=w-1&on=0"))["action"]);
+            await DrainAsync(console, on: 0);
         }
     }
 

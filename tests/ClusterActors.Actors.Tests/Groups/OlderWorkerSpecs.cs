@@ -1,6 +1,8 @@
 using System.Text;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Push;
 
 namespace ClusterActors.Actors.Tests.Groups;
 
@@ -42,6 +44,13 @@ public sealed class OlderWorkerSpecs
         var members = await counting;
         Assert.Equal("hello", Encoding.UTF8.GetString(received.Payload.Span));
         Assert.Equal((1, "bo", 0, 0), (members.Count, members.Users.Single(), members.Connections.Count, members.Unanswered.Count));
+
+        // It cannot disconnect a user, and the backend, the log and the metrics report that.
+        using var meter = new MeterReader(node.System);
+        var reply = await NodeParts.Of(node.System).Host.Push!.ExecuteAsync(new PushRequest(PushAction.Disconnect) { User = "bo" });
+        Assert.Equal("""{"unconfirmed":["old"]}""", reply.Text);
+        await node.HasLoggedAsync("cannot disconnect a user");
+        await meter.ShowsAsync("delivery.dropped_messages", 1);
     }
 
     [Fact]

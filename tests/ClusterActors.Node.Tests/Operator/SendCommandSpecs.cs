@@ -1,6 +1,8 @@
 using ClusterActors.Actors.Worker;
+using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Node.Tests.Operator;
 
@@ -21,6 +23,10 @@ public class SendCommandSpecs
         await using var first = await fleet.Workers[0].ConnectAsync("/ann");
         await using var second = await fleet.Workers[1].ConnectAsync("/ann");
         string[] ids = [await first.AskAsync("id"), await second.AskAsync("id")];
+        var workers = fleet.Workers.Select(worker => worker.Services.GetRequiredService<IBusinessHost>().Groups).ToList();
+        await Task.WhenAll(workers.Zip(ids, (groups, id) => groups.AddAsync(id, "linked")));
+        foreach (var groups in workers)
+            await Fleet.HoldsAsync(async () => (await groups.CountAsync("linked")).Count == 2, () => "the workers are linked");
 
         Assert.Equal(("Sent.\n", ""), await SendAsync("--user", "ann", "hello"));
         Assert.Equal(("hello", "hello"), (await first.ReceiveAsync(), await second.ReceiveAsync()));

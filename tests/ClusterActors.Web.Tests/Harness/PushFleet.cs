@@ -33,7 +33,7 @@ public sealed class PushFleet : IAsyncLifetime
                 [
                     $"node={name}", $"clustersServer=127.0.0.1:{port}", "host=127.0.0.1", "worker.readerWriters=1",
                     $"worker.handler=\"{typeof(PushedHandler).FullName}, {typeof(PushedHandler).Assembly.GetName().Name}\"",
-                    .. name == "manager" ? ["clustersRole=2", $"clustersPort={port}"] : new[] { "clustersRole=1" },
+                    $"clustersRole={(name == "manager" ? 2 : 1)}", $"clustersPort={(name == "manager" ? port : 0)}",
                 ]));
         }
 
@@ -41,6 +41,15 @@ public sealed class PushFleet : IAsyncLifetime
         while ((await Manager.Client.GetStringAsync(new Uri("/api/v1/fleet", UriKind.Relative), limit.Token)) is var view
             && !(view.Contains("\"w-1\"", StringComparison.Ordinal) && view.Contains("\"w-2\"", StringComparison.Ordinal) && view.Contains("\"authority\"", StringComparison.Ordinal)))
             await Task.Delay(20, limit.Token);
+
+        // On a loaded machine the first links take longer than a join waits for them.
+        using PushedClient first = await ConnectAsync(1, "first", "warm"), second = await ConnectAsync(2, "second", "warm");
+        foreach (var worker in new[] { 1, 2 })
+        {
+            using var publisher = Publisher(worker);
+            while (await publisher.WhoIsOnlineAsync(PushTarget.Group("warm"), cancellation: limit.Token) is not { Count: 2, Unanswered: [] })
+                await Task.Delay(20, limit.Token);
+        }
     }
 
     public async Task DisposeAsync()

@@ -19,6 +19,12 @@ public sealed class AuctionSpecs
         }).observe(document.querySelector('#leader'), { childList: true }))
         """;
 
+    // A notice is shown for five seconds only.
+    private const string RecordNotices = """
+        (window.notices = [], new MutationObserver(() => notices.push(document.querySelector('#notice').textContent))
+          .observe(document.querySelector('#notice'), { childList: true }))
+        """;
+
     /// <summary>Two bidders on different workers bid against each other while the worker that runs the lot is killed.</summary>
     public static async Task<(BrowserTab Ann, BrowserTab Bo)> BidThroughAKillAsync(RunningAuction auction)
     {
@@ -57,8 +63,9 @@ public sealed class AuctionSpecs
         await ann.RunAsync(CountSales);
         await bo.RunAsync(CountSales);
 
+        await bo.RunAsync(RecordNotices);
         await RunAsync("send", "--hub", "/auction", "--user", "Bo", "--method", "notice", """["<b>Going</b> once"]""");
-        await bo.HoldsAsync("document.querySelector('#notice').textContent === '<b>Going</b> once'");
+        await bo.HoldsAsync("notices.includes('<b>Going</b> once')");
         Assert.Matches(@"^(worker-\d~\S+  (Ann|Bo)\n){2}2 connections", await RunAsync("send", "--hub", "/auction", "--everyone", "--who"));
 
         await ann.HoldsAsync("document.querySelector('#leader').textContent === 'You won'");
