@@ -39,7 +39,7 @@ public static class ConfigurationSummary
     {
         ArgumentNullException.ThrowIfNull(settings);
         var warnings = new List<string>();
-        SharedSecret?[] secrets = [settings.Security.Secret, settings.Security.OperatorSecret, settings.Security.ViewerSecret];
+        SharedSecret?[] secrets = [settings.Security.Secret, settings.Security.OperatorSecret, settings.Security.ViewerSecret, settings.Security.PushSecret];
         warnings.AddRange(secrets.Select(SecuritySettings.WhyNoSecret).OfType<string>().Distinct());
         warnings.AddRange(CertificatesOf(settings.Tls).Concat(settings.Http.Tls?.Loaded is { } own ? [own] : []).SelectMany(certificate => certificate.Warnings).Distinct());
         warnings.AddRange(CertificateMismatches(settings));

@@ -20,6 +20,9 @@ public sealed record SecuritySettings
     /// <summary>The secret for read-only access. Key <c>viewerSecretFile</c>.</summary>
     public required SharedSecret? ViewerSecret { get; init; }
 
+    /// <summary>The secret for backends, which allows only the push API. Key <c>pushSecretFile</c>.</summary>
+    public SharedSecret? PushSecret { get; init; }
+
     /// <summary>Whether the fleet can be viewed without authentication. Key <c>anonymousView</c>, on or off.</summary>
     public required bool AnonymousView { get; init; }
 
@@ -54,6 +57,7 @@ public sealed record SecuritySettings
             Secret = Read(reader, "secretFile"),
             OperatorSecret = Read(reader, "operatorSecretFile"),
             ViewerSecret = Read(reader, "viewerSecretFile"),
+            PushSecret = Read(reader, "pushSecretFile"),
             AnonymousView = reader.OnOff("anonymousView"),
             Insecure = reader.OnOff("insecure"),
             AllowedOrigins = reader.List<string>(
@@ -62,6 +66,8 @@ public sealed record SecuritySettings
         settings = reader.Complete(WithProxies(settings, reader));
         if (settings.Secret is null)
             RefuseWhatNeedsSecret(reader, settings);
+        if (settings.PushSecret is { } push && (push.Equals(settings.Secret) || push.Equals(settings.OperatorSecret) || push.Equals(settings.ViewerSecret)))
+            reader.Refuse("pushSecretFile", "it contains one of the other secrets, so it would allow more than pushing", "a file with a secret of its own, or empty");
         return settings;
     }
 
@@ -92,6 +98,8 @@ public sealed record SecuritySettings
             reader.Refuse("operatorSecretFile", noAuthentication, "empty, or secretFile to be set too", "secretFile");
         if (settings.ViewerSecret is not null)
             reader.Refuse("viewerSecretFile", noAuthentication, "empty, or secretFile to be set too", "secretFile");
+        if (settings.PushSecret is not null)
+            reader.Refuse("pushSecretFile", noAuthentication, "empty, or secretFile to be set too", "secretFile");
         if (!settings.AnonymousView)
             reader.Refuse("anonymousView", "without secretFile, anyone who can reach the port can view the fleet", "on, or secretFile to be set too", "secretFile");
     }

@@ -28,6 +28,10 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
 
     public CancellationToken Stopping { get; init; }
 
+    public DrainSignal? Drain { get; init; }
+
+    public CancellationToken Draining => Drain?.Token ?? Stopping;
+
     /// <summary>The local store, if there is one.</summary>
     public IDataStore? Store { get; set; }
 
@@ -39,6 +43,9 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
 
     /// <summary>Sends to groups. Set before the handler starts.</summary>
     public GroupService? GroupService { get; set; }
+
+    /// <summary>Executes the requests of backends. Set after the handler has started.</summary>
+    public PushService? Push { get; set; }
 
     public IGroups Groups => GroupService ?? throw new InvalidOperationException(NotStarted);
 
@@ -95,6 +102,19 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
 
     public ValueTask<bool> SendToUserAsync(string user, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
         GroupService?.Budget.SendAsync(() => SendToUser(user, kind, payload.Span), cancellation) ?? new(false);
+
+    public bool SendToGroupExcept(string group, IReadOnlyCollection<string> except, MessageKind kind, ReadOnlySpan<byte> payload) =>
+        GroupService is not null && GroupService.SendExcept(GroupName.OfGroup(group), except, kind, payload, HandlerScope.OfThisThread.BeginFanOut);
+
+    public ValueTask<bool> SendToGroupExceptAsync(
+        string group, IReadOnlyCollection<string> except, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
+        GroupService?.Budget.SendAsync(() => SendToGroupExcept(group, except, kind, payload.Span), cancellation) ?? new(false);
+
+    public bool SendToConnection(string connectionId, MessageKind kind, ReadOnlySpan<byte> payload) =>
+        GroupService is not null && GroupService.SendToConnection(connectionId, kind, payload, HandlerScope.OfThisThread.BeginFanOut);
+
+    public ValueTask<bool> SendToConnectionAsync(string connectionId, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
+        GroupService?.Budget.SendAsync(() => SendToConnection(connectionId, kind, payload.Span), cancellation) ?? new(false);
 
     public void SendToGroupHere(string group, string text, string id, string from) => GroupService!.SendHere(GroupName.OfGroup(group), text, id, from);
 

@@ -8,6 +8,7 @@ using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Transport.Loops;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -59,6 +60,7 @@ internal sealed class NodeParts : IExtension
             Node = settings.Node,
             Log = Logging.GetLogger(system, setup.Handler ?? typeof(BusinessHost)),
             Stopping = WhenLeaving(system),
+            Drain = DrainSignal.Of(system),
 
             // The store rejects requests until it is open. The worker removes it if the handler turns out not to use data.
             Store = Stores.Own,

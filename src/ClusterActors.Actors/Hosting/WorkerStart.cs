@@ -19,6 +19,7 @@ using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Actors.Worker.Processors;
 using ClusterActors.Actors.Worker.Threads;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Push;
 
 namespace ClusterActors.Actors.Hosting;
 
@@ -66,6 +67,7 @@ internal sealed class WorkerStart
         var exchange = StartExchange(store);
         var groups = Parts.Host.GroupService = StartGroups(exchange);
         _handler.Start(Parts.Host);
+        Parts.Host.Push = new PushService(Parts.Host, groups, _handler as IHubRouter);
 
         if (Settings.Worker.ProcessorsAwake)
             System.ActorOf(ProcessorActor.Props(() => _node.Loops.Rounds, new ProcessorLatency()), "processors");
@@ -119,6 +121,7 @@ internal sealed class WorkerStart
             Handler = _handler,
             Failures = _failures,
             ToClients = Parts.Host.Publish,
+            Push = content => Parts.Host.Push?.ExecuteAsync(PushRequest.Read(content)),
             Data = store,
             ThreadProps = WorkerThreadActor.Props,
             Time = _node.Time,
@@ -135,6 +138,8 @@ internal sealed class WorkerStart
         {
             Node = Settings.Node,
             Clients = new GroupLanes(_node.Loops, Parts.Broadcaster),
+            Connections = new ConnectionTable(Settings.Node),
+            Limit = new MembershipLimit(limits.PerClient, limits.Memberships),
             IsAlone = !Settings.ClustersSwitch,
             Exchange = exchange,
             NotifiesOldHandlers = _handler is ChatHandler,
@@ -149,7 +154,7 @@ internal sealed class WorkerStart
         };
         var groups = System.ActorOf(GroupsActor.Props(options), "groups");
         Parts.Order.RunWithGroups = action => groups.Tell(new GroupCommands.RunInOrder(action), ActorRefs.NoSender);
-        return new GroupService(groups, new MembershipLimit(limits.PerClient, limits.Memberships), options, Parts.Order);
+        return new GroupService(groups, options, Parts.Order);
     }
 
     private Gatekeeper? StartGatekeeper()
@@ -179,6 +184,7 @@ internal sealed class WorkerStart
                 Gatekeeper = gatekeeper,
                 Reading = reading,
                 AddToUserGroup = groups.AddToOwnAsync,
+                Connections = groups.Connections,
                 Order = Parts.Order,
                 Work = calls,
                 Scopes = HandlerServices.ScopesOf(System),

@@ -77,7 +77,7 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
             var dashboard = node.Http.Enabled ? $"{(node.Http.Tls is null ? "http" : "https")}://{Host}:{node.Http.Port}/" : "-";
             var clients = WorkerPage.AddressOf(node, new OpenPorts(null, [.. node.Ports]))
                 ?? (PublicAddress.Of(node)([.. node.Ports]) is [var url] ? url : $"ws://{Host}:{node.Ports[0]}/");
-            yield return $"  {node.Node,-10}{dashboard,-26}{(node.RunsWorker ? clients : "-")}";
+            yield return $"  {node.Node,-10}{dashboard,-26}{(node.RunsWorker || worker.Handler != "chat" ? clients : "-")}";
         }
 
         var managers = string.Join(' ', Managers.Select(manager => $"-m {manager}"));

@@ -65,6 +65,9 @@ public enum ExchangeUse
     /// <see cref="GroupContent.Gap"/>, or empty if the stream does not carry group messages.
     /// </summary>
     Gap,
+
+    /// <summary>The content is a request of a backend, which the receiver executes (PROTOCOL.md section 4.17).</summary>
+    Push,
 }
 
 /// <summary>Reads the parameters that are specific to action 32 (PROTOCOL.md section 4.11).</summary>
@@ -289,6 +292,7 @@ public static class ExchangeCodec
         var word when word.SequenceEqual("entries"u8) => ExchangeUse.Entries,
         var word when word.SequenceEqual("groups"u8) => ExchangeUse.Groups,
         var word when word.SequenceEqual("gap"u8) => ExchangeUse.Gap,
+        var word when word.SequenceEqual("push"u8) => ExchangeUse.Push,
         _ => null,
     };
 
@@ -298,6 +302,7 @@ public static class ExchangeCodec
         ExchangeUse.Entries => "entries"u8,
         ExchangeUse.Groups => "groups"u8,
         ExchangeUse.Gap => "gap"u8,
+        ExchangeUse.Push => "push"u8,
         _ => "handler"u8,
     };
 

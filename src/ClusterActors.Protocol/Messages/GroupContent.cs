@@ -8,7 +8,7 @@ namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Group traffic between workers: the content of action 31 <c>for=groups</c> (PROTOCOL.md section 4.13).</summary>
 [EditorBrowsable(Never)]
-public abstract record GroupContent
+public abstract partial record GroupContent
 {
     private GroupContent()
     {
@@ -58,7 +58,7 @@ public abstract record GroupContent
 /// <param name="IsText">Whether the payload is text.</param>
 /// <param name="Payload">The bytes that members receive.</param>
 [EditorBrowsable(Never)]
-public sealed record GroupMessage(string Group, bool IsText, ReadOnlyMemory<byte> Payload)
+public sealed partial record GroupMessage(string Group, bool IsText, ReadOnlyMemory<byte> Payload)
 {
     /// <summary>The id of the message in the history. Empty if the message is not stored.</summary>
     public string Id { get; init; } = "";
@@ -72,7 +72,7 @@ public sealed record GroupMessage(string Group, bool IsText, ReadOnlyMemory<byte
 
 /// <summary>Reads and writes <see cref="GroupContent"/> and the answers to it. Numbers are in network order, names are UTF-8.</summary>
 [EditorBrowsable(Never)]
-public static class GroupCodec
+public static partial class GroupCodec
 {
     private const byte MessagesKind = 1;
     private const byte InterestKind = 2;
@@ -159,6 +159,14 @@ public static class GroupCodec
         var writer = new ArrayBufferWriter<byte>();
         switch (content)
         {
+            case GroupContent.Messages messages when !messages.All.All(static message => message.IsPlain):
+                WriteOperations(writer, messages.All);
+                break;
+            case GroupContent.Roster roster:
+                Write(writer, RosterKind);
+                Write(writer, roster.Group);
+                Write(writer, (byte)(roster.IsCountOnly ? 1 : 0));
+                break;
             case GroupContent.Messages messages:
                 Write(writer, MessagesKind);
                 foreach (var message in messages.All)
@@ -216,6 +224,8 @@ public static class GroupCodec
             GapKind => new GroupContent.Gap(reader.Number(), reader.Byte() == 1, reader.Hashes()),
             WithheldKind => new GroupContent.Withheld(reader.Number(), reader.Byte() == 1, reader.Hashes()),
             DelayKind => new GroupContent.Delay(reader.Number()),
+            OperationsKind => new GroupContent.Messages(ReadOperations(ref reader)),
+            RosterKind => new GroupContent.Roster(reader.Name(), reader.Byte() == 1),
             _ => null,
         };
         return reader.Failed || !reader.IsAtEnd ? null : read;
@@ -267,17 +277,19 @@ public static class GroupCodec
     {
         var messages = ImmutableArray.CreateBuilder<GroupMessage>();
         while (!reader.IsAtEnd && !reader.Failed)
-        {
-            var group = reader.Name();
-            var isText = reader.Byte() == 1;
-            var (id, origin, age) = (reader.Name(), reader.Name(), reader.Number());
-            var payload = reader.Take(reader.Number());
-            if (isText && !Utf8.IsValid(payload.Span))
-                reader.Fail();
-            messages.Add(new GroupMessage(group, isText, payload) { Id = id, Origin = origin, Age = age });
-        }
-
+            messages.Add(ReadMessage(ref reader));
         return messages.DrainToImmutable();
+    }
+
+    private static GroupMessage ReadMessage(ref Reader reader)
+    {
+        var group = reader.Name();
+        var isText = reader.Byte() == 1;
+        var (id, origin, age) = (reader.Name(), reader.Name(), reader.Number());
+        var payload = reader.Take(reader.Number());
+        if (isText && !Utf8.IsValid(payload.Span))
+            reader.Fail();
+        return new GroupMessage(group, isText, payload) { Id = id, Origin = origin, Age = age };
     }
 
     private static void Write(ArrayBufferWriter<byte> writer, GroupMessage message)

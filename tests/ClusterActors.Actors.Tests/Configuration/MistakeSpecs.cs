@@ -98,6 +98,7 @@ public class MistakeSpecs
         [Theory]
         [InlineData("operatorSecretFile")]
         [InlineData("viewerSecretFile")]
+        [InlineData("pushSecretFile")]
         public void Has_no_meaning_where_the_servers_have_none(string key)
         {
             using var files = new TemporaryFiles();
@@ -137,7 +138,7 @@ public class MistakeSpecs
                 StringComparison.Ordinal);
 
         [Theory]
-        [InlineData("security.quota=x", "clusterActors.security", "secretFile, operatorSecretFile, viewerSecretFile, anonymousView, insecure, allowedOrigins, trustedProxies")]
+        [InlineData("security.quota=x", "clusterActors.security", "secretFile, operatorSecretFile, viewerSecretFile, pushSecretFile, anonymousView, insecure, allowedOrigins, trustedProxies")]
         [InlineData("report.zzzz=1", "clusterActors.report", "interval")]
         public void Is_refused_with_those_of_its_section_where_none_is_near(string set, string section, string known) =>
             Assert.EndsWith(

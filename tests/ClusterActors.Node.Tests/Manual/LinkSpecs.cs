@@ -16,7 +16,7 @@ public sealed partial class LinkSpecs
     }
 
     [Theory]
-    [InlineData("start/tutorial.md#3-make-a-test-token", false)]
+    [InlineData("start/handler-tutorial.md#3-make-a-test-token", false)]
     [InlineData("#the-data-handler", false)]
     [InlineData("../src", false)]
     [InlineData("https://example.com/missing.md", false)]

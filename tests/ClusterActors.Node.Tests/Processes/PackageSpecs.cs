@@ -1,3 +1,5 @@
+using ClusterActors.Node.Tests.Processes.Auction;
+
 namespace ClusterActors.Node.Tests.Processes;
 
 /// <summary>The packages do what their pages say where there is no checkout: packed into a folder, and installed from there.</summary>
@@ -90,6 +92,22 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
         Assert.Equal("Hello Bo", await FirstLineAsync("run", "--no-build", "--project", "caller", "--", other.Manager.ToString()));
         var (_, status) = await Tools.RunAsync(console, _packages.Root, "status", "--manager", other.Manager.ToString());
         Assert.Contains("by-file", status, StringComparison.Ordinal);
+    }
+
+    // The five commands of docs/start/tutorial.md. Its "dotnet run" is split, because the backend needs the fleet's random ports.
+    [SkippableFact]
+    public async Task The_auction_comes_from_a_template_and_survives_a_kill()
+    {
+        RunningAuction.SkipWithoutTools();
+        string[] ofTest = ["--debug:custom-hive", _packages.Within("auction-templates")];
+        await DotnetAsync("tool", "install", "ClusterActors.Node", "--tool-path", _packages.Within("auction-tools"));
+        await DotnetAsync(["new", "install", "ClusterActors.Templates", .. ofTest]);
+        await DotnetAsync(["new", "clusteractors-auction", "-o", "Auction", .. ofTest]);
+        await DotnetAsync("build", "Auction/Backend");
+        await using var auction = new RunningAuction();
+        await auction.StartAsync([_packages.Within("auction-tools/clusteractors")], _packages.Within("Auction"), "Debug");
+
+        await AuctionSpecs.BidThroughAKillAsync(auction);
     }
 
     [SkippableFact]
