@@ -16,7 +16,7 @@ public sealed partial class CSharpExampleSpecs : IDisposable
 {
     private const string UsualUsings = """
         using ClusterActors.Actors; using ClusterActors.Actors.Data; using ClusterActors.Actors.Worker;
-        using ClusterActors.Client; using ClusterActors.Protocol.Data; using ClusterActors.Testing;
+        using ClusterActors.Client; using ClusterActors.Protocol.Data; using ClusterActors.Rooms; using ClusterActors.Testing;
         using Microsoft.AspNetCore.Builder; using Microsoft.Extensions.Configuration;
         using Microsoft.Extensions.DependencyInjection; using Microsoft.Extensions.Hosting;
         using Microsoft.Extensions.Logging; using Microsoft.Extensions.Options; using Microsoft.Extensions.Time.Testing;
