@@ -1,0 +1,69 @@
+using System.Diagnostics;
+using System.Runtime;
+using ClusterActors.SignalR;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterActors.Benchmarks.Hubs;
+
+/// <summary>Hosts <see cref="BenchHub"/> on a worker or on Kestrel. Both run in this program, so they have the same runtime settings.</summary>
+internal static class Server
+{
+    public static Task RunWorkerAsync(string[] settings)
+    {
+        var builder = Host.CreateApplicationBuilder(settings);
+        builder.Logging.SetMinimumLevel(LogLevel.Error);
+        builder.Services.AddClusterActorsHubs(builder.Configuration, hubs => hubs.MapHub<BenchHub>("/hub"));
+        return builder.Build().RunAsync();
+    }
+
+    public static Task RunKestrelAsync(string port, string? redis)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.SetMinimumLevel(LogLevel.Error);
+        builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
+        var signalR = builder.Services.AddSignalR();
+        if (redis is not null)
+            signalR.AddStackExchangeRedis($"127.0.0.1:{redis}");
+        var app = builder.Build();
+        app.MapHub<BenchHub>("/hub");
+        return app.RunAsync();
+    }
+}
+
+public sealed class BenchHub : Hub
+{
+    public string Echo(string text) => text;
+
+    /// <returns>The milliseconds that it took.</returns>
+    public async Task<double> Join(string group)
+    {
+        var started = Stopwatch.GetTimestamp();
+        await Groups.AddToGroupAsync(Context.ConnectionId, group);
+        return Stopwatch.GetElapsedTime(started).TotalMilliseconds;
+    }
+
+    public Task Publish(string group, string text) => Clients.Group(group).SendAsync("on", text);
+
+    public async IAsyncEnumerable<string> Download(int count, int size)
+    {
+        await Task.Yield();
+        var item = new string('x', size);
+        for (var i = 0; i < count; i++)
+            yield return item;
+    }
+
+    /// <returns>The number of methods that the process has compiled.</returns>
+    public long Compiled() => JitInfo.GetCompiledMethodCount();
+
+    /// <returns>The resident bytes after a full collection.</returns>
+    public long Memory()
+    {
+        GC.Collect(2, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        return Environment.WorkingSet;
+    }
+}
