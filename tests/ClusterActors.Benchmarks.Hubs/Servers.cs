@@ -78,7 +78,8 @@ internal sealed class Servers : IDisposable
 
     public void Dispose()
     {
-        foreach (var process in _processes)
+        // Redis last, so that no server logs its loss.
+        foreach (var process in Enumerable.Reverse(_processes))
         {
             process.Kill();
             process.WaitForExit();

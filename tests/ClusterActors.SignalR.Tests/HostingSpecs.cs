@@ -141,7 +141,9 @@ public sealed class HostingSpecs : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         await using var worker = await TestWorker.StartAsync<HubHandler>(
             services => services.AddHubHandler(hubs => hubs.MapHub<SecureHub>("/secure")).AddSignalR(options => options.KeepAliveInterval = TimeSpan.FromMilliseconds(1)),
-            settings: $"tokens.keys=\"{_files.Write("issuer.pem", key.ExportSubjectPublicKeyInfoPem()).Replace('\\', '/')}\"");
+            clock: null,
+            "connection.handshakeTimeout=1m",
+            $"tokens.keys=\"{_files.Write("issuer.pem", key.ExportSubjectPublicKeyInfoPem()).Replace('\\', '/')}\"");
         var url = $"http://127.0.0.1:{worker.Port}/secure";
 
         await using var client = await HubClient.ConnectAsync(url, TestToken.Of("ann", key));

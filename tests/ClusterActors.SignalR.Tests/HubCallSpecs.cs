@@ -76,6 +76,7 @@ public class HubCallSpecs(HubFleet fleet)
     public async Task A_call_that_is_sent_just_before_the_client_stops_is_made()
     {
         var client = await fleet.ConnectAsync(0);
+        await client.CallAsync("Node");
 
         await client.Connection.SendAsync("Note", $"last words of {client.Id}");
         await client.DisposeAsync();

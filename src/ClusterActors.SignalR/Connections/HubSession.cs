@@ -140,11 +140,14 @@ internal sealed class HubSession : ConnectionContext, IDuplexPipe, IConnectionUs
         await _closed.CancelAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Tells the client that it must not reconnect after the close that follows.</summary>
+    /// <summary>Closes the connection and tells the client that it must not reconnect.</summary>
     public void ForbidReconnect(string reason)
     {
         if (Connection is { Protocol: var protocol })
             Client.Send(_output!.Kind, protocol.GetMessageBytes(new CloseMessage(reason, allowReconnect: false)).Span);
+
+        // At any close code but 1000, the .NET client discards the messages that it has not read yet, and then reconnects.
+        Client.Close(reason);
     }
 
     /// <summary>Has SignalR close the connection and tell the client to reconnect.</summary>

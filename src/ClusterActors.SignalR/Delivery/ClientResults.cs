@@ -173,8 +173,9 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
         _ofWorkers[id] = pending;
         try
         {
-            await hub.SendToConnectionAsync(connectionId, hub.PackWithResult(invocation), cancellation).ConfigureAwait(false);
+            // The probe travels just ahead of the invocation, so a client that has received the call never counts as unknown.
             var exists = ExistsAsync(hub, connectionId, cancellation);
+            await hub.SendToConnectionAsync(connectionId, hub.PackWithResult(invocation), cancellation).ConfigureAwait(false);
             if (await Task.WhenAny(pending.Task, exists).ConfigureAwait(false) == exists && !await exists.ConfigureAwait(false))
                 pending.TrySetResult(null);
 

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Testing;
+using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
@@ -83,6 +84,9 @@ public sealed class HubFleet : IAsyncLifetime, IAsyncDisposable
     {
         await using var manager = new ManagerClient([new ServerAddress("127.0.0.1", Fleet.ManagerPort)]);
         await manager.CommandAsync(node, new ServerCommand.Drain(on));
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        while ((await manager.ViewAsync(limit.Token)).Nodes.Single(server => server.Node == node).State != (on ? ServerState.Draining : ServerState.Up))
+            await Task.Delay(10, limit.Token);
     }
 
     public async Task InitializeAsync() => Fleet = await TestFleet.StartAsync<HubHandler>(

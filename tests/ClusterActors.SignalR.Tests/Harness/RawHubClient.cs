@@ -39,6 +39,9 @@ public sealed class RawHubClient : IDisposable
         return JsonElement.Parse(_buffer.AsSpan(0, length - 1));
     }
 
+    /// <summary>Reads one WebSocket message, and returns its status if it is a close frame.</summary>
+    public async Task<WebSocketCloseStatus?> ReceiveCloseAsync() => (await _socket.ReceiveAsync(new ArraySegment<byte>(_buffer), _limit.Token)).CloseStatus;
+
     /// <summary>Calls a hub method that returns a string.</summary>
     public async Task<string> CallAsync(string target, params object[] arguments)
     {
