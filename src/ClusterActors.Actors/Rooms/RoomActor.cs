@@ -372,6 +372,8 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     private void EndCompletedTurn(RoomTurn turn)
     {
         var changesRecord = _instance!.Apply(turn);
+        if (changesRecord && turn.Activity is { } activity)
+            ((_open ??= new()).Traces ??= []).Add(activity.Context);
         if (turn.Publications is { } publications)
             (_open ??= new()).Add(publications);
         if (turn.Request is { } request)

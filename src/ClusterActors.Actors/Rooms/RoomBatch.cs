@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 
@@ -37,6 +38,9 @@ internal sealed class RoomBatch : INoSerializationVerificationNeeded, IDeadLette
     public List<HeldReply> Replies { get; } = [];
 
     public List<Publication> Publications { get; } = [];
+
+    /// <summary>The spans of the traced calls that have changed the record; null if there are none.</summary>
+    public List<ActivityContext>? Traces { get; set; }
 
     /// <summary>Whether the record must be written. Otherwise the batch only waits for the one before it.</summary>
     public bool NeedsWrite { get; set; }

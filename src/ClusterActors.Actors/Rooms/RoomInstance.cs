@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Rooms;
 using Microsoft.Extensions.DependencyInjection;
@@ -147,7 +148,11 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             var before = _record.Indexed;
             _record = _record.Reindexed(runtime.Node.Now);
             Receipts.Trim(RoomRuntime.RealNow - (long)runtime.Options.CallTimeout.TotalMilliseconds - ReceiptMargin);
-            if (!await TryWriteAsync(batch, _record, RoomRecordJson.Write(_record, Receipts), before).ConfigureAwait(false))
+            var started = Stopwatch.GetTimestamp();
+            var isWritten = await TryWriteAsync(batch, _record, RoomRecordJson.Write(_record, Receipts), before).ConfigureAwait(false);
+            if (batch.Traces is { } calls)
+                RoomMonitor.TraceSave(key.Type, calls, started, batch.Problem);
+            if (!isWritten)
                 return;
         }
 

@@ -47,6 +47,22 @@ internal sealed class RoomMonitor
         ? Activities.StartActivity($"{request.Room.Type} {request.Call}", ActivityKind.Server, request.TraceParent)?.SetTag("clusteractors.room.id", request.Room.Id)
         : null;
 
+    /// <summary>Records a write that has ended as a span under each call that shares it.</summary>
+    /// <param name="type">The room type.</param>
+    /// <param name="calls">The spans of the calls.</param>
+    /// <param name="started">The <see cref="Stopwatch"/> timestamp of the write's start.</param>
+    /// <param name="problem">Why the write was not committed; null if it was.</param>
+    public static void TraceSave(string type, List<ActivityContext> calls, long started, string? problem)
+    {
+        var start = TimeProvider.System.GetUtcNow() - Stopwatch.GetElapsedTime(started);
+        foreach (var call in calls)
+        {
+            using var save = Activities.StartActivity($"{type} save", ActivityKind.Internal, call, startTime: start);
+            if (problem is not null)
+                save?.SetStatus(ActivityStatusCode.Error, problem);
+        }
+    }
+
     /// <summary>Counts a call that has run.</summary>
     /// <param name="type">The room type.</param>
     /// <param name="started">The <see cref="Stopwatch"/> timestamp of its start.</param>

@@ -85,6 +85,9 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomKey key, TurnKind kind, 
 
     public Exception? Failure { get; private set; }
 
+    /// <summary>The span of the call, if anything listens.</summary>
+    public Activity? Activity { get; private set; }
+
     public bool IsOver => _isOver;
 
     public DateTimeOffset Now => runtime.Node.Clock.GetUtcNow();
@@ -95,6 +98,7 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomKey key, TurnKind kind, 
     {
         Running.Value = this;
         using var activity = Request is null ? null : RoomMonitor.StartActivity(Request);
+        Activity = activity;
         try
         {
             if (kind == TurnKind.Call)

@@ -13,6 +13,7 @@ internal static class ProjectReferenceRule
         ["ClusterActors.Client"] = ["ClusterActors.Protocol"],
         ["ClusterActors.Actors"] = ["ClusterActors.Protocol", "ClusterActors.Store", "ClusterActors.Transport"],
         ["ClusterActors.Rooms.PostgreSql"] = ["ClusterActors.Actors"],
+        ["ClusterActors.SignalR"] = ["ClusterActors.Actors"],
         ["ClusterActors.Testing"] = ["ClusterActors.Actors"],
         ["ClusterActors.Web"] = ["ClusterActors.Actors", "ClusterActors.Client"],
         ["ClusterActors.Node"] = ["ClusterActors.Actors", "ClusterActors.Client", "ClusterActors.Web"],
