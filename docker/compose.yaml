@@ -3,7 +3,8 @@
 #   sudo chown 1654 docker/fleet.secret     # the container user must be able to read it
 #   docker compose -f docker/compose.yaml up --build
 # To show the fleet's status or send commands:
-#   docker compose -f docker/compose.yaml exec manager-1 dotnet ClusterActors.Node.dll status
+#   docker compose -f docker/compose.yaml exec manager-1 clusteractors status
+# The dashboard is at http://127.0.0.1:9280/ and http://127.0.0.1:9281/. Sign in with the content of docker/fleet.secret.
 #
 # The fleet survives the loss of either manager, because worker-1 is the third voter (CLUSTERS_WITNESS). Votes are stored
 # in the volumes, so keep them (docker compose down without -v). A voter that loses its volume must be readmitted.
@@ -20,12 +21,16 @@ x-node: &node
   secrets: [fleet]
   restart: unless-stopped
   stop_grace_period: 45s # a graceful shutdown takes at most 40 s
+  ulimits:
+    nofile: 65536 # each client needs a file descriptor
 
 x-fleet: &fleet
   CLUSTERS_SERVER: manager-1:9292,manager-2:9292
   CLUSTERS_WITNESS: worker-1:9292
   SECRET_FILE: /run/secrets/fleet
   CLUSTERACTORS_SECRET_FILE: /run/secrets/fleet # for operators' commands in the container
+  # Otherwise anyone who reaches a manager's client port could list the nodes and their addresses.
+  ClusterActors__security__anonymousView: "off"
 
 services:
   manager-1:
@@ -35,7 +40,7 @@ services:
       NODE: manager-1
       HOST: manager-1
       CLUSTERS_ROLE: "2"
-    ports: ["9090:9090"]
+    ports: ["9090:9090", "127.0.0.1:9280:9280"]
     volumes: ["manager-1:/data"]
 
   manager-2:
@@ -45,7 +50,7 @@ services:
       NODE: manager-2
       HOST: manager-2
       CLUSTERS_ROLE: "2"
-    ports: ["9091:9090"]
+    ports: ["9091:9090", "127.0.0.1:9281:9280"]
     volumes: ["manager-2:/data"]
 
   # HOST is advertised to clients, and CLUSTERS_HOST to other nodes.

@@ -4,11 +4,10 @@ using ClusterActors.Node.Run;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>[run] [--config FILE] [--set key=value]...</c>: runs a node until it is stopped.</summary>
+/// <summary><c>[run] [--config FILE] [--env] [--set key=value]...</c>: runs a node until it is stopped.</summary>
 internal sealed class RunCommand
 {
-    private readonly Option<string?> _config = new("--config", "-c") { Description = "HOCON file whose settings override the defaults.", HelpName = "FILE" };
-    private readonly Option<string[]> _set = SetOption();
+    private readonly SettingsOptions _settings = new();
     private readonly Command _run = new("run", "Run a node. This is the default command.");
 
     /// <summary>Adds <c>run</c> to the root, and makes it the default command.</summary>
@@ -17,10 +16,8 @@ internal sealed class RunCommand
         root.Add(_run);
         foreach (var command in new[] { root, _run })
         {
-            command.Options.Add(_config);
-            command.Options.Add(_set);
-            command.SetAction((parsed, cancellation) =>
-                runNode(new RunOptions(parsed.GetValue(_config), parsed.GetValue(_set) ?? []), cancellation));
+            _settings.AddTo(command);
+            command.SetAction((parsed, cancellation) => runNode(_settings.Read(parsed), cancellation));
         }
     }
 
@@ -28,11 +25,7 @@ internal sealed class RunCommand
     public string? Misplaced(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
-        if (command is RootCommand || command == _run)
-            return null;
-        return parsed.GetResult(_config) is { Implicit: false } ? _config.Name
-            : parsed.GetResult(_set) is { Implicit: false } ? _set.Name
-            : null;
+        return command is RootCommand || command == _run ? null : _settings.FirstGiven(parsed);
     }
 
     public static Option<string[]> SetOption() => new("--set", "-s")
@@ -40,25 +33,54 @@ internal sealed class RunCommand
         Description = "Override one setting, for example worker.threads=4. You can repeat this option.",
         HelpName = "key=value",
     };
+
+    public static Option<bool> EnvironmentOption() => new("--env")
+    {
+        Description = "Also read settings from environment variables such as ClusterActors__worker__threads. They override the file.",
+    };
 }
 
-/// <summary><c>check-config FILE [--set key=value]...</c>: prints a summary of a configuration, or all its errors.</summary>
+/// <summary>The options that name a node's settings.</summary>
+internal sealed class SettingsOptions
+{
+    private readonly Option<string?> _config = new("--config", "-c") { Description = "HOCON file whose settings override the defaults.", HelpName = "FILE" };
+    private readonly Option<string[]> _set = RunCommand.SetOption();
+    private readonly Option<bool> _environment = RunCommand.EnvironmentOption();
+
+    private Option[] All => [_config, _set, _environment];
+
+    public void AddTo(Command command)
+    {
+        foreach (var option in All)
+            command.Options.Add(option);
+    }
+
+    public RunOptions Read(ParseResult parsed) =>
+        new(parsed.GetValue(_config), parsed.GetValue(_set) ?? []) { ReadsEnvironment = parsed.GetValue(_environment) };
+
+    /// <summary>Returns the name of the first of these options that is on the command line, or null.</summary>
+    public string? FirstGiven(ParseResult parsed) => All.FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false })?.Name;
+}
+
+/// <summary><c>check-config FILE [--env] [--set key=value]...</c>: prints a summary of a configuration, or all its errors.</summary>
 internal static class CheckConfigCommand
 {
     public static Command Create(OperatorConsole console)
     {
         var file = new Argument<string>("FILE") { Description = "The HOCON file to check." };
         var set = RunCommand.SetOption();
-        var command = new Command("check-config", "Validate a configuration file without starting a node.") { file, set };
-        command.SetAction(parsed => Check(parsed.GetRequiredValue(file), parsed.GetValue(set) ?? [], console));
+        var environment = RunCommand.EnvironmentOption();
+        var command = new Command("check-config", "Validate a configuration file without starting a node.") { file, set, environment };
+        command.SetAction(parsed =>
+            Check(new RunOptions(parsed.GetRequiredValue(file), parsed.GetValue(set) ?? []) { ReadsEnvironment = parsed.GetValue(environment) }, console));
         return command;
     }
 
-    private static int Check(string file, IReadOnlyList<string> sets, OperatorConsole console)
+    private static int Check(RunOptions options, OperatorConsole console)
     {
         try
         {
-            foreach (var line in ConfigurationSummary.Describe(ConfigurationLoader.Load(file, sets).Settings))
+            foreach (var line in ConfigurationSummary.Describe(options.Load().Settings))
                 console.WriteLine(line);
             return ExitCodes.Left;
         }

@@ -37,8 +37,7 @@ internal static class NodeLife
             await host.StartAsync(stop).WaitAsync(stop).ConfigureAwait(false);
             var system = host.Services.GetRequiredService<ActorSystem>();
             using var hangup = StopSignals.HasTerminal ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => IgnoreSignal(signal, system.Log));
-            if (await StartWait.IsReadyAsync(
-                startup, system.WhenTerminated, StartNotice, reason => system.Log.Warning("Not ready yet, clients are not accepted: {Reason}", reason), stop).ConfigureAwait(false))
+            if (await StartWait.IsReadyAsync(startup, system.WhenTerminated, StartNotice, reason => ReportWait(reason, system.Log), stop).ConfigureAwait(false))
             {
                 Announce(settings, await startup.Ready.ConfigureAwait(false), await HttpPort.AddressIn(system).ConfigureAwait(false), system, isFirst);
             }
@@ -61,6 +60,12 @@ internal static class NodeLife
             await host.StopAsync(CancellationToken.None).ConfigureAwait(false);
             return NodeEnd.Left.Instance;
         }
+    }
+
+    private static void ReportWait(string reason, ILoggingAdapter log)
+    {
+        log.Warning("Not ready yet, clients are not accepted: {Reason}", reason);
+        Systemd.Starting(reason, more: StartNotice * 3);
     }
 
     /// <summary>
@@ -105,6 +110,7 @@ internal static class NodeLife
         if (isFirst && !settings.Log.IsJson)
             ConsoleLogger.Write(string.Join(Environment.NewLine, Banner.Lines(settings, ports, dashboard, Banner.OwnCommand())));
         ports.LogReady(system, settings.Node, WorkerPage.AddressOf(settings, ports));
+        Systemd.Ready(settings.Node);
     }
 }
 

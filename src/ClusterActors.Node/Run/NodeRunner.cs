@@ -13,12 +13,14 @@ internal static class NodeRunner
     /// </summary>
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(20);
 
+    private static readonly TimeSpan ExitMargin = TimeSpan.FromSeconds(5);
+
     /// <summary>Runs a node until it stops, and returns one of <see cref="ExitCodes"/>.</summary>
     public static async Task<int> RunAsync(RunOptions options, CancellationToken cancellation)
     {
         try
         {
-            var configuration = ConfigurationLoader.Load(options.ConfigFile, options.Sets);
+            var configuration = options.Load();
             var run = RunAsync(configuration, TimeProvider.System, cancellation);
             var limit = ShutdownTimeout + (configuration.Settings.RunsWorker ? configuration.Settings.FleetStore.HandOverTimeout : default);
             if (await Task.WhenAny(run, TakesTooLongAsync(limit, cancellation)).ConfigureAwait(false) == run)
@@ -36,6 +38,7 @@ internal static class NodeRunner
     private static async Task TakesTooLongAsync(TimeSpan limit, CancellationToken stop)
     {
         await Task.Delay(Timeout.InfiniteTimeSpan, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Systemd.Stopping(limit + ExitMargin);
         await Task.Delay(limit, CancellationToken.None).ConfigureAwait(false);
     }
 
@@ -77,6 +80,7 @@ internal static class NodeRunner
             NodeEnd.Ended { Reason: var reason } => $"node {settings.Node} has stopped: {reason}; restarting in {pause.TotalSeconds:0} s",
             _ => "",
         };
+        Systemd.Restarting(what);
         if (settings.Log.IsJson)
             JsonLogger.Write(LogLevel.WarningLevel, "", what, time.GetUtcNow());
         else
@@ -85,7 +89,15 @@ internal static class NodeRunner
 }
 
 /// <summary>The values of <c>--config</c> (null for the defaults) and of <c>--set</c>, in order.</summary>
-internal sealed record RunOptions(string? ConfigFile, IReadOnlyList<string> Sets);
+internal sealed record RunOptions(string? ConfigFile, IReadOnlyList<string> Sets)
+{
+    /// <summary>Whether <c>--env</c> was given.</summary>
+    public bool ReadsEnvironment { get; init; }
+
+    /// <exception cref="ConfigurationException">The configuration is invalid.</exception>
+    public LoadedConfiguration Load() => ConfigurationLoader.Load(
+        ConfigFile, Sets, Environment.GetEnvironmentVariable, MachineNames.Own, ReadsEnvironment ? EnvironmentSettings.OfThisProcess() : null);
+}
 
 /// <summary>The exit codes of the process (docs/reference/errors.md).</summary>
 internal static class ExitCodes

@@ -1,0 +1,42 @@
+using System.Globalization;
+using System.Net.Sockets;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Protocol;
+using Microsoft.Extensions.Hosting.Systemd;
+
+namespace ClusterActors.Node.Run;
+
+/// <summary>Reports the node's state to systemd (<c>Type=notify</c>). Does nothing unless <c>NOTIFY_SOCKET</c> is set.</summary>
+internal static class Systemd
+{
+    private static readonly SystemdNotifier Notifier = new();
+
+    /// <summary>Reports why the node is not ready yet, and extends the start timeout by <paramref name="more"/>.</summary>
+    public static void Starting(string reason, TimeSpan more) => Notify($"{Status($"Not ready yet: {reason}")}\n{Extend(more)}");
+
+    /// <summary>Ends <c>systemctl start</c>.</summary>
+    public static void Ready(string node) => Notify($"READY=1\n{Status($"Node {node} is running")}");
+
+    /// <summary>Reports that the process is restarting its node.</summary>
+    public static void Restarting(string reason) => Notify(Status(reason));
+
+    /// <summary>Reports the start of a shutdown that takes at most <paramref name="limit"/>.</summary>
+    public static void Stopping(TimeSpan limit) => Notify($"STOPPING=1\n{Status("Shutting down")}\n{Extend(limit)}");
+
+    // A line break would start another assignment.
+    private static string Status(string text) => $"STATUS={Wording.WithoutControls(text)}";
+
+    private static string Extend(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"EXTEND_TIMEOUT_USEC={(long)time.TotalMicroseconds}");
+
+    private static void Notify(string state)
+    {
+        try
+        {
+            Notifier.Notify(new ServiceState(state));
+        }
+        catch (Exception failure) when (failure is SocketException or ArgumentException)
+        {
+            Console.Error.WriteLine($"Cannot notify systemd at NOTIFY_SOCKET: {ConsoleLogger.Lines(failure.Message)}");
+        }
+    }
+}

@@ -1,0 +1,140 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using ClusterActors.Node.Tests.Operator;
+using ClusterActors.Node.Tests.Processes;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.TestSupport;
+
+namespace ClusterActors.Node.Tests.Deployment;
+
+/// <summary>A node as systemd and Docker run it.</summary>
+public sealed class ServiceSpecs : IDisposable
+{
+    private readonly TemporaryFiles _files = new();
+
+    public void Dispose() => _files.Dispose();
+
+    [SkippableFact]
+    public async Task The_unit_is_valid_and_hardened()
+    {
+        Skip.IfNot(Tools.Has("systemd-analyze"), "needs systemd-analyze");
+        var unit = _files.Write("clusteractors.service", File.ReadAllText(Path.Combine(NodeProcess.Root, "deploy", "systemd", "clusteractors.service"))
+            .Replace("/opt/clusteractors/", AppContext.BaseDirectory, StringComparison.Ordinal));
+
+        var verified = await Tools.RunAsync("systemd-analyze", _files.Root, "verify", unit);
+        Assert.DoesNotContain("clusteractors.service", verified.Output, StringComparison.Ordinal);
+
+        var rated = await Tools.RunAsync("systemd-analyze", _files.Root, "security", "--offline=true", "--threshold=20", unit);
+        Skip.If(rated.Output.Contains("unrecognized option", StringComparison.Ordinal), "needs systemd 250 or newer");
+        Assert.True(rated.ExitCode == 0, rated.Output);
+    }
+
+    [SkippableFact]
+    public async Task A_node_notifies_systemd_when_it_is_ready_and_asks_for_time_to_stop()
+    {
+        Requires.Linux("NOTIFY_SOCKET");
+        var path = Path.Combine(_files.Root, "notify");
+        using var systemd = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        systemd.Bind(new UnixDomainSocketEndPoint(path));
+        var port = FreePort.Next();
+        await using var node = NodeProcess.StartWithin(
+            ["env", $"NOTIFY_SOCKET={path}"], NodeProcess.Call(["node=one", "clustersSwitch=0", $"port={port}", "fleetStore.handOverTimeout=100s"]));
+
+        Assert.Equal("READY=1\nSTATUS=Node one is running", await ReceiveAsync(systemd, "READY"));
+        using (var client = new TcpClient())
+            await client.ConnectAsync("127.0.0.1", port);
+        node.Send(Signal.Terminate);
+
+        Assert.Equal("STOPPING=1\nSTATUS=Shutting down\nEXTEND_TIMEOUT_USEC=125000000", await ReceiveAsync(systemd, "STOPPING"));
+        Assert.Equal(0, await node.EndAsync());
+    }
+
+    [SkippableFact]
+    public async Task A_node_runs_with_too_few_file_descriptors_and_without_its_systemd_socket_and_reports_both()
+    {
+        Skip.IfNot(Tools.Has("prlimit"), "needs prlimit");
+        await using var node = await NodeProcess.ReadyAsync(NodeProcess.StartWithin(
+            ["prlimit", "--nofile=512:900", "env", $"NOTIFY_SOCKET={_files.Root}/missing"], NodeProcess.Call(["clustersSwitch=0", "port=0", "worker.maxClientCount=1000"])));
+
+        await Eventually.HoldsAsync(
+            () => node.Output.Contains("may open 900 file descriptors, but worker.maxClientCount = 1000 needs about 1500", StringComparison.Ordinal)
+                && node.Output.Contains("Cannot notify systemd", StringComparison.Ordinal),
+            "both warnings are logged");
+        node.Send(Signal.Terminate);
+        Assert.Equal(0, await node.EndAsync());
+    }
+
+    [SkippableFact]
+    [Trait("Category", "Slow")]
+    public async Task The_image_takes_any_setting_from_the_environment_and_its_health_check_passes_while_it_drains()
+    {
+        using var authority = new TestAuthority();
+        using var certificate = authority.Issue("ops.example.com");
+        var (http, cluster) = (FreePort.Next(), FreePort.Next());
+        string[] environment =
+        [
+            "NODE=one", "AKKA_MEMBER=off", "HTTP_HOST=127.0.0.1", "HANDLER=echo", "PORT=0", $"CLUSTERS_PORT={cluster}", $"CLUSTERS_SERVER=127.0.0.1:{cluster}",
+            $"DATA_DIRECTORY={_files.Root}", "ClusterActors__bind=loopback", $"ClusterActors__http__port={http}",
+            $"ClusterActors__http__certificate={_files.Write("http.pem", certificate.ExportCertificatePem() + "\n" + TestAuthority.KeyOf(certificate))}",
+            "dotnet", Path.Combine(AppContext.BaseDirectory, "ClusterActors.Node.dll"),
+        ];
+        var check = Instruction("  CMD").Skip(1).Select(word => word.Replace("/app/", "", StringComparison.Ordinal)).ToArray();
+        Task<(int ExitCode, string Output)> RunAsync(IEnumerable<string> arguments) => Tools.RunAsync("env", NodeProcess.Root, [.. environment, .. arguments]);
+
+        await using var node = await NodeProcess.RunToolAsync("env", NodeProcess.Root, [.. environment, .. Instruction("CMD")]);
+        await Fleet.SeesAsync(node.Manager, "one", ServerState.Up);
+        Assert.Equal(0, await new CapturedConsole().RunAsync("drain", "one", "--manager", node.Manager.ToString()));
+
+        // The first request starts the web server, which can outlast the check's timeout on a busy machine.
+        await Fleet.HoldsAsync(async () => await RunAsync(check) == (0, "ok\n"), () => $"the node is live\n{node.Output}");
+        await Fleet.HoldsAsync(
+            async () => await RunAsync(check.Except(["--live"])) is (1, var output) && Regex.IsMatch(output, @"not ready \(status 503\): .*drain"),
+            () => $"the node is not ready\n{node.Output}");
+    }
+
+    [Fact]
+    public async Task Health_fails_with_exit_code_1_and_the_reason()
+    {
+        Assert.Contains("does not respond", await FailureAsync("--set", $"http.port={FreePort.Next()}"), StringComparison.Ordinal);
+        Assert.Contains("without a fixed HTTP port", await FailureAsync("--set", "http.port=0"), StringComparison.Ordinal);
+        Assert.Contains("http.port = many", await FailureAsync("--set", "http.port=many"), StringComparison.Ordinal);
+
+        static async Task<string> FailureAsync(params string[] arguments)
+        {
+            var console = new CapturedConsole();
+            Assert.Equal(1, await console.RunAsync(["health", .. arguments]));
+            return console.Errors;
+        }
+    }
+
+    [Fact]
+    public async Task Without_an_HTTP_port_a_node_is_live_while_its_client_port_is_open()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, FreePort.Next());
+        var port = ((IPEndPoint)listener.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
+        string[] check = ["health", "--live", "--set", "http.enabled=off", "--set", $"port={port}"];
+
+        Assert.Equal(1, await new CapturedConsole().RunAsync(check));
+        listener.Start();
+        Assert.Equal(0, await new CapturedConsole().RunAsync(check));
+    }
+
+    private static string[] Instruction(string start) => JsonSerializer.Deserialize<string[]>(
+        File.ReadLines(Path.Combine(NodeProcess.Root, "docker", "Dockerfile")).Single(line => line.StartsWith(start, StringComparison.Ordinal))[start.Length..])!;
+
+    private static async Task<string> ReceiveAsync(Socket socket, string start)
+    {
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        var buffer = new byte[4096];
+        while (true)
+        {
+            var text = Encoding.UTF8.GetString(buffer, 0, await socket.ReceiveAsync(buffer, limit.Token));
+            if (text.StartsWith(start, StringComparison.Ordinal))
+                return text;
+        }
+    }
+}
