@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
-using System.Globalization;
 using ClusterActors.Client;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
@@ -11,19 +9,12 @@ namespace ClusterActors.Node.Operator;
 /// <summary><c>drain NODE [--wait [--timeout 60s]]</c> and <c>undrain NODE</c> (action 10).</summary>
 internal static class DrainCommand
 {
-    private const double MaxSeconds = 7 * 24 * 3600;
-
     public static Command CreateDrain(OperatorConsole console)
     {
         var options = new OperatorOptions();
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
         var wait = new Option<bool>("--wait", "-w") { Description = "Wait until the worker has no clients and no outstanding leases. After Ctrl-C, it stays drained." };
-        var timeout = new Option<TimeSpan?>("--timeout")
-        {
-            Description = "Maximum time for --wait, such as 60s, 5m or 1h. Default: no limit.",
-            HelpName = "duration",
-            CustomParser = ParseTime,
-        };
+        var timeout = DurationOption.Create("--timeout", "Maximum time for --wait, such as 60s, 5m or 1h. Default: no limit.");
         var command = new Command("drain", "Stop sending new clients to a worker. Its current clients stay connected.") { node, wait, timeout };
         options.AddTo(command, withTimeout: false);
         command.Validators.Add(result =>
@@ -56,22 +47,6 @@ internal static class DrainCommand
                 client, console, parsed.GetValue(node)!, new ServerCommand.Drain(false), null, parsed.GetValue(options.Json), cancellation);
         });
         return command;
-    }
-
-    private static TimeSpan? ParseTime(ArgumentResult result)
-    {
-        var text = result.Tokens[0].Value;
-        var (digits, unit) = text switch
-        {
-            [.. var front, 's'] => (front, 1),
-            [.. var front, 'm'] => (front, 60),
-            [.. var front, 'h'] => (front, 3600),
-            _ => (text, 1),
-        };
-        if (double.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && number * unit is > 0 and <= MaxSeconds)
-            return TimeSpan.FromSeconds(number * unit);
-        result.AddError($"--timeout '{text}' must be a duration above 0 and at most 168h, such as 60s, 5m, 1h or 60 (seconds).");
-        return null;
     }
 }
 

@@ -18,10 +18,7 @@ internal static class CanStopCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             await using var client = options.Client(parsed, console);
-
-            // The first request leaves the client connected to the leader, whose links to the voters decide the quorum.
-            var data = await client.DataAsync(cancellation);
-            var verdict = StopVerdict.Of(parsed.GetValue(node)!, await client.ViewAsync(cancellation), data);
+            var verdict = await StopVerdict.ReadAsync(client, parsed.GetValue(node)!, cancellation);
             foreach (var line in parsed.GetValue(options.Json) ? [verdict.ToJson()] : verdict.Lines)
                 console.WriteLine(line);
             return verdict.IsSafe ? ExitCodes.Left : ExitCodes.Failed;
@@ -39,6 +36,27 @@ internal sealed record StopVerdict(string Node, IReadOnlyList<string> Reasons, I
     public bool IsSafe => Reasons.Count == 0;
 
     public IEnumerable<string> Lines => Reasons.Concat(Notes).Select(line => "  " + line).Prepend(IsSafe ? $"{Node} can stop." : $"{Node} cannot stop safely.");
+
+    /// <exception cref="FleetException">The leader did not reply.</exception>
+    public static async Task<StopVerdict> ReadAsync(ManagerClient client, string node, CancellationToken cancellation)
+    {
+        // The first request leaves the client connected to the leader, whose links to the voters decide the quorum.
+        var data = await client.DataAsync(cancellation);
+        return Of(node, await client.ViewAsync(cancellation), data);
+    }
+
+    /// <summary>Like <see cref="ReadAsync"/>, for a caller that polls: a missing reply is a reason not to stop.</summary>
+    public static async Task<StopVerdict> AskAsync(ManagerClient client, string node, CancellationToken cancellation)
+    {
+        try
+        {
+            return await ReadAsync(client, node, cancellation);
+        }
+        catch (FleetException failure)
+        {
+            return new StopVerdict(node, [failure.Message.TrimEnd('.')], []);
+        }
+    }
 
     public static StopVerdict Of(string node, ViewReply view, DataView data)
     {

@@ -38,7 +38,7 @@ internal static class DecommissionCommand
     }
 
     /// <summary>Prints each change of the progress. Retries while there is no leader.</summary>
-    private static async Task<int> FollowAsync(ManagerClient client, OperatorConsole console, string node, bool json, CancellationToken cancellation)
+    public static async Task<int> FollowAsync(ManagerClient client, OperatorConsole console, string node, bool json, CancellationToken cancellation)
     {
         var progress = new DecommissionProgress(node);
         string[] shown = [];

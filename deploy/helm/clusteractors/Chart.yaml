@@ -1,0 +1,7 @@
+apiVersion: v2
+name: clusteractors
+description: A fleet of ClusterActors, a clustered WebSocket and TCP server for .NET
+type: application
+version: 0.7.0
+appVersion: "0.7.0"
+kubeVersion: ">=1.27.0-0"

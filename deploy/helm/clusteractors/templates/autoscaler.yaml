@@ -1,0 +1,26 @@
+{{- if .Values.autoscaling.enabled }}
+{{- if gt (int .Values.autoscaling.minReplicas) (int .Values.autoscaling.maxReplicas) }}
+{{- fail "autoscaling.minReplicas must not exceed autoscaling.maxReplicas." }}
+{{- end }}
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata:
+  name: {{ include "clusteractors.name" . }}-worker
+  labels:
+    {{- include "clusteractors.labels" . | nindent 4 }}
+spec:
+  scaleTargetRef: { apiVersion: apps/v1, kind: StatefulSet, name: {{ include "clusteractors.name" . }}-worker }
+  minReplicas: {{ int .Values.autoscaling.minReplicas }}
+  maxReplicas: {{ int .Values.autoscaling.maxReplicas }}
+  metrics:
+    - type: Pods
+      pods:
+        metric: { name: clusteractors_client_count }
+        target: { type: AverageValue, averageValue: {{ int .Values.autoscaling.clientsPerWorker | quote }} }
+  behavior:
+    # Remove one worker at a time, and give it time to move its data. Kubernetes allows a period of at most 30 minutes.
+    scaleDown:
+      stabilizationWindowSeconds: 600
+      policies:
+        - { type: Pods, value: 1, periodSeconds: {{ min 1800 (add .Values.workers.preStopSeconds 45) }} }
+{{- end }}

@@ -1,0 +1,35 @@
+{{- if .Values.ingress.enabled }}
+{{- $name := include "clusteractors.name" . }}
+{{- $host := include "clusteractors.ingressHost" . }}
+{{- $services := dict $host (printf "%s-manager" $name) }}
+{{- range $ordinal := until (include "clusteractors.maxWorkers" . | int) }}
+{{- $pod := printf "%s-worker-%d" $name $ordinal }}
+{{- $_ := set $services (printf "%s.%s" $pod $host) $pod }}
+{{- end }}
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: {{ $name }}-clients
+  labels:
+    {{- include "clusteractors.labels" . | nindent 4 }}
+  annotations: {{ toJson .Values.ingress.annotations }}
+spec:
+  {{- with .Values.ingress.className }}
+  ingressClassName: {{ quote . }}
+  {{- end }}
+  {{- with .Values.ingress.tlsSecret }}
+  tls:
+    - hosts: {{ list $host (printf "*.%s" $host) | toJson }}
+      secretName: {{ quote . }}
+  {{- end }}
+  rules:
+    {{- range $address, $service := $services }}
+    - host: {{ quote $address }}
+      http:
+        paths:
+          - path: /
+            pathType: Prefix
+            backend:
+              service: { name: {{ $service }}, port: { name: clients } }
+    {{- end }}
+{{- end }}

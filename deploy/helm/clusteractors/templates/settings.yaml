@@ -1,0 +1,27 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "clusteractors.name" . }}-settings
+  labels:
+    {{- include "clusteractors.labels" . | nindent 4 }}
+data:
+  {{- range $role, $values := dict "manager" .Values.managers "worker" .Values.workers }}
+  {{ $role }}.hocon: |
+    clusterActors.security.anonymousView = off
+    {{- $.Values.settings | nindent 4 }}
+    {{- $values.settings | nindent 4 }}
+    # The pod's ports, probes and volumes depend on these settings.
+    clusterActors {
+      bind = any
+      port = [9090]
+      clustersPort = 9292
+      akkaPort = 9393
+      dataDirectory = /data
+      http { enabled = on, host = "0.0.0.0", port = 9280 }
+      security {
+        secretFile = /etc/clusteractors/secrets/fleet
+        operatorSecretFile = /etc/clusteractors/secrets/operator
+        viewerSecretFile = /etc/clusteractors/secrets/viewer
+      }
+    }
+  {{- end }}

@@ -1,0 +1,179 @@
+{{- $name := include "clusteractors.name" . }}
+{{- range $role, $values := dict "manager" .Values.managers "worker" .Values.workers }}
+{{- $isWorker := eq $role "worker" }}
+{{- $current := lookup "apps/v1" "StatefulSet" $.Release.Namespace (printf "%s-%s" $name $role) }}
+{{- if and (not $isWorker) $current (not (has (int $current.spec.replicas) (list 0 (int $values.replicas)))) }}
+{{- fail (printf "managers.replicas must stay %d, because the managers are the fleet's voters." (int $current.spec.replicas)) }}
+{{- end }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}-{{ $role }}
+  labels:
+    {{- include "clusteractors.labels" $ | nindent 4 }}
+    app.kubernetes.io/component: {{ $role }}
+spec:
+  {{- if not (and $isWorker $.Values.autoscaling.enabled) }}
+  replicas: {{ int $values.replicas }}
+  {{- else if $current }}
+  # Without this field, an upgrade that enables autoscaling would scale in to one worker.
+  replicas: {{ int $current.spec.replicas }}
+  {{- end }}
+  serviceName: {{ $name }}-nodes
+  # Voters must meet before their first election, and a worker may need its replicas to start. Updates still go pod by pod.
+  podManagementPolicy: Parallel
+  # A restarted voter stays silent for one lease.
+  minReadySeconds: 10
+  persistentVolumeClaimRetentionPolicy:
+    whenDeleted: Retain
+    whenScaled: Retain
+  selector:
+    matchLabels:
+      {{- include "clusteractors.selector" $ | nindent 6 }}
+      app.kubernetes.io/component: {{ $role }}
+  template:
+    metadata:
+      labels:
+        {{- include "clusteractors.selector" $ | nindent 8 }}
+        app.kubernetes.io/component: {{ $role }}
+      annotations:
+        checksum/settings: {{ print $.Values.settings "\n" $values.settings | sha256sum | quote }}
+        {{- with $values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      {{- if $isWorker }}
+      serviceAccountName: {{ $name }}-worker
+      terminationGracePeriodSeconds: {{ add $values.preStopSeconds 45 }}
+      {{- else }}
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 45
+      {{- end }}
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1654
+        runAsGroup: 1654
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      {{- with $.Values.image.pullSecrets }}
+      imagePullSecrets: {{ toJson . }}
+      {{- end }}
+      {{- with $values.nodeSelector }}
+      nodeSelector: {{ toJson . }}
+      {{- end }}
+      {{- with $values.tolerations }}
+      tolerations: {{ toJson . }}
+      {{- end }}
+      affinity:
+        {{- if $values.affinity }}
+        {{- toYaml $values.affinity | nindent 8 }}
+        {{- else }}
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    {{- include "clusteractors.selector" $ | nindent 20 }}
+                    app.kubernetes.io/component: {{ $role }}
+        {{- end }}
+      containers:
+        - name: node
+          {{- $repository := required "image.repository is required. Build docker/Dockerfile and push the image to your registry." $.Values.image.repository }}
+          image: {{ printf "%s:%v" $repository ($.Values.image.tag | default $.Chart.AppVersion) | quote }}
+          imagePullPolicy: {{ $.Values.image.pullPolicy }}
+          args: [run, --config, /etc/clusteractors/settings/{{ $role }}.hocon, --env]
+          env:
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - { name: ClusterActors__node, value: $(POD_NAME) }
+            - { name: ClusterActors__host, value: $(POD_NAME).{{ include "clusteractors.domain" $ }} }
+            - { name: ClusterActors__clustersRole, value: {{ ternary "1" "2" $isWorker | quote }} }
+            - { name: ClusterActors__clustersServer, value: {{ include "clusteractors.managers" $ | quote }} }
+            {{- if and $isWorker $values.publicAddress }}
+            - { name: ClusterActors__publicAddress, value: {{ $values.publicAddress | replace "{pod}" "$(POD_NAME)" | quote }} }
+            {{- else if and $isWorker $.Values.ingress.enabled }}
+            - { name: ClusterActors__publicAddress, value: "{{ include "clusteractors.scheme" $ }}://$(POD_NAME).{{ include "clusteractors.ingressHost" $ }}/" }
+            {{- end }}
+            # For the hooks, and for commands in "kubectl exec".
+            - { name: CLUSTERACTORS_SECRET_FILE, value: /etc/clusteractors/secrets/operator }
+            {{- with $values.env }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          ports:
+            - { name: clients, containerPort: 9090 }
+            - { name: cluster, containerPort: 9292 }
+            - { name: akka, containerPort: 9393 }
+            - { name: http, containerPort: 9280 }
+          startupProbe:
+            httpGet: { path: /livez, port: http }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 90
+          livenessProbe:
+            httpGet: { path: /livez, port: http }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /readyz, port: http }
+            periodSeconds: 2
+            timeoutSeconds: 5
+          {{- if $isWorker }}
+          lifecycle:
+            postStart:
+              exec:
+                command: {{ include "clusteractors.hook" (dict "root" $ "hook" "post-start" "seconds" 300) }}
+            preStop:
+              exec:
+                command: {{ include "clusteractors.hook" (dict "root" $ "hook" "pre-stop" "seconds" $values.preStopSeconds) }}
+          {{- end }}
+          resources: {{ toJson $values.resources }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp }
+            - { name: settings, mountPath: /etc/clusteractors/settings, readOnly: true }
+            - { name: secrets, mountPath: /etc/clusteractors/secrets, readOnly: true }
+            {{- with $values.volumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+      volumes:
+        - { name: tmp, emptyDir: {} }
+        - { name: settings, configMap: { name: {{ $name }}-settings } }
+        - { name: secrets, secret: { secretName: {{ include "clusteractors.secret" $ | quote }}, defaultMode: 288 } } # 0440
+        {{- with $values.volumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ quote $values.storage.size }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $name }}-{{ $role }}
+  labels:
+    {{- include "clusteractors.labels" $ | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      {{- include "clusteractors.selector" $ | nindent 6 }}
+      app.kubernetes.io/component: {{ $role }}
+{{- end }}

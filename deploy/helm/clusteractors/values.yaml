@@ -1,0 +1,91 @@
+# docs/operate/kubernetes.md describes this chart.
+
+image:
+  # Required. Build the image with docker/Dockerfile, add your handler, and push it to your registry.
+  repository: ""
+  # Default: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# HOCON for all nodes, such as "clusterActors.worker.handler = chat". The chart sets the roles, addresses, ports and secrets.
+settings: ""
+
+# A Secret with the keys "fleet", "operator" and "viewer". If this is empty, the chart creates one with random values.
+existingSecret: ""
+
+clusterDomain: cluster.local
+
+managers:
+  # The managers are the voters. Their number cannot change after the installation.
+  replicas: 3
+  # HOCON for the managers only.
+  settings: ""
+  storage:
+    size: 1Gi
+    className: ""
+  # The Service at which clients ask for a worker.
+  service:
+    type: ClusterIP
+    annotations: {}
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+  # Added to the container and the pod, for example for certificates and your handler's configuration.
+  env: []
+  volumes: []
+  volumeMounts: []
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  # Default: prefer a different machine for each pod.
+  affinity: {}
+
+workers:
+  # Ignored if autoscaling is enabled.
+  replicas: 3
+  # HOCON for the workers only.
+  settings: ""
+  # The address at which clients reach a worker. {pod} is replaced by the name of its pod, which is also the name of its Service.
+  # Default: the worker's host in the Ingress, or else its name inside the cluster.
+  publicAddress: ""
+  # How long a stopping pod may take to move its data away. The shutdown itself gets 45 seconds more.
+  preStopSeconds: 600
+  storage:
+    size: 10Gi
+    className: ""
+  # Each worker has its own Service.
+  service:
+    type: ClusterIP
+    annotations: {}
+  resources:
+    requests: { cpu: 500m, memory: 512Mi }
+  env: []
+  volumes: []
+  volumeMounts: []
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
+# Publishes the managers at HOST, and each worker at POD.HOST.
+ingress:
+  enabled: false
+  host: ""
+  className: ""
+  annotations: {}
+  # A TLS Secret for HOST and *.HOST. Without it, clients use ws:// instead of wss://.
+  tlsSecret: ""
+
+# Requires the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+
+# Scales the workers on the metric clusteractors_client_count, which an adapter must publish in the custom metrics API.
+autoscaling:
+  enabled: false
+  minReplicas: 3
+  maxReplicas: 10
+  # Keep this well below worker.maxClientCount, so that the others can take the clients of a lost worker.
+  clientsPerWorker: 6000

@@ -1,0 +1,76 @@
+using System.CommandLine;
+using ClusterActors.Node.Run;
+
+namespace ClusterActors.Node.Operator.Kubernetes;
+
+/// <summary><c>kubernetes pre-stop POD</c> and <c>kubernetes post-start POD</c>: the lifecycle hooks of the Helm chart's workers.</summary>
+internal static class KubernetesCommand
+{
+    public static Command Create(OperatorConsole console)
+    {
+        var options = new OperatorOptions();
+        var pod = new Argument<StatefulSetPod?>("POD")
+        {
+            Description = "Name of the worker's pod in its StatefulSet, which must also be its node id.",
+            CustomParser = result =>
+            {
+                var parsed = StatefulSetPod.Parse(result.Tokens[0].Value);
+                if (parsed is null)
+                    result.AddError($"POD '{result.Tokens[0].Value}' must be the name of a StatefulSet's pod, such as chat-worker-0.");
+                return parsed;
+            },
+        };
+        var marker = new Option<string>("--marker")
+        {
+            Description = "File on the worker's volume that records a scale-in.",
+            HelpName = "FILE",
+            DefaultValueFactory = _ => "/data/scaled-in",
+        };
+        var account = new Option<string>("--service-account")
+        {
+            Description = "Directory with the pod's token, namespace and ca.crt.",
+            HelpName = "DIRECTORY",
+            DefaultValueFactory = _ => "/var/run/secrets/kubernetes.io/serviceaccount",
+        };
+        var timeout = DurationOption.Create("--timeout", "Maximum time for the hook, such as 90s or 10m. Default: 10m.");
+        var preStop = new Command("pre-stop", "Decommission the worker if its StatefulSet is scaling in. Otherwise wait until it can stop safely.")
+        {
+            pod, marker, timeout, account,
+        };
+        var postStart = new Command("post-start", "Return the worker to service if an earlier scale-in decommissioned it.") { pod, marker, timeout };
+        preStop.SetAction((parsed, cancellation) => RunAsync(
+            parsed, (hooks, limit) => hooks.PreStopAsync(token => ReadReplicasAsync(parsed, token), limit), cancellation));
+        postStart.SetAction((parsed, cancellation) => RunAsync(parsed, (hooks, limit) => hooks.PostStartAsync(limit), cancellation));
+        var command = new Command("kubernetes", "Lifecycle hooks for a worker in a StatefulSet. The Helm chart runs them.") { preStop, postStart };
+        options.AddTo(command, withTimeout: false, recursive: true);
+        return command;
+
+        Task<int> ReadReplicasAsync(ParseResult parsed, CancellationToken cancellation) => parsed.GetValue(pod)!.ReadReplicasAsync(
+            StatefulSetPod.ApiServer(Environment.GetEnvironmentVariable)
+                ?? throw new KubernetesException("KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT do not name an API server. Run this command in a pod."),
+            parsed.GetRequiredValue(account),
+            cancellation);
+
+        async Task<int> RunAsync(ParseResult parsed, Func<PodHooks, CancellationToken, Task<int>> hook, CancellationToken cancellation)
+        {
+            var time = parsed.GetValue(timeout) ?? TimeSpan.FromMinutes(10);
+            using var expiry = new CancellationTokenSource(time, console.Time);
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, expiry.Token);
+            await using var client = options.Client(parsed, console);
+            try
+            {
+                return await hook(new PodHooks(client, console, parsed.GetValue(pod)!, parsed.GetRequiredValue(marker), parsed.GetValue(options.Json)), limit.Token);
+            }
+            catch (OperationCanceledException) when (expiry.IsCancellationRequested)
+            {
+                console.WriteError($"{parsed.CommandResult.Command.Name} did not finish within {HumanUnits.Duration(time)}. Keep the volume of {parsed.GetValue(pod)!.Name}.");
+                return ExitCodes.Failed;
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                console.WriteError($"Cannot change --marker {parsed.GetRequiredValue(marker)}: {failure.Message}");
+                return ExitCodes.Failed;
+            }
+        }
+    }
+}
