@@ -17,6 +17,9 @@ internal static class AllocationPolicy
     /// <summary>On average, one in this many requests probes a doubtful worker.</summary>
     private const int RequestsPerTrial = 10;
 
+    /// <summary>The most workers that one request compares while clients are being moved.</summary>
+    private const int MaxCompared = 64;
+
     /// <summary>
     /// Returns the choice, or null if no worker has room, and the state with late workers marked. Leases must have been
     /// expired up
@@ -73,7 +76,7 @@ internal static class AllocationPolicy
     {
         while (Workers(state, isDoubtful, without) is { Count: > 0 } workers)
         {
-            var first = random.Next(workers.Count);
+            var first = state.Registry.MovingCount > 0 ? Emptiest(state, workers, random.Next(workers.Count)) : random.Next(workers.Count);
             var second = workers.Count == 1 ? first : Second(workers.Count, first, random);
             var next = Confirm(Confirm(state, workers[first], now), workers[second], now);
             if (ReferenceEquals(next, state))
@@ -87,6 +90,14 @@ internal static class AllocationPolicy
         }
         return (state, null);
     }
+
+    /// <summary>
+    /// Returns the position of the least loaded worker near <paramref name="start"/>. Two random workers would often miss the one
+    /// that a move is meant to fill, and the clients would have to move again.
+    /// </summary>
+    private static int Emptiest(ManagerState state, EligibleWorkers workers, int start) => Enumerable.Range(start, Math.Min(workers.Count, MaxCompared))
+        .Select(position => position % workers.Count)
+        .MinBy(position => Find(state, workers[position]).Load(state.Settings));
 
     /// <summary>Returns a uniformly random position other than the first.</summary>
     private static int Second(int count, int first, Random random)

@@ -54,6 +54,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
     private readonly LeadershipGate _gate;
     private readonly CommandRouter _router;
     private ManagerState _state;
+    private SlowRebalance _rebalance = new(TimeSpan.Zero);
 
     public ManagerActor(ManagerSettings settings, TimeProvider time, Random random, LeadershipGate gate, IActorRef authority)
     {
@@ -130,6 +131,8 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
             case Tick:
                 Apply(SeenLeader.Observe(Housekeeping.Tick(_state, Now), _gate));
                 Advance(CommandAnswers.Expire(_state, Now));
+                if (_state.Settings.RebalancesSlowly)
+                    Rebalance();
                 break;
             default:
                 Unhandled(message);
@@ -183,6 +186,13 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
         Advance(step);
     }
 
+    private void Rebalance()
+    {
+        (_rebalance, var commands) = _rebalance.Tick(_gate.Epoch is not null, _state.Registry, () => FleetViews.Of(_state, Now, _gate).Servers, Now);
+        foreach (var command in commands)
+            Advance(CommandOrders.Enqueue(_state, new Command(command, _state.Settings.Node), _router.NextTicket(), Now, Lease.NewToken));
+    }
+
     private void Close(LinkClosed closed)
     {
         _router.Forget(closed.Link);
@@ -210,7 +220,8 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
             return;
         }
 
-        var decision = Allocation.Decide(_state, request, Now, _random, Lease.NewToken);
+        var isPinned = !string.IsNullOrEmpty(request.Key) || request.Origin is not null;
+        var decision = Allocation.Decide(_state, request, Now, _random, isPinned ? Lease.NewPinnedToken : Lease.NewToken);
         Apply(decision.State);
         _figures.Count(decision.Answer);
         Sender.Tell(decision.Answer is AllocationGranted granted ? granted with { Epoch = epoch } : decision.Answer);
@@ -288,6 +299,9 @@ internal static class Housekeeping
 /// <summary>Builds a server's warnings (PROTOCOL.md section 4.3, <c>notes</c>): a short label, a colon and a sentence.</summary>
 internal static class ServerNotes
 {
+    /// <summary>The start of the note for a worker that clients do not seem to reach.</summary>
+    public const string Unreached = "unreached: ";
+
     public static IEnumerable<string> Of(ServerEntry server, ManagerSettings settings, TimeSpan now, LeadershipGate gate)
     {
         if (server is { Presence: Presence.Linked, Server.Kind: PeerKind.CshBBrain } && gate.Epoch is null)
@@ -296,6 +310,8 @@ internal static class ServerNotes
                 + $"Configure the address of the leader, {gate.Leader?.Node ?? "not known yet"}, as its manager and restart it";
         }
 
+        if (server is { Presence: Presence.Linked, Report.Moving: > 0 and var moving })
+            yield return $"moving clients: {moving} left to move to other workers";
         if (server.Report.Decommissioned == true)
             yield return $"decommissioned: its data is moved to other workers; 'decommission {server.Node}' shows the progress";
         if (server.Judge(settings, now) == Standing.Draining
@@ -306,7 +322,7 @@ internal static class ServerNotes
         else if (server.ContestLoggedAt is { } at && now - at < ReportIntake.WarningInterval)
             yield return $"duplicate: two servers use the node id {server.Node}, so their client counts are mixed up: give each a unique id (node)";
         if (server.IsDoubtful && server.Judge(settings, now) is Standing.Doubtful or Standing.Full)
-            yield return $"unreached: {StandingReason.OfDoubt(server)}";
+            yield return $"{Unreached}{StandingReason.OfDoubt(server)}";
         else if (server is { Unclaimed: > 0, Report.ClientTotal: 0 } && server.Judge(settings, now) is Standing.Eligible or Standing.Full)
             yield return $"no client yet: no client that was sent to it has connected: can clients reach {StandingReason.Address(server)}?";
     }

@@ -141,6 +141,9 @@ public sealed record ManagerSettings
     /// <summary>How long a command may wait for its turn, and how long a worker may take to answer it. <c>manager.commandTimeout</c>.</summary>
     public required TimeSpan CommandTimeout { get; init; }
 
+    /// <summary>Whether the leader rebalances clients without a command. <c>allocation.rebalance</c>.</summary>
+    internal bool RebalancesSlowly { get; init; }
+
     /// <summary>The longest silence at which a server of that kind is not yet late.</summary>
     /// <param name="kind">The kind of server.</param>
     public TimeSpan LateAfter(PeerKind kind) =>

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerEvents;
 
@@ -28,6 +29,9 @@ internal sealed record ServerRegistry
     /// <summary>The workers with room that clients do not seem to reach.</summary>
     public EligibleWorkers Doubtful { get; private init; } = EligibleWorkers.Empty;
 
+    /// <summary>The number of workers that are moving their clients.</summary>
+    public int MovingCount { get; private init; }
+
     /// <summary>The number of servers, including gone ones.</summary>
     public int Count => Entries.Count;
 
@@ -45,8 +49,9 @@ internal sealed record ServerRegistry
     /// <summary>Adds or replaces an entry.</summary>
     public ServerRegistry Put(ServerEntry entry)
     {
-        var before = Find(entry.Node)?.Standing;
-        var next = this with { Entries = Entries.SetItem(entry.Node, entry) };
+        var old = Find(entry.Node);
+        var before = old?.Standing;
+        var next = this with { Entries = Entries.SetItem(entry.Node, entry), MovingCount = MovingCount - Moves(old) + Moves(entry) };
         if (before == entry.Standing)
             return next;
         return next with
@@ -65,6 +70,7 @@ internal sealed record ServerRegistry
     public ServerRegistry Remove(ServerEntry entry) => this with
     {
         Entries = Entries.Remove(entry.Node),
+        MovingCount = MovingCount - Moves(Find(entry.Node)),
         Counts = Move(Counts, Find(entry.Node)?.Standing, null),
         Eligible = Eligible.Remove(entry.Node),
         Doubtful = Doubtful.Remove(entry.Node),
@@ -76,6 +82,8 @@ internal sealed record ServerRegistry
 
     /// <summary>Removes a closed link.</summary>
     public ServerRegistry Unbind(LinkId link) => this with { NodesByLink = NodesByLink.Remove(link) };
+
+    private static int Moves(ServerEntry? entry) => entry is { Presence: Presence.Linked, Report.Moving: > 0 } ? 1 : 0;
 
     private static ImmutableArray<int> Move(ImmutableArray<int> counts, Standing? less, Standing? more)
     {
@@ -223,6 +231,9 @@ internal readonly record struct Lease(string Token, string Node, TimeSpan Expire
         RandomNumberGenerator.Fill(bits);
         return Base64Url.EncodeToString(bits);
     }
+
+    /// <summary>Creates a token that tells the worker not to move its client in a rebalance.</summary>
+    public static string NewPinnedToken() => LeaseToken.PinnedPrefix + NewToken();
 }
 
 /// <summary>The state of a server's link.</summary>

@@ -236,6 +236,7 @@ internal static class CommandLines
         ServerCommand.Exchange(var to, _) => $"{to} replied: {outcome.Answer}",
         ServerCommand.SendEntries(var to, _, _) => $"sent {Counted(outcome.Entries ?? 0, "entry")} to {to}",
         ServerCommand.Decommission(var on) => on ? "decommission: started" : "accepts clients and data again",
+        ServerCommand.MoveClients => Change("clients to move", outcome),
         ServerCommand.Drain(false) => "accepts clients again",
         ServerCommand.Disconnect => $"{Clients(outcome.Closed ?? 0)} disconnected",
         _ when outcome.Clients is { } clients => $"draining, {Clients(clients)} left",

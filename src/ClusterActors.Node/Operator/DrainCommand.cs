@@ -6,7 +6,7 @@ using Spectre.Console;
 
 namespace ClusterActors.Node.Operator;
 
-/// <summary><c>drain NODE [--wait [--timeout 60s]]</c> and <c>undrain NODE</c> (action 10).</summary>
+/// <summary><c>drain NODE [--wait [--timeout 60s] | --over 2m | --rate N]</c> and <c>undrain NODE</c> (actions 10 and 91).</summary>
 internal static class DrainCommand
 {
     public static Command CreateDrain(OperatorConsole console)
@@ -15,17 +15,23 @@ internal static class DrainCommand
         var node = CommandTarget.Create(ArgumentArity.ExactlyOne);
         var wait = new Option<bool>("--wait", "-w") { Description = "Wait until the worker has no clients and no outstanding leases. After Ctrl-C, it stays drained." };
         var timeout = DurationOption.Create("--timeout", "Maximum time for --wait, such as 60s, 5m or 1h. Default: no limit.");
-        var command = new Command("drain", "Stop sending new clients to a worker. Its current clients stay connected.") { node, wait, timeout };
+        var pace = new MoveOptions("the connected clients", hasDefault: false);
+        var command = new Command("drain", "Stop sending new clients to a worker. Its current clients stay, unless you give --over or --rate.") { node, wait, timeout };
+        pace.AddTo(command);
         options.AddTo(command, withTimeout: false);
         command.Validators.Add(result =>
         {
             if (result.GetResult(timeout) is { Implicit: false } && !result.GetValue(wait))
                 result.AddError("--timeout requires --wait.");
+            if (pace.IsGiven(result) && result.GetValue(wait))
+                result.AddError("--over and --rate already wait until the clients have moved. Omit --wait.");
         });
         command.SetAction(async (parsed, cancellation) =>
         {
             await using var client = options.Client(parsed, console);
             var (name, json) = (parsed.GetValue(node)!, parsed.GetValue(options.Json));
+            if (pace.IsGiven(parsed.CommandResult))
+                return await MoveAsync(client, console, name, pace.Read(parsed), json, cancellation);
             var code = await CommandCommand.RunOneAsync(client, console, name, new ServerCommand.Drain(true), null, json, cancellation);
             return code == ExitCodes.Left && parsed.GetValue(wait)
                 ? await new DrainWatch(client, console, name, json).RunAsync(parsed.GetValue(timeout), cancellation)
@@ -47,6 +53,39 @@ internal static class DrainCommand
                 client, console, parsed.GetValue(node)!, new ServerCommand.Drain(false), null, parsed.GetValue(options.Json), cancellation);
         });
         return command;
+    }
+
+    private static async Task<int> MoveAsync(ManagerClient client, OperatorConsole console, string node, MovePace pace, bool json, CancellationToken cancellation)
+    {
+        var undo = $"it stays drained (undo with 'clusteractors undrain {node}')";
+        if (WorkerMoves.WhyNoRoom(await client.ViewAsync(cancellation), node) is { } reason)
+        {
+            console.WriteError($"{reason}. Nothing was changed.");
+            return ExitCodes.Failed;
+        }
+
+        var drained = await client.CommandAsync(node, new ServerCommand.Drain(true), by: console.By, cancellation: cancellation);
+        console.WriteLine(json ? ReplyJson.Of(drained) : CommandLines.Of(drained));
+        var moves = new WorkerMoves(client, console, WorkerMoves.Printer(console, json));
+        try
+        {
+            var progress = await moves.EmptyAsync(node, drained.Clients ?? 0, pace, cancellation);
+            console.WriteLine(json ? JsonLines.Of(node, progress) : CommandLines.Line(node, progress.Words, 0));
+            if (progress.IsEmpty)
+                return ExitCodes.Left;
+            console.WriteError(progress.Ended is { } end ? $"{node} {end}." : $"{node} is not empty. Clients may be connecting to it without asking a manager; {undo}.");
+        }
+        catch (RequestRefusedException refusal) when (WorkerMoves.IsTooOld(refusal))
+        {
+            console.WriteError($"{node} cannot move its clients, because it or the leader runs version 0.6 or older; {undo}.");
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or OutputClosedException)
+        {
+            await moves.StopAsync();
+            console.WriteError($"Stopped moving the clients of {node}; {undo}.");
+        }
+
+        return ExitCodes.Failed;
     }
 }
 

@@ -38,6 +38,7 @@ public sealed class PodHooksSpecs : IDisposable
 
         Assert.StartsWith("No reply. Assuming a restart, so keep the volume of chat-worker-2.\n", _console.Errors, StringComparison.Ordinal);
         Assert.Contains("chat-worker-2 cannot stop safely.", _console.Lines);
+        Assert.Contains("The clients of chat-worker-2 were not moved", _console.Errors, StringComparison.Ordinal);
         Assert.False(File.Exists(Marker));
     }
 

@@ -27,6 +27,7 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
     private readonly IActorRef? _backup;
     private readonly IActorRef? _partitions;
     private readonly IActorRef? _departure;
+    private readonly IActorRef? _mover;
     private readonly IActorRef _exchange;
     private readonly IActorRef _clients;
     private readonly WorkerChangesFile? _file;
@@ -49,8 +50,10 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
         TimeProvider time,
         LeadershipGate gate,
         IActorRef? partitions,
-        IActorRef? departure)
+        IActorRef? departure,
+        IActorRef? mover)
     {
+        _mover = mover;
         _partitions = partitions;
         _departure = departure;
         _backup = backup;
@@ -82,6 +85,7 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
     /// <param name="gate">Decides whether a queued command may still run.</param>
     /// <param name="partitions">Executes the commands for partitions of the fleet store.</param>
     /// <param name="departure">Executes <c>decommission</c>.</param>
+    /// <param name="mover">Moves clients to other workers.</param>
     public static Props Props(
         CommandSettings settings,
         IActorRef worker,
@@ -94,8 +98,9 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
         TimeProvider time,
         LeadershipGate gate,
         IActorRef? partitions = null,
-        IActorRef? departure = null) =>
-        Akka.Actor.Props.Create(() => new CommandActor(settings, worker, readerWriters, backup, exchange, clients, file, changes, time, gate, partitions, departure));
+        IActorRef? departure = null,
+        IActorRef? mover = null) =>
+        Akka.Actor.Props.Create(() => new CommandActor(settings, worker, readerWriters, backup, exchange, clients, file, changes, time, gate, partitions, departure, mover));
 
     protected override void OnReceive(object message)
     {
@@ -169,6 +174,7 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
             ServerCommand.Backup order when FleetPartitions.NumberOf(order.Origin) is not null => _partitions,
             ServerCommand.Backup => _backup,
             ServerCommand.Decommission => _departure,
+            ServerCommand.MoveClients => _mover,
             ServerCommand.Exchange or ServerCommand.SendEntries => _exchange,
             ServerCommand.ListClients or ServerCommand.Disconnect => _clients,
             _ => _worker,
@@ -179,6 +185,9 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
             return;
         }
 
+        // A worker that accepts clients again also keeps those that it has.
+        if (begin.Request.Command is ServerCommand.Drain(false) or ServerCommand.Decommission(false))
+            _mover?.Tell(new WorkerCommands.Execute(0, ServerCommand.MoveClients.Stop), ActorRefs.NoSender);
         executor.Tell(new WorkerCommands.Execute(begin.Run, begin.Request.Command));
         Timers.StartSingleTimer(begin.Run, new ExecutionTimedOut(begin.Run), _queue.Settings.Limit);
     }

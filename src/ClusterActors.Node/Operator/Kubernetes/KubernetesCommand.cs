@@ -33,7 +33,7 @@ internal static class KubernetesCommand
             DefaultValueFactory = _ => "/var/run/secrets/kubernetes.io/serviceaccount",
         };
         var timeout = DurationOption.Create("--timeout", "Maximum time for the hook, such as 90s or 10m. Default: 10m.");
-        var preStop = new Command("pre-stop", "Decommission the worker if its StatefulSet is scaling in. Otherwise wait until it can stop safely.")
+        var preStop = new Command("pre-stop", "Move the worker's clients. Also move its data if its StatefulSet is scaling in; otherwise wait until it can stop safely.")
         {
             pod, marker, timeout, account,
         };

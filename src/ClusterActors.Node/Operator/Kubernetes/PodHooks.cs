@@ -16,6 +16,8 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
     // A restarted worker keeps its volume, so a fleet that never becomes safe must not hold up an upgrade for long.
     private static readonly TimeSpan SafetyTimeout = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan LongestMove = TimeSpan.FromMinutes(1);
+
     /// <summary>Prepares the worker for SIGTERM, and returns the exit code.</summary>
     public async Task<int> PreStopAsync(Func<CancellationToken, Task<int>> readReplicas, CancellationToken cancellation)
     {
@@ -26,12 +28,15 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
             return ExitCodes.Left;
         if (pod.Ordinal >= replicas)
         {
+            // The clients go first, because their handler may need the local store.
+            await MoveClientsAsync(cancellation);
             await File.WriteAllTextAsync(marker, "", cancellation);
             await SendAsync(new ServerCommand.Decommission(true), cancellation);
             return await DecommissionCommand.FollowAsync(client, console, pod.Name, json, cancellation);
         }
 
         var isSafe = await WaitUntilSafeAsync(cancellation);
+        await MoveClientsAsync(cancellation);
         return isSafe && replicas is not null ? ExitCodes.Left : ExitCodes.Failed;
     }
 
@@ -85,6 +90,24 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
             }
 
             await Task.Delay(console.WatchInterval, console.Time, cancellation);
+        }
+    }
+
+    /// <summary>A failure is only reported, because the shutdown closes the remaining clients.</summary>
+    private async Task MoveClientsAsync(CancellationToken cancellation)
+    {
+        using var expiry = new CancellationTokenSource(LongestMove * 2, console.Time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, expiry.Token);
+        try
+        {
+            var clients = (await client.CommandAsync(pod.Name, new ServerCommand.Drain(true), by: console.By, cancellation: limit.Token)).Clients ?? 0;
+            var pace = new MovePace(clients > MovePace.DefaultRate * LongestMove.TotalSeconds ? LongestMove : null);
+            if (clients > 0)
+                await new WorkerMoves(client, console, WorkerMoves.Printer(console, json)).EmptyAsync(pod.Name, clients, pace, limit.Token);
+        }
+        catch (Exception failure) when (failure is FleetException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            console.WriteError($"The clients of {pod.Name} were not moved: {failure.Message}");
         }
     }
 

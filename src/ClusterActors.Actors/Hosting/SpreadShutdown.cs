@@ -1,0 +1,41 @@
+using Akka.Actor;
+using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Actors.Hosting;
+
+/// <summary>
+/// Makes a stopping worker close its clients gradually. This runs while the data is handed over, when the node still serves
+/// everything. <see cref="LeaveActor"/> then closes the remaining clients.
+/// </summary>
+internal static class SpreadShutdown
+{
+    // Fewer clients than this do no harm when they reconnect together.
+    private const int MinClients = 100;
+    private const double ClientsPerSecond = 500;
+
+    /// <summary>Returns the time over which to close the clients, or zero to close them together.</summary>
+    /// <remarks>Half of the hand-over's time is a reserve for a busy machine.</remarks>
+    public static TimeSpan DurationFor(int clients, TimeSpan handOverTimeout) =>
+        clients <= MinClients ? TimeSpan.Zero : TimeSpan.FromSeconds(Math.Min(clients / ClientsPerSecond, handOverTimeout.TotalSeconds / 2));
+
+    public static void Register(StartContext node, IActorRef worker, IActorRef mover, IActorRef reporter)
+    {
+        var (shutdown, limit) = (CoordinatedShutdown.Get(node.System), node.Settings.FleetStore.HandOverTimeout);
+        shutdown.AddTask(FleetStoreStart.HandOverPhase, "move-clients", async () =>
+        {
+            var duration = DurationFor(node.Parts.Clients.Taken, limit);
+            if (duration == TimeSpan.Zero || shutdown.ShutdownReason is StoreBrokenReason)
+                return Akka.Done.Instance;
+
+            // The managers must not send the clients back here.
+            worker.Tell(new WorkerCommands.Execute(0, new ServerCommand.Drain(true)), ActorRefs.NoSender);
+            reporter.Tell(WorkerEvents.Changed.Instance, ActorRefs.NoSender);
+            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            mover.Tell(new ClientMoverActor.Leave(duration, () => done.TrySetResult()), ActorRefs.NoSender);
+            await done.Task.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return Akka.Done.Instance;
+        });
+    }
+}

@@ -1,0 +1,29 @@
+using Akka.Actor;
+
+namespace ClusterActors.Actors.Worker.Commands;
+
+/// <summary>The figures about moving clients that a worker reports. Thread-safe.</summary>
+internal sealed class MoveProgress : IExtension
+{
+    private sealed class Id : ExtensionIdProvider<MoveProgress>
+    {
+        public override MoveProgress CreateExtension(ExtendedActorSystem system) => new();
+    }
+
+    private volatile int _moving;
+    private volatile Func<int>? _countMovable;
+
+    /// <summary>The number of clients that the current move has yet to close.</summary>
+    public int Moving
+    {
+        get => _moving;
+        set => _moving = value;
+    }
+
+    /// <summary>The number of clients that a rebalance may move; null if this node moves no clients.</summary>
+    public int? Movable => _countMovable?.Invoke();
+
+    public static MoveProgress Of(ActorSystem system) => new Id().Apply(system);
+
+    public void CountMovableWith(Func<int> count) => _countMovable = count;
+}

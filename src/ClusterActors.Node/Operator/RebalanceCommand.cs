@@ -1,0 +1,130 @@
+using System.CommandLine;
+using System.Globalization;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Client;
+using ClusterActors.Node.Run;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Node.Operator;
+
+/// <summary><c>rebalance [--within 10%] [--over 2m | --rate N] [--dry-run | --stop]</c> (action 91).</summary>
+internal static class RebalanceCommand
+{
+    // Some clients leave for their own reasons meanwhile.
+    private const double ReturningShare = 0.95;
+
+    public static Command Create(OperatorConsole console)
+    {
+        var options = new OperatorOptions();
+        var pace = new MoveOptions("the clients", hasDefault: true);
+        var within = new Option<double?>("--within")
+        {
+            Description = "How far a worker may be from its share of the clients. Default: 10%.",
+            HelpName = "percent",
+            CustomParser = result =>
+            {
+                var text = result.Tokens[0].Value;
+                if (!double.TryParse(text.TrimEnd('%'), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent) || percent is not (>= 1 and <= 100))
+                    result.AddError($"--within '{text}' must be a percentage from 1% to 100%.");
+                return percent / 100;
+            },
+        };
+        var dryRun = new Option<bool>("--dry-run") { Description = "Print the plan, and move no client." };
+        var stop = new Option<bool>("--stop") { Description = "Stop a rebalance that is in progress." };
+        var command = new Command("rebalance", "Move clients from the fullest workers to the emptiest. Ctrl-C stops it.") { within, dryRun, stop };
+        pace.AddTo(command);
+        options.AddTo(command);
+        command.Validators.Add(result =>
+        {
+            if (result.GetValue(stop) && (result.GetValue(dryRun) || result.GetResult(within) is not null || pace.IsGiven(result)))
+                result.AddError("--stop cannot be combined with --dry-run, --within, --over or --rate.");
+        });
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            await using var client = options.Client(parsed, console);
+            var (json, tolerance) = (parsed.GetValue(options.Json), parsed.GetValue(within) ?? BalancePlan.Tolerance);
+            if (parsed.GetValue(stop))
+                return await StopAsync(client, console, json, cancellation);
+            var plan = BalancePlan.Of((await client.ViewAsync(cancellation)).Nodes, tolerance);
+            Print(plan, console, json, isResult: false);
+            if (parsed.GetValue(dryRun))
+                return ExitCodes.Left;
+            if (plan.Moves > 0)
+            {
+                plan = await RunAsync(client, console, plan, tolerance, pace.Read(parsed), WorkerMoves.Printer(console, json), cancellation);
+                Print(plan, console, json, isResult: true);
+            }
+
+            if (WhyUnbalanced(plan) is not { } reason)
+                return ExitCodes.Left;
+            console.WriteError(reason);
+            return ExitCodes.Failed;
+        });
+        return command;
+    }
+
+    /// <summary>Executes a plan, and returns the balance afterwards. Stops the moves if it is interrupted.</summary>
+    public static async Task<BalancePlan> RunAsync(
+        ManagerClient client, OperatorConsole console, BalancePlan plan, double tolerance, MovePace pace, Action<string, string> show, CancellationToken cancellation)
+    {
+        var moves = new WorkerMoves(client, console, show);
+        try
+        {
+            var (milliseconds, moving) = (pace.MillisecondsFor(plan.Moves), 0);
+            foreach (var worker in plan.Workers.Where(worker => worker.Move > 0))
+                moving += await moves.StartAsync(worker.Node, new ServerCommand.MoveClients(worker.Move, milliseconds, All: false), cancellation);
+            var last = await moves.FollowAsync(
+                view => BalancePlan.Of(view.Nodes, tolerance) is { Moves: 0 } now && now.Clients >= plan.Clients - (moving * (1 - ReturningShare)), cancellation);
+            return BalancePlan.Of(last.Nodes, tolerance);
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or FleetException or OutputClosedException)
+        {
+            await moves.StopAsync();
+            console.WriteError("The rebalance was stopped. Clients that have moved stay where they are.");
+            throw;
+        }
+    }
+
+    /// <summary>Returns null if the workers are balanced, otherwise the explanation.</summary>
+    public static string? WhyUnbalanced(BalancePlan plan) => plan switch
+    {
+        { Workers.IsEmpty: true } => "No worker is up. See 'clusteractors status'.",
+        { IsBalanced: true } => null,
+        { Moves: > 0 } => "The workers are not balanced yet, because clients came or left meanwhile. Run 'clusteractors rebalance' again.",
+        _ => "The workers are not balanced, but no more clients can move. A client stays if it has a key or an origin, if it did not ask a manager, "
+            + "or if its worker runs version 0.6 or older.",
+    };
+
+    private static async Task<int> StopAsync(ManagerClient client, OperatorConsole console, bool json, CancellationToken cancellation)
+    {
+        var workers = (await client.ViewAsync(cancellation)).Nodes.Where(server => server is { State: ServerState.Up, Report.Moving: > 0 }).ToList();
+        if (workers.Count == 0 && !json)
+            console.WriteLine("No rebalance is in progress.");
+        var code = ExitCodes.Left;
+        foreach (var worker in workers)
+            code = Math.Max(code, await CommandCommand.RunOneAsync(client, console, worker.Node, ServerCommand.MoveClients.Stop, null, json, cancellation));
+        return code;
+    }
+
+    private static void Print(BalancePlan plan, OperatorConsole console, bool json, bool isResult)
+    {
+        var width = plan.Workers.Select(worker => worker.Node.Length).DefaultIfEmpty().Max();
+        foreach (var worker in plan.Workers)
+        {
+            var (share, move) = ((long)Math.Round(worker.Share), isResult ? 0 : worker.Move);
+            console.WriteLine(json
+                ? ReplyJson.Write(writer =>
+                {
+                    writer.WriteString("node", worker.Node);
+                    writer.WriteNumber("clientCount", worker.Clients);
+                    writer.WriteNumber("share", share);
+                    writer.WriteNumber("move", move);
+                    writer.WriteBoolean("final", isResult);
+                })
+                : CommandLines.Line(worker.Node, $"{CommandLines.Clients(worker.Clients)}, share {HumanUnits.Count(share)}{(move > 0 ? $", move {HumanUnits.Count(move)}" : "")}", width));
+        }
+
+        if (!json && plan is { IsBalanced: true, Workers.IsEmpty: false })
+            console.WriteLine("The workers are balanced.");
+    }
+}
