@@ -32,7 +32,15 @@ internal static class LeaderViews
             return Own(name, newest, now);
         if (newest.Servers.GetValueOrDefault(name) is not { } server)
             return new VoterView(name);
-        var view = new VoterView(name) { Node = server.Status.Node, Role = server.Status.Role, Linked = server.IsLinked, Seen = Milliseconds(now - server.At) };
+        var view = new VoterView(name)
+        {
+            Node = server.Status.Node,
+            Role = server.Status.Role,
+            Release = server.Status.Release,
+            Uptime = server.IsLinked ? server.Status.Uptime + Milliseconds(now - server.At) : null,
+            Linked = server.IsLinked,
+            Seen = Milliseconds(now - server.At),
+        };
         return server.Status.Voter is not { } voter ? view : view with
         {
             Promised = voter.Promised,

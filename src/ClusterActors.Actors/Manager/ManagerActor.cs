@@ -114,7 +114,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
                 Apply(MemberNews.Apply(_state, member, Now));
                 break;
             case ViewFleet view:
-                Sender.Tell(FleetViews.Of(_state, Now, _gate) with { Events = _state.Events.Newest(view.Events), HasDataView = true });
+                Sender.Tell(WithOwnProgram(FleetViews.Of(_state, Now, _gate)) with { Events = _state.Events.Newest(view.Events), HasDataView = true });
                 break;
             case ListWorkers list:
                 Sender.Tell(_gate.Epoch is null ? NotAuthority.Instance : LiveWorkers.Of(_state, list, Now, _gate));
@@ -139,6 +139,14 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
                 break;
         }
     }
+
+    private static FleetView WithOwnProgram(FleetView view) => view with
+    {
+        Holder = view.Holder with
+        {
+            Voters = [.. view.Holder.Voters.Select(voter => voter.Node == view.Manager ? voter with { Release = RunningProgram.Release, Uptime = RunningProgram.UptimeMs } : voter)],
+        },
+    };
 
     private void TakeReports(ImmutableArray<ReportFrom> reports)
     {
@@ -311,7 +319,7 @@ internal static class ServerNotes
         }
 
         if (server is { Presence: Presence.Linked, Report.Moving: > 0 and var moving })
-            yield return $"moving clients: {moving} left to move to other workers";
+            yield return $"moving clients: has {moving} left to move to other workers";
         if (server.Report.Decommissioned == true)
             yield return $"decommissioned: its data is moved to other workers; 'decommission {server.Node}' shows the progress";
         if (server.Judge(settings, now) == Standing.Draining

@@ -13,6 +13,9 @@ internal sealed record ServerRow
     /// <summary>State in the manager's registry, for its colour.</summary>
     public required ServerState State { get; init; }
 
+    /// <summary>The state as operators read it.</summary>
+    public required string StateWord { get; init; }
+
     /// <summary>The state with marks for Akka.Cluster membership and data problems: <c>up (unheard, no backup)</c>.</summary>
     public required string StateText { get; init; }
 
@@ -69,6 +72,7 @@ internal sealed record ServerRow
     {
         Node = node,
         State = isLinked ? ServerState.Up : ServerState.Unreachable,
+        StateWord = isLinked ? "up" : "unreachable",
         StateText = isLinked ? $"up ({mark})" : "unreachable",
         Address = address,
         Clients = HumanUnits.Unknown,
@@ -81,6 +85,8 @@ internal sealed record ServerRow
         Age = HumanUnits.Unknown,
     };
 
+    private static string WordOf(ServerView server) => server is { State: ServerState.Draining, Report.NotReady: true } ? "not ready" : server.State.ToString().ToLowerInvariant();
+
     private static ServerRow Of(ServerView server, bool unicode)
     {
         var report = server.Report;
@@ -88,7 +94,8 @@ internal sealed record ServerRow
         {
             Node = server.Node,
             State = server.State,
-            StateText = server.State.ToString().ToLowerInvariant() + MarkOf(server),
+            StateWord = WordOf(server),
+            StateText = WordOf(server) + MarkOf(server),
             Address = AddressOf(server),
             Clients = $"{HumanUnits.Count(report.ClientCount)}/{HumanUnits.Count(report.MaxClientCount)}",
             Bar = Operator.Bar.Of(report.ClientCount, report.MaxClientCount, unicode),

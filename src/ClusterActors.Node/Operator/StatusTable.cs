@@ -18,6 +18,8 @@ internal static class StatusTable
         if (rows.Count > 0)
             parts.Add(Servers(rows, width));
         parts.AddRange(Notes(view));
+        if (ProgramRow.Of(view) is { Count: > 0 } programs)
+            parts.AddRange([Text.Empty, Programs(programs, nameLimit, unicode)]);
         if (VoterRow.Of(view) is { Count: > 0 } voters)
             parts.AddRange([Text.Empty, Voters(voters, nameLimit, unicode)]);
         return new Rows(parts);
@@ -60,8 +62,7 @@ internal static class StatusTable
     {
         if (rows.Count == 0)
             return "no servers";
-        var states = rows.GroupBy(row => row.State).OrderBy(group => group.Key)
-            .Select(group => $"{group.Count()} {group.Key.ToString().ToLowerInvariant()}");
+        var states = rows.OrderBy(row => row.State).GroupBy(row => row.StateWord).Select(group => $"{group.Count()} {group.Key}");
         return $"{rows.Count} {(rows.Count == 1 ? "server" : "servers")}: {string.Join(", ", states)}";
     }
 
@@ -102,6 +103,28 @@ internal static class StatusTable
         from server in view.Nodes.OrderBy(server => server.Node, StringComparer.Ordinal)
         from note in server.Notes
         select PlainText.Show($"{server.Node} {note}", new Style(PlainText.Warning));
+
+    private static Table Programs(IReadOnlyList<ProgramRow> programs, int nameLimit, bool unicode)
+    {
+        var table = new Table { Border = TableBorder.None, ShowHeaders = true };
+        foreach (var title in (string[])["program", "role", "version", "handler", "uptime"])
+        {
+            _ = table.AddColumn(new TableColumn(PlainText.Show(title, new Style(Color.Grey)))
+            {
+                NoWrap = true,
+                Padding = new Padding(0, 0, title == "uptime" ? 0 : StatusColumn.Gap, 0),
+                Alignment = title == "uptime" ? Justify.Right : Justify.Left,
+            });
+        }
+
+        foreach (var program in programs)
+        {
+            string[] cells = [Shortened(program.Node, nameLimit, unicode), program.Role, program.Release, program.Handler, program.Uptime];
+            _ = table.AddRow(cells.Select(cell => PlainText.Show(cell)));
+        }
+
+        return table;
+    }
 
     private static Table Voters(IReadOnlyList<VoterRow> voters, int nameLimit, bool unicode)
     {

@@ -78,7 +78,8 @@ internal sealed record StopVerdict(string Node, IReadOnlyList<string> Reasons, I
         ReplyJson.WriteTexts(json, "notes", Notes);
     });
 
-    private static IEnumerable<string> Quorum(string node, IReadOnlyList<VoterView> voters)
+    /// <summary>Returns why the voters cannot do without a node, or nothing.</summary>
+    public static IEnumerable<string> Quorum(string node, IReadOnlyList<VoterView> voters)
     {
         var remaining = voters.Count(voter => voter.Node != node && voter is { Linked: true, Admitted: true, Silent: null or 0 });
         var majority = (voters.Count / 2) + 1;
