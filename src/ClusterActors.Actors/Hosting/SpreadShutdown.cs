@@ -1,6 +1,7 @@
 using Akka.Actor;
 using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Hosting;
@@ -30,6 +31,7 @@ internal static class SpreadShutdown
                 return Akka.Done.Instance;
 
             // The managers must not send the clients back here.
+            MoveProgress.Of(node.System).IsPaced = true;
             worker.Tell(new WorkerCommands.Execute(0, new ServerCommand.Drain(true)), ActorRefs.NoSender);
             reporter.Tell(WorkerEvents.Changed.Instance, ActorRefs.NoSender);
             var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -64,7 +64,7 @@ internal static class DrainCommand
             return ExitCodes.Failed;
         }
 
-        var drained = await client.CommandAsync(node, new ServerCommand.Drain(true), by: console.By, cancellation: cancellation);
+        var drained = await client.CommandAsync(node, new ServerCommand.Drain(true) { IsPaced = true }, by: console.By, cancellation: cancellation);
         console.WriteLine(json ? ReplyJson.Of(drained) : CommandLines.Of(drained));
         var moves = new WorkerMoves(client, console, WorkerMoves.Printer(console, json));
         try

@@ -72,7 +72,7 @@ public class RolloutRulesSpecs
 
         Assert.Empty(Problems(View, store));
         Assert.Equal(
-            ["there is no leader", "w-2 is late", "w-3 does not report", "m-2 does not vote yet", "fleet/0 is moving or short of replicas"],
+            ["there is no leader", "w-2 is late", "w-3 does not report", "m-2 does not vote yet", "stores are moving or short of replicas (see 'backup status')"],
             Problems(
                 View with { Authority = "", Nodes = [View.Nodes[0], View.Nodes[1] with { State = ServerState.Late }], Voters = [View.Voters[1] with { Silent = 5 }] },
                 store with { Replicas = [store.Replicas[0] with { IsThere = false }] }));

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Client;
 using ClusterActors.Node.Tests.Operator;
@@ -8,6 +9,7 @@ using ClusterActors.TestSupport;
 namespace ClusterActors.Node.Tests.Processes;
 
 [Trait("Category", "Slow")]
+[SuppressMessage("Design", "CA1001", Justification = "IAsyncLifetime disposes the fields.")]
 public sealed class MoveClientsSpecs : IAsyncLifetime
 {
     public sealed class PayingHandler : IBusinessHandler

@@ -185,6 +185,9 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
             return;
         }
 
+        if (begin.Request.Command is ServerCommand.Drain or ServerCommand.Decommission(false))
+            MoveProgress.Of(Context.System).IsPaced = begin.Request.Command is ServerCommand.Drain { On: true, IsPaced: true };
+
         // A worker that accepts clients again also keeps those that it has.
         if (begin.Request.Command is ServerCommand.Drain(false) or ServerCommand.Decommission(false))
             _mover?.Tell(new WorkerCommands.Execute(0, ServerCommand.MoveClients.Stop), ActorRefs.NoSender);

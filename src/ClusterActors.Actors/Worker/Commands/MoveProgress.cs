@@ -11,6 +11,7 @@ internal sealed class MoveProgress : IExtension
     }
 
     private volatile int _moving;
+    private volatile bool _isPaced;
     private volatile Func<int>? _countMovable;
 
     /// <summary>The number of clients that the current move has yet to close.</summary>
@@ -18,6 +19,13 @@ internal sealed class MoveProgress : IExtension
     {
         get => _moving;
         set => _moving = value;
+    }
+
+    /// <summary>Whether the current drain moves the clients itself. A handler must then not send them away faster.</summary>
+    public bool IsPaced
+    {
+        get => _isPaced;
+        set => _isPaced = value;
     }
 
     /// <summary>The number of clients that a rebalance may move; null if this node moves no clients.</summary>

@@ -100,7 +100,7 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, expiry.Token);
         try
         {
-            var clients = (await client.CommandAsync(pod.Name, new ServerCommand.Drain(true), by: console.By, cancellation: limit.Token)).Clients ?? 0;
+            var clients = (await client.CommandAsync(pod.Name, new ServerCommand.Drain(true) { IsPaced = true }, by: console.By, cancellation: limit.Token)).Clients ?? 0;
             var pace = new MovePace(clients > MovePace.DefaultRate * LongestMove.TotalSeconds ? LongestMove : null);
             if (clients > 0)
                 await new WorkerMoves(client, console, WorkerMoves.Printer(console, json)).EmptyAsync(pod.Name, clients, pace, limit.Token);

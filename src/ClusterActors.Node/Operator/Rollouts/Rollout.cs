@@ -104,7 +104,7 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
                     ? "it has not started again"
                     : null,
                 cancellation);
-            Show(node.Name, "restarted", $"restarted, version {program!.Release ?? "0.6 or older"}");
+            Show(node.Name, "restarted", $"restarted, version {program!.Release ?? "0.6 or older"}{(program.Handler is { } handler ? $", handler {handler}" : "")}");
         }
         catch (Exception failure) when (node.IsWorker && failure is RolloutException or FleetException or OperationCanceledException or OutputClosedException)
         {
@@ -116,7 +116,7 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
     private async Task MoveClientsAsync(RolloutNode node, CancellationToken cancellation)
     {
         var noRoom = WorkerMoves.WhyNoRoom(await client.ViewAsync(cancellation), node.Name);
-        var drained = await client.CommandAsync(node.Name, new ServerCommand.Drain(true), by: console.By, cancellation: cancellation);
+        var drained = await client.CommandAsync(node.Name, new ServerCommand.Drain(true) { IsPaced = true }, by: console.By, cancellation: cancellation);
         if (noRoom is not null)
         {
             Show(node.Name, "moving", $"not moving clients: {noRoom}");
@@ -243,7 +243,7 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
             if (node.IsWorker)
             {
                 return RolloutRules.Find(await client.ViewAsync(cancellation), node.Name) is { State: ServerState.Up } server
-                    ? new NodeProgram(server.Report.Release, RolloutRules.UptimeOf(server))
+                    ? new NodeProgram(server.Report.Release, RolloutRules.UptimeOf(server), server.Report.HandlerVersion)
                     : null;
             }
 
@@ -268,5 +268,5 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
         })
         : node.Length > 0 ? CommandLines.Line(node, text, _width) : text);
 
-    private sealed record NodeProgram(string? Release, TimeSpan? Uptime);
+    private sealed record NodeProgram(string? Release, TimeSpan? Uptime, string? Handler = null);
 }

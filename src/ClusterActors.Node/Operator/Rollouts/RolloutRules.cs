@@ -68,8 +68,8 @@ internal static class RolloutRules
                 yield return $"{node.Name} {problem}";
         }
 
-        if (stores.Except(HealthyStores(view, data)).Order(StringComparer.Ordinal).ToList() is [var first, .. var rest])
-            yield return $"{first}{(rest.Count > 0 ? " and other stores are" : " is")} moving or short of replicas";
+        if (stores.Except(HealthyStores(view, data)).Any())
+            yield return "stores are moving or short of replicas (see 'backup status')";
     }
 
     /// <summary>Returns how long a worker has been running, or null if it does not report that.</summary>
