@@ -33,6 +33,7 @@ internal sealed class ApiEndpoints(ManagerPool managers, AccessRules access)
         routes.MapQuery("/api/v1/servers/{node}/clients",
             new("getClients", "Lists the clients of a worker, newest first. Requires operator access.", Address, User, Count, Before),
             ShowClientsAsync);
+        new MoveEndpoints(managers).Map(routes);
         routes.MapFallback("/api/{**path}", context => Problem.WriteAsync(context, StatusCodes.Status404NotFound, FailureCode.UnknownAction,
             $"There is no {context.Request.Method} {context.Request.Path} here. See /api/v1/openapi.json for the routes."));
     }
@@ -81,6 +82,8 @@ internal sealed class ApiEndpoints(ManagerPool managers, AccessRules access)
     private async Task<CommandResultJson?> CommandAsync(HttpContext context, string? seq, ServerCommand command)
     {
         var node = (string)context.Request.RouteValues["node"]!;
+        if (command is ServerCommand.MoveClients { All: true })
+            await managers.AskAsync(client => client.CommandAsync(node, new ServerCommand.Drain(true) { IsPaced = true }, null, By(context), context.RequestAborted), context.RequestAborted);
         var outcome = await managers.AskAsync(client => client.CommandAsync(node, command, seq, By(context), context.RequestAborted), context.RequestAborted);
         return CommandResultJson.Of(outcome) with { CommandLine = ConsoleLine.Of(node, command) };
     }

@@ -14,6 +14,7 @@ internal sealed record CommandBody(
     [Description("For log-level."), OneOf(PartLogLevelWords.All)] Input<string> Level,
     [Description("For close-port: asks the port's clients to leave, and closes them after this many seconds. By default they stay.")]
     [Range(0, int.MaxValue)] Input<long?> Drain,
+    [Description("For drain: also moves the connected clients, over this many seconds."), Range(1, MoveEndpoints.MaxSeconds)] Input<long?> Over,
     [Description("For adopt, and optionally for scrub: name of the local store.")] Input<string> Origin,
     [Description("For restore and adopt: continue even if acknowledged writes may be lost.")] Input<bool?> Force,
     [Description(CommandBody.SeqText), MaxLength(Message.MaxSeqLength)] Input<string> Seq)
@@ -21,7 +22,7 @@ internal sealed record CommandBody(
     public const string SeqText = "Id of a command whose reply was lost. Returns its result without executing it twice.";
 
     private const string Commands =
-        "add-workers, remove-workers, add-reader-writers, remove-reader-writers, open-port, close-port, log-level, drain, undrain, scrub, restore or adopt";
+        "add-workers, remove-workers, add-reader-writers, remove-reader-writers, open-port, close-port, log-level, drain, undrain, stop-moving, scrub, restore or adopt";
 
     public ServerCommand ToCommand() => Command.Required() switch
     {
@@ -32,6 +33,8 @@ internal sealed record CommandBody(
         "open-port" => new ServerCommand.OpenPort(ReadPort()),
         "close-port" => new ServerCommand.ClosePort(ReadPort(), (int?)Drain.Optional(0, int.MaxValue)),
         "log-level" => new LogLevelBody(Part, Level).ToCommand(),
+        "drain" when Over.Optional(1, MoveEndpoints.MaxSeconds) is { } seconds => new ServerCommand.MoveClients(int.MaxValue, (int)(seconds * 1000), All: true),
+        "stop-moving" => ServerCommand.MoveClients.Stop,
         "drain" => new ServerCommand.Drain(true),
         "undrain" => new ServerCommand.Drain(false),
         "scrub" => new ServerCommand.Backup(BackupOrder.Scrub, Origin.Optional(), Force: false),

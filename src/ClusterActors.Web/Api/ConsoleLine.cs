@@ -8,6 +8,8 @@ internal static class ConsoleLine
     public static string Of(string node, ServerCommand command) => command switch
     {
         ServerCommand.Drain => $"{command.ToWords()} {Quoted(node)}",
+        ServerCommand.MoveClients { Count: 0 } => "rebalance --stop",
+        ServerCommand.MoveClients move => FormattableString.Invariant($"drain {Quoted(node)} --over {move.Milliseconds / 1000}s"),
         ServerCommand.Backup(BackupOrder.Scrub, var origin, _) => $"backup scrub {Quoted(origin ?? node)}",
         ServerCommand.Backup(BackupOrder.Adopt, { } origin, var force) => $"backup adopt {Quoted(origin)} --by {Quoted(node)}{Force(force)}",
         ServerCommand.Backup(_, _, var force) => $"backup restore {Quoted(node)}{Force(force)}",

@@ -7,8 +7,8 @@ namespace ClusterActors.Web.Api;
 /// <summary>The last hour of the fleet for plots: one sample of each server every 10 s. Immutable.</summary>
 internal sealed record FleetHistory
 {
-    /// <summary>A server's clients, total messages since it started, and CPU usage in percent of the machine.</summary>
-    private readonly record struct Reading(long Clients, long? Messages, double? Cpu);
+    /// <summary>A server's clients, CPU usage in percent of the machine, and totals since it started.</summary>
+    private readonly record struct Reading(long Clients, long? Messages, double? Cpu, double? ProcessCpu, long? Failures, long? HandlerSamples, long? HandlerTime);
 
     private sealed record Sample(long TimeMs, ImmutableDictionary<string, Reading> Servers);
 
@@ -46,27 +46,38 @@ internal sealed record FleetHistory
         [.. Samples.Select(sample => sample.TimeMs)],
         Samples.SelectMany(sample => sample.Servers.Keys).Distinct().Order(StringComparer.Ordinal).ToDictionary(node => node, node => new SeriesJson(
             Series(index => At(index, node)?.Clients),
-            Series(index => Rate(index, node)),
-            Series<double?>(index => At(index, node)?.Cpu is { } cpu ? Math.Round(cpu, 1) : null))));
+            Series(index => Rate(index, node, reading => reading.Messages)),
+            Series(index => Round(At(index, node)?.Cpu, 1)),
+            Series(index => Round(At(index, node)?.ProcessCpu, 1)),
+            Series(index => Rate(index, node, reading => reading.Failures)),
+            Series(index => Growth(index, node, reading => reading.HandlerSamples) is > 0 and var calls
+                ? Round(Growth(index, node, reading => reading.HandlerTime) / 1000.0 / calls, 3)
+                : null))));
+
+    private static double? Round(double? value, int digits) => value is { } known ? Math.Round(known, digits) : null;
 
     private static Reading Read(IReadOnlyList<ServerView> servers) => new(
         servers.Sum(server => (long)server.Report.ClientCount),
-        servers.Any(server => server.Report.MessageTotal is null) ? null : servers.Sum(server => server.Report.MessageTotal),
-        servers.Average(server => server.Report.CpuUsage));
+        Total(servers, report => report.MessageTotal),
+        servers.Average(server => server.Report.CpuUsage),
+        servers.Average(server => server.Report.ProcessCpuUsage),
+        Total(servers, report => report.FailureTotal),
+        Total(servers, report => report.HandlerSamples),
+        Total(servers, report => report.HandlerTime));
+
+    private static long? Total(IReadOnlyList<ServerView> servers, Func<ServerReport, long?> counter) =>
+        servers.Any(server => counter(server.Report) is null) ? null : servers.Sum(server => counter(server.Report));
 
     private T[] Series<T>(Func<int, T> value) => [.. Enumerable.Range(0, Samples.Count).Select(value)];
 
     private Reading? At(int index, string node) => Samples[index].Servers.TryGetValue(node, out var reading) ? reading : null;
 
-    /// <summary>
-    /// Returns messages per second since the previous sample. A restart resets the counter, which leaves a gap.
-    /// </summary>
-    private double? Rate(int index, string node)
-    {
-        if (index == 0 || At(index, node)?.Messages is not { } now || At(index - 1, node)?.Messages is not { } before || now < before)
-            return null;
-        return Math.Round((now - before) * 1000.0 / Math.Max(1, Samples[index].TimeMs - Samples[index - 1].TimeMs), 1);
-    }
+    private double? Rate(int index, string node, Func<Reading, long?> counter) =>
+        Growth(index, node, counter) is { } growth ? Math.Round(growth * 1000.0 / Math.Max(1, Samples[index].TimeMs - Samples[index - 1].TimeMs), 1) : null;
+
+    /// <summary>Returns the growth of a counter since the previous sample. A restart resets the counter, which leaves a gap.</summary>
+    private long? Growth(int index, string node, Func<Reading, long?> counter) =>
+        index > 0 && At(index, node) is { } now && At(index - 1, node) is { } before && counter(now) - counter(before) is >= 0 and var growth ? growth : null;
 }
 
 internal sealed record HistoryJson(
@@ -79,4 +90,7 @@ internal sealed record HistoryJson(
 internal sealed record SeriesJson(
     long?[] Clients,
     [Description("Client messages per second.")] double?[] Messages,
-    [Description("CPU usage in percent of the machine.")] double?[] Cpu);
+    [Description("CPU usage in percent of the machine.")] double?[] Cpu,
+    [Description("CPU usage of the node's process, in percent of the machine.")] double?[] ProcessCpu,
+    [Description("Exceptions of the handler per second.")] double?[] Errors,
+    [Description("Mean time of a handler call in milliseconds, from a sample of the calls.")] double?[] HandlerMs);

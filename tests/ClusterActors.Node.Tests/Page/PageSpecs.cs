@@ -1,3 +1,4 @@
+using ClusterActors.Client;
 using ClusterActors.Node.Tests.Operator.Backups.Files;
 using ClusterActors.Node.Tests.Processes;
 using ClusterActors.Protocol.Messages;
@@ -40,6 +41,7 @@ public class PageSpecs
         using var page = await browser.OpenAsync($"http://127.0.0.1:{http}/");
 
         await ShowsAsync(page, "All is well");
+        await RebalanceAndFindAsync(page, manager);
         await PressAsync(page, ".server button", "first");
         await PressAsync(page, ".actions button", "Drain");
         await PressAsync(page, "dialog .first", "Drain");
@@ -80,6 +82,34 @@ public class PageSpecs
 
         (fleet.LocalStores, fleet.IsOld) = ([], true);
         await ShowsAsync(page, "All is well");
+    }
+
+    private static async Task RebalanceAndFindAsync(BrowserTab page, NodeProcess manager)
+    {
+        await using var client = new ManagerClient([manager.Manager]);
+        await using var crowd = new Crowd([manager.Manager]);
+        await client.CommandAsync("second", new ServerCommand.Drain(true));
+        crowd.Add("client", 10);
+        await Eventually.EqualsAsync(10, () => crowd.At("first"), "clients of the first worker");
+        await client.CommandAsync("second", new ServerCommand.Drain(false));
+        await page.HoldsAsync("document.querySelector('.fleet').textContent.includes('10 / ') && !document.querySelector('.fleet').textContent.includes('draining')");
+
+        await PressAsync(page, ".servers header button", "Rebalance");
+        await page.HoldsAsync("document.querySelector('dialog input') !== null");
+        await page.RunAsync("Object.assign(document.querySelector('dialog input'), { value: 36000 }).dispatchEvent(new Event('input'))");
+        await page.HoldsAsync("document.querySelector('dialog code').textContent.includes('36000s')");
+        await PressAsync(page, "dialog .first", "Rebalance");
+        await page.HoldsAsync("document.querySelector('.moves')?.textContent.includes('first rebalance: 5 clients left')");
+        await PressAsync(page, "dialog button", "Close");
+        await PressAsync(page, ".moves button", "Stop");
+        await page.HoldsAsync("document.querySelector('.moves') === null");
+
+        await PressAsync(page, ".servers header button", "Find clients");
+        await page.HoldsAsync("document.querySelector('dialog [name=address]') !== null");
+        await page.RunAsync("document.querySelector('dialog [name=address]').value = '127.0.0.1'");
+        await PressAsync(page, "dialog .first", "Find");
+        await page.HoldsAsync("[...document.querySelectorAll('.clients tbody td:first-child')].filter(cell => cell.textContent === 'first').length === 10");
+        await PressAsync(page, "dialog button", "Done");
     }
 
     private static Task ShowsAsync(BrowserTab page, string text) => page.HoldsAsync($"document.querySelector('.summary')?.textContent.includes('{text}')");

@@ -1,7 +1,7 @@
 // What the page makes of a view, run by PageSpecs with the module of the page beside this file.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytes, duration, Level, rates, sentence, servers, totals, troubles } from "./fleet.js";
+import { bytes, duration, Level, rates, sentence, servers, spareVoters, totals, troubles, versions } from "./fleet.js";
 
 const worker = (node, more = {}) => ({ node, state: "up", role: 1, lastReport: 300, clientCount: 10, maxClientCount: 100, cpuUsage: 20, ...more });
 const fleet = (nodes, more = {}) => ({ manager: "m", authority: "m", epoch: 1, nodes, voters: [{ address: "127.0.0.1:1", node: "m", role: 2, linked: true }], ...more });
@@ -74,4 +74,28 @@ test("a moment without a spare processor is no trouble, half a minute is", () =>
 test("numbers are written for people", () => {
   assert.deepEqual([bytes(900), bytes(121372672), bytes(2 ** 31), bytes(undefined)], ["900 B", "116 MiB", "2.0 GiB", "–"]);
   assert.deepEqual([duration(400), duration(61000), duration(7200000)], ["0.4 s", "1 min", "2 h"]);
+});
+
+test("a worker that cannot write is not called draining", () => {
+  const view = fleet([worker("a", { state: "draining", notReady: 1 }), worker("b")]);
+  assert.equal(servers(view)[0].stateText, "not ready");
+  assert.deepEqual(worst(view), [Level.warning, "a is not ready: it gets no new clients until it can write"]);
+});
+
+test("the CPU is that of the process", () => {
+  const view = fleet([worker("a", { cpuUsage: 99, processCpuUsage: 4 })]);
+  assert.equal(servers(view, rates(undefined, view, 0)).find(server => server.node === "a").cpu, 4);
+});
+
+test("only voters that vote count as spare", () => {
+  const withVoters = (...changes) => fleet([worker("a")], { voters: changes.map((more, index) => ({ address: `h:${index}`, linked: true, ...more })) });
+  assert.equal(spareVoters(withVoters({}, {}, {}, {}, {})).spare, 2);
+  assert.equal(spareVoters(withVoters({}, { linked: false }, { admitted: false })).spare, -1);
+  assert.deepEqual(worst(withVoters({}, {}, { silent: 900 })), [Level.warning, "The fleet has no leader if one more voter fails"]);
+});
+
+test("versions are counted while a rollout runs", () => {
+  const rows = servers(fleet([worker("a", { release: "0.7.0", handlerVersion: "2.0" }), worker("b", { release: "0.7.0", handlerVersion: "1.0" })]));
+  assert.deepEqual(versions(rows, "release"), [["0.7.0", 2], ["unknown", 1]]);
+  assert.deepEqual(versions(rows, "handlerVersion"), [["1.0", 1], ["2.0", 1]]);
 });

@@ -24,11 +24,28 @@ public class FleetHistorySpecs
         Assert.Equal(
             """
             {"since":1000000,"step":10,"times":[1000000,1010000,1020000],"servers":{
-            "a":{"clients":[1,2,0],"messages":[null,20,null],"cpu":[12.3,12.3,12.3]},
-            "b":{"clients":[5,null,null],"messages":[null,null,null],"cpu":[12.3,null,null]}}}
+            "a":{"clients":[1,2,0],"messages":[null,20,null],"cpu":[12.3,12.3,12.3],"processCpu":[null,null,null],"errors":[null,null,null],"handlerMs":[null,null,null]},
+            "b":{"clients":[5,null,null],"messages":[null,null,null],"cpu":[12.3,null,null],"processCpu":[null,null,null],"errors":[null,null,null],"handlerMs":[null,null,null]}}}
             """.ReplaceLineEndings(""),
             Json(history));
         Assert.Equal("""{"since":0,"step":10,"times":[],"servers":{}}""", Json(FleetHistory.Empty));
+    }
+
+    [Fact]
+    public void Errors_and_handler_time_come_from_the_growth_of_the_counters()
+    {
+        static ServerView[] Worker(long failures, long samples, long microseconds) =>
+            [Server("a", 1) with { Report = new ServerReport { ProcessCpuUsage = 3, FailureTotal = failures, HandlerSamples = samples, HandlerTime = microseconds } }];
+
+        var series = FleetHistory.Empty
+            .Add(Worker(5, 100, 1000), Begin)
+            .Add(Worker(25, 300, 501_000), Begin.AddSeconds(10))
+            .Add(Worker(25, 300, 501_000), Begin.AddSeconds(20))
+            .ToJson().Servers["a"];
+
+        Assert.Equal([null, 2, 0], series.Errors);
+        Assert.Equal([null, 2.5, null], series.HandlerMs);
+        Assert.Equal([3, 3, 3], series.ProcessCpu);
     }
 
     [Fact]
@@ -37,7 +54,7 @@ public class FleetHistorySpecs
         var many = Enumerable.Range(0, FleetHistory.MaxServers + 1).Select(number => Server($"w{number}", 2)).ToList();
 
         Assert.Contains("""
-            "servers":{"*":{"clients":[402],"messages":[null],"cpu":[12.3]}}
+            "servers":{"*":{"clients":[402],"messages":[null],"cpu":[12.3],"processCpu":[null],"errors":[null],"handlerMs":[null]}}
             """.Trim(), Json(FleetHistory.Empty.Add(many, Begin)), StringComparison.Ordinal);
     }
 

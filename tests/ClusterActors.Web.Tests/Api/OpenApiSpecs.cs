@@ -47,6 +47,9 @@ public sealed class OpenApiSpecs
             ("post", Commands, $$"""{"command":"open-port","port":{{FreePort.Next()}}}""", 200, "after"),
             ("post", Commands, """{"command":"add-workers","count":5000}""", 400, "detail"),
             ("post", Commands, """{"command":"drain"}""", 200, "clients"),
+            ("post", Commands, """{"command":"drain","over":60}""", 200, "after"),
+            ("post", Commands, """{"command":"stop-moving"}""", 200, "after"),
+            ("post", "/api/v1/rebalance", """{"over":60,"within":5}""", 200, "shares"),
             ("get", "/api/v1/openapi.json", null, 200, "paths"),
         ];
 

@@ -1,22 +1,36 @@
 // The actions on a server. Each dialog also shows the equivalent command line.
 import { html, useEffect, useRef, useState } from "./lib/preact.js";
 import { get, post } from "./api.js";
-import { count, Level } from "./fleet.js";
+import { count, isLost, Level } from "./fleet.js";
 
 const path = (node, rest) => `servers/${encodeURIComponent(node)}/${rest}`;
 const sendCommand = (node, command) => post(path(node, "commands"), command);
 const quoted = text => /^[\w.:@%+/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 const integerField = (name, title, value) => ({ name, title, type: "number", min: 1, step: 1, value, required: true });
 
+const roomBeside = (server, rows) => rows.filter(other => other.isWorker && other.state === "up" && other !== server)
+  .reduce((room, other) => room + (other.maxClientCount ?? Infinity) - other.clientCount, 0);
+
+// The number of workers that a search asks at the same time.
+const searchBatch = 4;
+
 // warning: describes the effect on clients, and makes the dialog ask for confirmation.
 const actions = [
   {
-    name: "drain", title: "Drain", applies: server => server.state !== "draining",
+    name: "drain", title: "Drain", applies: server => server.stateText !== "draining",
     explain: "Stops sending new clients to this server. Existing clients stay connected.",
     line: node => `drain ${node}`, send: node => sendCommand(node, { command: "drain" }),
   },
   {
-    name: "undrain", title: "Undrain", applies: server => server.state === "draining",
+    name: "move", title: "Move clients", applies: server => server.movable != null && server.clientCount > 0,
+    explain: "Drains this server, and closes its clients gradually so that they reconnect to other workers.",
+    fields: [integerField("over", "Seconds", 60)],
+    warning: (server, _, rows) => roomBeside(server, rows) < server?.clientCount && "The other workers do not have room for these clients.",
+    line: (node, { over }) => `drain ${node} --over ${over}s`, send: (node, { over }) => sendCommand(node, { command: "drain", over: Number(over) }),
+    describe: reply => `Moving ${count(Number(reply.after), "client")}.`,
+  },
+  {
+    name: "undrain", title: "Undrain", applies: server => server.stateText === "draining",
     explain: "Sends new clients to this server again.",
     line: node => `undrain ${node}`, send: node => sendCommand(node, { command: "undrain" }),
   },
@@ -50,6 +64,22 @@ const actions = [
 
 const clientList = { name: "clients", title: "Clients", isClientList: true };
 
+/** The actions on the whole fleet. */
+export const fleetActions = [
+  { ...clientList, title: "Find clients" },
+  {
+    name: "rebalance", title: "Rebalance", explain: "Closes the surplus clients of the fullest workers gradually, so that they reconnect to the emptiest.",
+    fields: [integerField("over", "Seconds", 60), { ...integerField("within", "Allowed distance from a worker's share, in %", 10), max: 100 }],
+    line: (_, { over, within }) => `rebalance --over ${over}s --within ${within}%`,
+    send: (_, { over, within }) => post("rebalance", { over: Number(over), within: Number(within) }),
+    describe: ({ balanced, shares }) => {
+      const moves = shares.reduce((sum, worker) => sum + worker.move, 0);
+      return balanced ? "The workers are already balanced." : moves > 0 ? `Moving ${count(moves, "client")}.`
+        : "No client can move. A client stays if it has a key or an origin, or did not ask a manager.";
+    },
+  },
+];
+
 /** Returns the actions that apply to a server in its current state. */
 export const actionsFor = server => server.state === "gone" || server.state === "unreachable" ? []
   : [
@@ -62,7 +92,7 @@ export function ActionDialog({ action, node, rows, onEnd }) {
   const dialog = useRef();
   useEffect(() => dialog.current.showModal(), []);
   return html`<dialog ref=${dialog} onClose=${onEnd} aria-labelledby="act">
-    ${action.isClientList ? html`<${Clients} node=${node} onEnd=${onEnd}/>` : html`<${CommandForm} action=${action} node=${node} rows=${rows} onEnd=${onEnd}/>`}
+    ${action.isClientList ? html`<${Clients} node=${node} rows=${rows} onEnd=${onEnd}/>` : html`<${CommandForm} action=${action} node=${node} rows=${rows} onEnd=${onEnd}/>`}
   </dialog>`;
 }
 
@@ -72,7 +102,7 @@ function CommandForm({ action, node, rows, onEnd }) {
   const [isBusy, setIsBusy] = useState(false);
   const [isConfirming, setIsConfirming] = useState(false);
   const server = rows.find(row => row.node === node);
-  const warning = action.warning?.(server, values);
+  const warning = action.warning?.(server, values, rows);
   const chosen = action.fields?.[0].options?.find(([value]) => value === values.what)?.[1];
   const verb = chosen ? chosen[0].toUpperCase() + chosen.slice(1) : action.title;
   const change = (name, value) => {
@@ -88,7 +118,7 @@ function CommandForm({ action, node, rows, onEnd }) {
 
     setIsBusy(true);
     try {
-      setNotice({ level: Level.fact, text: describeResult(await action.send(node, values), action) });
+      setNotice({ level: Level.fact, text: (action.describe ?? describeResult)(await action.send(node, values), action) });
     } catch (error) {
       setNotice({ level: Level.trouble, text: error.message });
     }
@@ -97,12 +127,12 @@ function CommandForm({ action, node, rows, onEnd }) {
     setIsConfirming(false);
   };
   return html`<form onSubmit=${send}>
-    <h2 id="act">${action.title}: ${node}</h2>
+    <h2 id="act">${action.title}${node && `: ${node}`}</h2>
     <p>${action.explain}</p>
     ${action.fields && html`<div class="fields">${action.fields.map(field => html`<label>${field.title}${field.options
       ? html`<select value=${values[field.name]} onChange=${event => change(field.name, event.target.value)}>${field.options.map(([value, title]) => html`<option value=${value}>${title}</option>`)}</select>`
       : html`<input ...${field} title="" value=${values[field.name]} onInput=${event => change(field.name, event.target.value)}/>`}</label>`)}</div>`}
-    <p class="quiet">Command line: <code>clusteractors ${action.line(quoted(node), values)}</code></p>
+    <p class="quiet">Command line: <code>clusteractors ${action.line(node && quoted(node), values)}</code></p>
     ${isConfirming && html`<p class="notice level-1" role="alert">${warning} Press again to confirm.</p>`}
     ${notice && html`<p class="notice level-${notice.level}" role="status">${notice.text}</p>`}
     <div class="row"><button type="button" onClick=${onEnd}>Close</button><button class=${isConfirming ? "danger" : "first"} disabled=${isBusy}>${isConfirming ? `Yes, ${verb.toLowerCase()}` : verb}</button></div>
@@ -114,7 +144,23 @@ const describeResult = (reply, action) => {
   return `Done${change}.${reply?.kept === 0 ? " The change could not be saved, so a restart reverts it." : ""}`;
 };
 
-function Clients({ node, onEnd }) {
+/** Asks each worker for its matching clients. A worker that fails is named, and does not hide the others. */
+async function search(nodes, filter) {
+  const found = { count: 0, more: false, clients: [], errors: [] };
+  for (let first = 0; first < nodes.length; first += searchBatch) {
+    await Promise.all(nodes.slice(first, first + searchBatch).map(node => get(`${path(node, "clients")}?${filter}`).then(page => {
+      found.count += page.count;
+      found.more ||= page.more;
+      found.clients.push(...page.clients.map(client => ({ ...client, node })));
+    }, error => found.errors.push(`${node}: ${error.message}`))));
+  }
+
+  found.clients.sort((one, other) => one.since - other.since);
+  return found;
+}
+
+/** The clients of one worker, or without a node those of the fleet. */
+function Clients({ node, rows, onEnd }) {
   const [found, setFound] = useState();
   const [notice, setNotice] = useState();
   const [selected, setSelected] = useState();
@@ -122,16 +168,14 @@ function Clients({ node, onEnd }) {
   const find = async event => {
     event?.preventDefault();
     const filter = new URLSearchParams([...new FormData(form.current)].filter(([, value]) => value.trim()));
-    try {
-      setFound(await get(`${path(node, "clients")}?${filter}`));
-      setNotice();
-    } catch (error) {
-      setNotice({ level: Level.trouble, text: error.message });
-    }
+    if (!node && filter.size === 0) return setNotice({ level: Level.warning, text: "Enter an address or a user." });
+    const result = await search(node ? [node] : rows.filter(server => server.isWorker && !isLost(server)).map(server => server.node), filter);
+    setFound(result);
+    setNotice(result.errors.length > 0 ? { level: Level.trouble, text: result.errors.join(" ") } : undefined);
   };
   const close = async client => {
     try {
-      await post(path(node, "disconnect"), { client: client.id });
+      await post(path(client.node, "disconnect"), { client: client.id });
       setNotice({ level: Level.fact, text: `Disconnected ${client.user ?? client.address}.` });
       setSelected();
       await find();
@@ -139,9 +183,9 @@ function Clients({ node, onEnd }) {
       setNotice({ level: Level.trouble, text: error.message });
     }
   };
-  useEffect(() => void find(), []);
+  useEffect(() => void (node && find()), []);
   return html`<form ref=${form} onSubmit=${find}>
-    <h2 id="act">Clients of ${node}</h2>
+    <h2 id="act">Clients of ${node ?? "all workers"}</h2>
     <div class="fields">
       <label>Address<input name="address" placeholder="any"/></label>
       <label>User<input name="user" placeholder="any"/></label>
@@ -149,13 +193,13 @@ function Clients({ node, onEnd }) {
     </div>
     ${found && html`<p class="quiet">${count(found.count, "client")}${found.more ? `, showing the newest ${found.clients.length}` : ""}</p>`}
     ${found?.clients.length > 0 && html`<div class="clients"><table>
-      <thead><tr><th>Address</th><th>User</th><th></th></tr></thead>
-      <tbody>${found.clients.map(client => html`<tr key=${client.id}><td>${client.address}</td><td>${client.user ?? "–"}</td>
-        <td class="right">${selected === client.id
+      <thead><tr>${!node && html`<th>Worker</th>`}<th>Address</th><th>User</th><th></th></tr></thead>
+      <tbody>${found.clients.map(client => html`<tr key=${`${client.node} ${client.id}`}>${!node && html`<td>${client.node}</td>`}<td>${client.address}</td><td>${client.user ?? "–"}</td>
+        <td class="right">${selected === client
           ? html`<button type="button" class="danger" onClick=${() => close(client)}>Yes, disconnect</button>`
-          : html`<button type="button" onClick=${() => setSelected(client.id)}>Disconnect …</button>`}</td></tr>`)}</tbody>
+          : html`<button type="button" onClick=${() => setSelected(client)}>Disconnect …</button>`}</td></tr>`)}</tbody>
     </table></div>`}
-    <p class="quiet">Command line: <code>clusteractors clients ${quoted(node)}</code> and <code>clusteractors disconnect ${quoted(node)} ${selected ?? "CLIENT"}</code></p>
+    <p class="quiet">Command line: <code>clusteractors clients ${quoted(selected?.node ?? node ?? "NODE")}</code> and <code>clusteractors disconnect ${quoted(selected?.node ?? node ?? "NODE")} ${selected?.id ?? "CLIENT"}</code></p>
     ${notice && html`<p class="notice level-${notice.level}" role="status">${notice.text}</p>`}
     <div class="row"><button type="button" onClick=${onEnd}>Done</button></div>
   </form>`;

@@ -1,10 +1,11 @@
 // The dashboard: a status summary, the last hour, the servers, their data and their events.
 import { html, render, useEffect, useRef, useState } from "./lib/preact.js";
 import { get, remove, watch } from "./api.js";
-import { ActionDialog, actionsFor } from "./actions.js";
+import { ActionDialog, actionsFor, fleetActions } from "./actions.js";
 import { Data, useData } from "./data.js";
-import { bytes, count, duration, isStandalone, isLost, Level, number, rates, sentence, servers, signs, totals, troubles } from "./fleet.js";
-import { History, Plot } from "./plots.js";
+import { bytes, count, duration, isStandalone, isLost, Level, number, rates, sentence, servers, signs, spareVoters, totals, troubles, versions } from "./fleet.js";
+import { Moves } from "./moves.js";
+import { History, Plot, ranges } from "./plots.js";
 import { roomTroubles } from "./roomfigures.js";
 import { Rooms, useRooms } from "./rooms.js";
 import { SignIn } from "./signin.js";
@@ -21,6 +22,7 @@ function Page() {
   const [fleet, setFleet] = useState();
   const [link, setLink] = useState({ state: "open" });
   const [action, setAction] = useState();
+  const [range, setRange] = useState(ranges.at(-1)[0]);
   const isDark = useIsDark();
   const stored = useData(session?.maySee);
   const rooms = useRooms(session?.maySee);
@@ -54,17 +56,24 @@ function Page() {
   if (!fleet) return html`<p class="quiet" role="status">${link.why ?? (link.state === "lost" ? "The dashboard server is not responding." : "Loading …")}</p>`;
   const rows = servers(fleet, known.current.rates);
   const events = [...(fleet.events ?? [])].sort((one, other) => other.time - one.time);
-  const plot = { history: known.current.history, events: events.filter(event => marked.includes(event.kind)), isDark };
+  const plot = { history: known.current.history, range, events: events.filter(event => marked.includes(event.kind)), isDark };
+  const maySteer = session.maySteer && !isStandalone(fleet);
   return html`
     <${Top} session=${session} fleet=${fleet} onSession=${loadSession}/>
     <${Summary} fleet=${fleet} rows=${rows} link=${link} stored=${stored} rooms=${rooms}/>
     <${Totals} fleet=${fleet} rows=${rows}/>
+    <${Moves} rows=${rows} maySteer=${maySteer}/>
+    <div class="ranges" role="group" aria-label="Longest time that the plots show">
+      ${ranges.map(([seconds, title]) => html`<button aria-pressed=${seconds === range} onClick=${() => setRange(seconds)}>${title}</button>`)}
+    </div>
     <div class="plots">
       <${Plot} title="Clients" what="clients" ...${plot}/>
       <${Plot} title="Messages per second" what="messages" ...${plot}/>
-      <${Plot} title="CPU" what="cpu" unit="%" ...${plot}/>
+      <${Plot} title="CPU of the process" what="cpu" unit="%" ...${plot}/>
+      <${Plot} title="Handler time (mean)" what="handlerMs" unit="ms" ...${plot}/>
+      <${Plot} title="Handler errors per second" what="errors" ...${plot}/>
     </div>
-    <${Servers} rows=${rows} events=${events} maySteer=${session.maySteer && !isStandalone(fleet)} onAct=${setAction}/>
+    <${Servers} rows=${rows} events=${events} maySteer=${maySteer} onAct=${setAction}/>
     <${Data} ...${stored} isStandalone=${isStandalone(fleet)}/>
     <${Rooms} ...${rooms}/>
     <${Events} events=${events} isHidden=${fleet.eventsHidden}/>
@@ -119,11 +128,16 @@ function Summary({ fleet, rows, link, stored, rooms }) {
 
 function Totals({ fleet, rows }) {
   const { servers, clients, capacity, messages } = totals(rows);
+  const voters = spareVoters(fleet);
+  const list = found => found.map(([version, amount]) => found.length > 1 ? `${version} (${amount})` : version).join(", ");
+  const handlers = versions(rows, "handlerVersion");
   return html`<dl class="card totals">
     <div><dt>Servers</dt><dd class="number">${number.format(servers)}</dd></div>
     <div><dt>Clients</dt><dd class="number">${number.format(clients)} <small>${capacity ? `of ${number.format(capacity)}` : ""}</small></dd></div>
     <div><dt>Messages per second</dt><dd class="number">${messages == null ? "–" : number.format(Math.round(messages))}</dd></div>
     <div><dt>Leader</dt><dd>${fleet.authority || fleet.holder || (isStandalone(fleet) ? "none (standalone server)" : "none")} <small>${fleet.since != null ? `for ${duration(fleet.since)}` : ""}</small></dd></div>
+    ${voters && html`<div><dt>Voters</dt><dd class="number">${voters.voting} of ${voters.all} <small>${voters.spare < 0 ? "no majority" : `${voters.spare || "no"} more may fail`}</small></dd></div>`}
+    <div><dt>Version</dt><dd>${list(versions(rows, "release")) || "–"} <small>${handlers.length > 0 ? `handler ${list(handlers)}` : ""}</small></dd></div>
   </dl>`;
 }
 
@@ -136,14 +150,15 @@ function Servers({ rows, events, maySteer, onAct }) {
     return next;
   });
   const query = filter.trim().toLowerCase();
-  const shown = query ? rows.filter(server => `${server.node} ${server.state} ${server.ip ?? server.address}`.toLowerCase().includes(query)) : rows;
+  const shown = query ? rows.filter(server => `${server.node} ${server.stateText} ${server.ip ?? server.address} ${server.release} ${server.handlerVersion}`.toLowerCase().includes(query)) : rows;
   return html`<section class="card servers">
     <header>
       <h2>Servers</h2>
       ${rows.length > 8 && html`<input type="search" placeholder="Name, state or address" aria-label="Show servers with this name, state or address" value=${filter} onInput=${event => setFilter(event.target.value)}/>`}
+      ${maySteer && fleetActions.map(action => html`<button onClick=${() => onAct({ id: action.name, action })}>${action.title} …</button>`)}
     </header>
     <table class="fleet">
-      <thead><tr><th>Server</th><th>State</th><th class="right">Clients</th><th class="right">Messages/s</th><th class="right">CPU</th><th class="right">Memory</th></tr></thead>
+      <thead><tr><th>Server</th><th>State</th><th>Role</th><th>Version</th><th class="right">Uptime</th><th class="right">Clients</th><th class="right">Messages/s</th><th class="right">CPU</th><th class="right">Memory</th></tr></thead>
       <tbody>${shown.map(server => html`
         <${Server} key=${server.node} server=${server} isOpen=${open.has(server.node)} onToggle=${() => toggle(server.node)}/>
         ${open.has(server.node) && html`<${Details} key=${`${server.node} `} server=${server} events=${events} maySteer=${maySteer} onAct=${onAct}/>`}`)}
@@ -158,7 +173,10 @@ function Server({ server, isOpen, onToggle }) {
   const worst = server.troubles.toSorted((one, other) => other.level - one.level)[0];
   return html`<tr class="server">
     <td><button class="plain name" aria-expanded=${isOpen} onClick=${onToggle}>${server.node}</button>${worst && worst.level > Level.fact && html`<span class="why">${worst.text}</span>`}</td>
-    <td class="state level-${server.level}"><span aria-hidden="true">${server.sign}</span> ${server.state}</td>
+    <td class="state level-${server.level}"><span aria-hidden="true">${server.sign}</span> ${server.stateText}</td>
+    <td class="spare">${server.role === 3 ? "both" : roles[server.role] ?? "–"}</td>
+    <td data-name="version">${server.release ?? "–"}${server.handlerVersion && html`<span class="why">handler ${server.handlerVersion}</span>`}</td>
+    <td class="right number" data-name="uptime">${server.uptime == null ? "–" : duration(server.uptime)}</td>
     <td class="right number" data-name="clients">${server.isWorker && !isLost(server) ? html`${number.format(clients)}${maxClients ? ` / ${number.format(maxClients)}` : ""}
       ${maxClients && html`<span class="bar" aria-hidden="true"><i style=${{ width: `${Math.min(100, 100 * clients / maxClients)}%` }}></i></span>`}` : "–"}</td>
     <td class="right number" data-name="messages/s">${server.rate == null ? "–" : number.format(Math.round(server.rate))}</td>
@@ -177,10 +195,10 @@ function Details({ server, events, maySteer, onAct }) {
     ...(server.urls?.length ? [`public URLs: ${server.urls.join(", ")}`] : []),
     `${count(server.workerCount, "worker thread")}, ${count(server.readerWriterCount, "event loop")}`,
     `${count(server.queueLength ?? 0, "message")} waiting for a thread`,
-    `machine: ${count(server.coreCount, "core")}, ${bytes(server.memoryUsed)} of ${bytes(server.memoryTotal)} in use`,
+    `machine: ${count(server.coreCount, "core")}${server.cpuUsage == null ? "" : ` at ${Math.round(server.cpuUsage)} %`}, ${bytes(server.memoryUsed)} of ${bytes(server.memoryTotal)} in use`,
     `last report ${duration(server.lastReport)} ago`,
   ] : [`${roles[server.role] ?? "voter"} at ${server.address}`];
-  return html`<tr class="details"><td colspan="6">
+  return html`<tr class="details"><td colspan="9">
     <div class="facts">
       <div><h3>Server</h3><ul>${facts.map(fact => html`<li>${fact}</li>`)}</ul></div>
       ${server.troubles.length > 0 && html`<div><h3>Notices</h3><ul>${server.troubles.map(trouble => html`<li>${trouble.text}</li>`)}</ul></div>`}

@@ -58,7 +58,7 @@ export function servers(fleet, rates = new Map()) {
   const left = fleet.eventsHidden ? new Set(fleet.left) : leftGracefully(fleet.events ?? []);
   return [
     ...fleet.nodes.map(server => row({ ...server, left: left.has(server.node) }, rates.get(server.node) ?? {}, workers)),
-    ...others.map(voter => manager(voter)),
+    ...others.map(voter => manager(voter, voter.node === fleet.manager)),
   ].sort((one, other) => other.level - one.level || compareNames(one.node, other.node));
 }
 
@@ -80,15 +80,41 @@ function row(server, rate, workers) {
   return {
     ...server, sign: stateSigns[server.state] ?? "▲", troubles, isWorker: true,
     level: Math.max(...troubles.map(trouble => trouble.level), Level.fact),
-    cpu: rate.cpu ?? server.cpuUsage,
+    stateText: server.state === "draining" && server.notReady ? "not ready" : server.state,
+    uptime: server.uptime == null || isLost(server) ? null : server.uptime + server.lastReport,
+    cpu: rate.cpu ?? cpuOf(server),
     rate: isLost(server) ? null : rate.messages,
   };
 }
 
-function manager(voter) {
+function manager(voter, isViewer) {
   const state = voter.linked ? "up" : "unreachable";
   const troubles = voter.linked ? [] : [{ level: Level.trouble, node: voter.node, text: "cannot be reached" }];
-  return { node: voter.node, state, sign: stateSigns[state], troubles, isWorker: false, level: troubles.length ? Level.trouble : Level.fact, role: voter.role, address: voter.address };
+  return {
+    node: voter.node, state, stateText: state, sign: stateSigns[state], troubles, isWorker: false, level: troubles.length ? Level.trouble : Level.fact,
+    role: voter.role ?? (isViewer ? 2 : undefined), address: voter.address, release: voter.release, uptime: voter.uptime,
+  };
+}
+
+// Other programs on the machine are not this server's load. CshBBrain servers report neither figure.
+const cpuOf = server => server.processCpuUsage ?? server.cpuUsage;
+
+/** Returns how many more voters may be lost before there is no majority, or null if the voters are unknown. */
+export function spareVoters(fleet) {
+  if (!fleet.voters?.length) return null;
+  const voting = fleet.voters.filter(voter => voter.linked && voter.admitted !== false && !(voter.silent > 0)).length;
+  return { voting, all: fleet.voters.length, spare: voting - Math.floor(fleet.voters.length / 2) - 1 };
+}
+
+/** Returns the versions that run, as [text, number of servers], the most common first. */
+export function versions(rows, what) {
+  const counts = new Map();
+  for (const server of rows.filter(server => !isLost(server) && (server[what] || what === "release"))) {
+    const version = server[what] ?? "unknown";
+    counts.set(version, (counts.get(version) ?? 0) + 1);
+  }
+
+  return [...counts].sort((one, other) => other[1] - one[1] || compareNames(one[0], other[0]));
 }
 
 function troublesOf(server, rate, workers) {
@@ -98,7 +124,8 @@ function troublesOf(server, rate, workers) {
   if (state === "unreachable") add(Level.trouble, "cannot be reached");
   if (state === "late") add(Level.warning, `has not reported for ${duration(server.lastReport)}`);
   if (state === "gone") add(server.left ? Level.fact : Level.warning, server.left ? "has left" : "is lost: it was unreachable for too long");
-  if (state === "draining") add(Level.warning, clients > 0 ? `is draining, ${count(clients, "client")} left` : "is drained and gets no new clients");
+  if (state === "draining" && server.notReady) add(Level.warning, "is not ready: it gets no new clients until it can write");
+  else if (state === "draining") add(Level.warning, clients > 0 ? `is draining, ${count(clients, "client")} left` : "is drained and gets no new clients");
   if (isLost(server)) return found;
 
   if (maxClients && clients >= maxClients) add(Level.warning, `is full: ${number.format(clients)} of ${count(maxClients, "client")}`);
@@ -117,7 +144,7 @@ function troublesOf(server, rate, workers) {
       else add(Level.warning, `has too few replicas of ${store}${why}`);
     }
   }
-  for (const note of server.notes ?? []) add(Level.warning, note.slice(note.indexOf(":") + 1).trim());
+  for (const note of server.notes ?? []) add(note.startsWith("moving clients:") ? Level.fact : Level.warning, note.slice(note.indexOf(":") + 1).trim());
   return found;
 }
 
@@ -142,6 +169,8 @@ export function troubles(fleet, rows, others = []) {
   else if (open.every(server => server.maxClientCount && server.clientCount >= server.maxClientCount)) {
     found.push({ level: Level.trouble, text: "Every worker is full" });
   }
+  const voters = spareVoters(fleet);
+  if (voters?.all > 2 && voters.spare === 0) found.push({ level: Level.warning, text: "The fleet has no leader if one more voter fails" });
   for (const voter of fleet.voters ?? []) {
     if (voter.admitted === false) found.push({ level: Level.warning, node: voter.node ?? voter.address, text: "cannot vote until it is readmitted" });
   }
@@ -169,7 +198,8 @@ export function rates(before, fleet, seconds, known = new Map()) {
   const earlier = new Map((before?.nodes ?? []).map(server => [server.node, server]));
   return new Map(fleet.nodes.map(server => {
     const last = known.get(server.node);
-    const cpu = server.cpuUsage == null || last?.cpu == null ? server.cpuUsage : last.cpu + (server.cpuUsage - last.cpu) * Math.min(1, seconds / 10);
+    const now = cpuOf(server);
+    const cpu = now == null || last?.cpu == null ? now : last.cpu + (now - last.cpu) * Math.min(1, seconds / 10);
     return [server.node, {
       messages: perSecond(earlier.get(server.node), server, seconds) ?? last?.messages,
       cpu,

@@ -9,10 +9,19 @@ const maxLines = 7;
 const maxServers = 200;
 const allServers = "*";
 
+const plotted = ["clients", "messages", "cpu", "errors", "handlerMs"];
+const counters = ["failureTotal", "handlerSamples", "handlerTime"];
+
+/** The choices for the time axis, in seconds. */
+export const ranges = [[120, "2 min"], [600, "10 min"], [hour, "1 h"]];
+
 const sumOf = servers => {
   const serving = servers.filter(server => server.isWorker && !isLost(server));
   const sum = of => serving.reduce((total, server) => total + (of(server) ?? 0), 0);
-  return { node: allServers, isWorker: true, state: "up", clientCount: sum(server => server.clientCount), rate: sum(server => server.rate), cpu: mean(serving.map(server => server.cpu)) };
+  return {
+    node: allServers, isWorker: true, state: "up", clientCount: sum(server => server.clientCount), rate: sum(server => server.rate), cpu: mean(serving.map(server => server.cpu)),
+    ...Object.fromEntries(counters.map(name => [name, sum(server => server[name])])),
+  };
 };
 
 function mean(values) {
@@ -35,7 +44,9 @@ export class History {
   constructor({ step = 10, times = [], servers = {} } = {}) {
     this.step = step;
     this.times = times.map(time => time / 1000);
-    this.servers = new Map(Object.entries(servers).map(([node, series]) => [node, { clients: [...series.clients], messages: [...series.messages], cpu: [...series.cpu] }]));
+    this.servers = new Map(Object.entries(servers).map(([node, series]) => [node, Object.fromEntries(
+      plotted.map(what => [what, [...((what === "cpu" && series.processCpu) || series[what] || times.map(() => null))]]))]));
+    this.before = new Map();
     this.version = 0;
   }
 
@@ -45,9 +56,10 @@ export class History {
     const isSum = servers.filter(server => server.isWorker).length > maxServers;
     const rows = isSum ? [sumOf(servers)] : servers;
     for (const node of this.servers.keys()) if (isSum !== (node === allServers)) this.servers.delete(node);
+    const passed = seconds - this.times.at(-1);
     this.times.push(seconds);
     for (const row of rows) {
-      if (row.isWorker && !this.servers.has(row.node)) this.servers.set(row.node, { clients: [], messages: [], cpu: [] });
+      if (row.isWorker && !this.servers.has(row.node)) this.servers.set(row.node, Object.fromEntries(plotted.map(what => [what, []])));
     }
 
     const now = new Map(rows.map(row => [row.node, row]));
@@ -59,9 +71,15 @@ export class History {
       this.#grow(series.clients, serves ? row.clientCount : null, old);
       this.#grow(series.messages, serves ? row.rate : null, old);
       this.#grow(series.cpu, serves ? row.cpu : null, old);
+
+      // A restart resets the counters, which leaves a gap.
+      const [failures, calls, time] = counters.map(name => serves ? row[name] - this.before.get(node)?.[name] : NaN);
+      this.#grow(series.errors, failures >= 0 ? failures / passed : null, old);
+      this.#grow(series.handlerMs, calls > 0 && time >= 0 ? time / calls / 1000 : null, old);
       if (series.clients.every(value => value == null)) this.servers.delete(node);
     }
 
+    this.before = now;
     this.version++;
   }
 
@@ -124,31 +142,35 @@ function themeColours() {
   return found;
 }
 
-/** The time axis starts at the first value, so that a new fleet fills the plot. It covers two minutes to one hour. */
-function span(first, now = Date.now() / 1000) {
-  return [Math.max(now - hour, Math.min(first ?? now, now - 120)), now];
+/** The time axis starts at the first value, so that a new fleet fills the plot. It covers at most the chosen range. */
+function span(times, range) {
+  const last = times.at(-1) ?? Date.now() / 1000;
+  return [Math.max(last - range, Math.min(times[0] ?? last, last - 10)), last];
 }
 
-function draw(container, lines, times, unit, events) {
+function draw(container, lines, times, unit, range, events) {
   const theme = themeColours();
   const axis = { stroke: () => theme.soft, grid: { stroke: () => theme.line, width: 1 }, ticks: { show: false }, font: "11px system-ui" };
   return new uPlot({
     width: container.clientWidth, height: container.clientHeight, legend: { show: false },
     cursor: { y: false, points: { size: 6 } },
-    scales: { x: { time: true, range: (_, first) => span(first) }, y: { range: (_, __, highest) => [0, unit === "%" ? 100 : Math.max(highest * 1.1, 5)] } },
+    scales: { x: { time: true, range: plot => span(plot.data[0], range) }, y: { range: (_, __, highest) => [0, Math.max(highest * 1.1, unit === "ms" ? 0.01 : 5)] } },
     axes: [
-      { ...axis, size: 26, values: (_, ticks) => ticks.map(tick => new Date(tick * 1000).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" })), space: 60, incrs: [60, 120, 300, 600, 900, 1800] },
+      { ...axis, size: 26, values: (_, ticks, __, ___, step) => ticks.map(tick => clock(tick, step < 60)), space: 70, incrs: [5, 10, 30, 60, 120, 300, 600, 900, 1800] },
       { ...axis, size: 46, values: (_, ticks) => ticks.map(tick => compact.format(tick)), space: 28 },
     ],
-    series: [{}, ...lines.map(line => ({ label: line.name, stroke: line.colour, width: 1.6, points: { show: times.length < 3 } }))],
+    series: [{}, ...lines.map(line => ({ label: line.name, stroke: line.colour, width: 1.6, points: { show: plot => plot.data[0].length < 8 } }))],
     plugins: [marks(events, theme)],
   }, [times, ...lines.map(line => line.values)], container);
 }
 
+const clock = (seconds, hasSeconds) =>
+  new Date(seconds * 1000).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit", second: hasSeconds ? "2-digit" : undefined, hourCycle: "h23" });
+
 const compact = new Intl.NumberFormat("en", { notation: "compact" });
 
 /** A plot with a legend of current values. */
-export function Plot({ title, what, unit = "", history, events, isDark }) {
+export function Plot({ title, what, unit = "", history, range, events, isDark }) {
   const container = useRef();
   const drawn = useRef();
   const lines = history.lines(what);
@@ -157,7 +179,7 @@ export function Plot({ title, what, unit = "", history, events, isDark }) {
   newest.current = events;
 
   useEffect(() => {
-    const plot = draw(container.current, lines, history.times, unit, () => newest.current);
+    const plot = draw(container.current, lines, history.times, unit, range, () => newest.current);
     const observer = new ResizeObserver(([{ contentRect }]) => plot.setSize({ width: contentRect.width, height: contentRect.height }));
     observer.observe(container.current);
     drawn.current = plot;
@@ -165,18 +187,18 @@ export function Plot({ title, what, unit = "", history, events, isDark }) {
       observer.disconnect();
       plot.destroy();
     };
-  }, [names, isDark]);
-  useEffect(() => drawn.current.setData([history.times, ...lines.map(line => line.values)]), [history.version, names, isDark]);
+  }, [names, range, isDark]);
+  useEffect(() => drawn.current.setData([history.times, ...lines.map(line => line.values)]), [history, history.version, names, range, isDark]);
 
   const legend = lines.map(line => `${line.name}: ${value(line, unit)}`).join(", ");
   return html`<section class="card">
     <h2>${title}</h2>
-    <div class="plot" ref=${container} role="img" aria-label="${title} in the last hour. Current values: ${legend || "none"}"></div>
+    <div class="plot" ref=${container} role="img" aria-label="${title} over time. Current values: ${legend || "none"}"></div>
     <ul class="keys">${lines.map(line => html`<li key=${line.name}><i style=${{ background: line.colour }}></i>${line.name} <b class="number">${value(line, unit)}</b></li>`)}</ul>
   </section>`;
 }
 
 const value = (line, unit) => {
   const last = line.values.slice(-2).findLast(value => value != null);
-  return last == null ? "–" : `${number.format(last < 10 ? Math.round(last * 10) / 10 : Math.round(last))}${unit && ` ${unit}`}`;
+  return last == null ? "–" : `${number.format(last < 10 ? Number(last.toPrecision(2)) : Math.round(last))}${unit && ` ${unit}`}`;
 };
