@@ -96,7 +96,7 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
             HasRestarted = true;
             await options.Restart.RunAsync(node, options.Timeout, console.Time, cancellation);
 
-            // A program without an uptime is version 0.6 or older. Its worker shows the restart by no longer draining.
+            // Version 0.6 neither reports nor passes on an uptime. A worker then shows the restart by no longer draining.
             NodeProgram? program = null;
             await WaitAsync(
                 node.Name,
@@ -104,7 +104,7 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
                     ? "it has not started again"
                     : null,
                 cancellation);
-            Show(node.Name, "restarted", $"restarted, version {program!.Release ?? "0.6 or older"}{(program.Handler is { } handler ? $", handler {handler}" : "")}");
+            Show(node.Name, "restarted", $"restarted{(program!.Release is { } release ? $", version {release}" : "")}{(program.Handler is { } handler ? $", handler {handler}" : "")}");
         }
         catch (Exception failure) when (node.IsWorker && failure is RolloutException or FleetException or OperationCanceledException or OutputClosedException)
         {
