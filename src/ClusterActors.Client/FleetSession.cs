@@ -46,7 +46,8 @@ public sealed class FleetSession
         {
             while (true)
             {
-                var wasConnected = _connection is not null;
+                var connection = _connection;
+                var wasConnected = connection is not null;
                 var happened = wasConnected ? await ReceiveAsync(cancellation) : await ConnectAsync(cancellation);
                 if (happened is SessionEvent.Connected)
                     since = _time.GetTimestamp();
@@ -56,8 +57,9 @@ public sealed class FleetSession
                     continue;
                 }
 
-                failures = wasConnected && _time.GetElapsedTime(since) >= StableAfter ? 0 : failures + 1;
-                var pause = ReconnectPause.Of(failures, _spread, Random.Shared.NextDouble());
+                var within = connection?.ReconnectWithin;
+                failures = within is not null || (wasConnected && _time.GetElapsedTime(since) >= StableAfter) ? 0 : failures + 1;
+                var pause = (within * Random.Shared.NextDouble()) ?? ReconnectPause.Of(failures, _spread, Random.Shared.NextDouble());
                 yield return lost with { Pause = pause };
                 await Task.Delay(pause, _time, cancellation);
             }

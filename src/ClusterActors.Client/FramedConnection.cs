@@ -66,6 +66,9 @@ internal sealed class FramedConnection : IAsyncDisposable
     /// </summary>
     public TimeSpan ReturnSpread { get; private set; }
 
+    /// <summary>The period within which the peer's close frame asks this client to reconnect, if it does.</summary>
+    public TimeSpan? ReconnectWithin { get; private set; }
+
     /// <summary>Consecutive calls of <see cref="CheckSilence"/> that found no new data.</summary>
     public int SilentChecks { get; set; }
 
@@ -201,6 +204,7 @@ internal sealed class FramedConnection : IAsyncDisposable
                     await SendAsync(Opcode.Pong, next.Payload, cancellation);
                     break;
                 case FrameEventKind.Close:
+                    ReconnectWithin = ReconnectHint.Read(next.Code, next.Reason);
                     await EndAsync(code: null);
                     throw new LinkException($"closed the connection{Words(next.Code, next.Reason)}");
                 case FrameEventKind.Violation:

@@ -25,6 +25,9 @@ public sealed class WorkerConnection : IAsyncDisposable
     /// <summary>The window over which the worker asks its clients to spread their reconnects, or zero.</summary>
     internal TimeSpan ReturnSpread => _connection.ReturnSpread;
 
+    /// <summary>The period within which the worker asked this client to reconnect when it closed, or null.</summary>
+    internal TimeSpan? ReconnectWithin => _connection.ReconnectWithin;
+
     /// <summary>Sends a text message.</summary>
     /// <exception cref="ConnectionLostException">The connection has ended.</exception>
     public Task SendAsync(string text, CancellationToken cancellation = default) =>

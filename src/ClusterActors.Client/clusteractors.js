@@ -93,9 +93,12 @@ class FleetClient {
       }
       this.#socket = target = null;
       if (this.#closed) break;
-      failures = Date.now() - began >= FleetClient.#stable ? 0 : failures + 1;
+      // A worker that moves its clients has already spread the closes, and names a shorter window.
+      const hint = outcome.code === 1001 && /; reconnect-within=(\d+)$/.exec(outcome.why);
+      failures = hint || Date.now() - began >= FleetClient.#stable ? 0 : failures + 1;
       this.#emit(this.onstate, { name: "waiting", ...outcome });
-      const pause = Math.random() * Math.max(this.#spread, Math.min(FleetClient.#maxWindow, FleetClient.#minWindow * 2 ** failures));
+      const pause = Math.random() * (hint ? Math.min(FleetClient.#maxSpread, Number(hint[1]))
+        : Math.max(this.#spread, Math.min(FleetClient.#maxWindow, FleetClient.#minWindow * 2 ** failures)));
       await this.#wait(pause);
     }
     this.#emit(this.onstate, { name: "closed" });

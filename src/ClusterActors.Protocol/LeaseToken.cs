@@ -12,6 +12,9 @@ public static class LeaseToken
     /// <summary>Longest token, in characters.</summary>
     public const int MaxLength = 64;
 
+    /// <summary>The start of a token for a request with a key or an origin, whose client would return to the same worker.</summary>
+    public const string PinnedPrefix = "pinned-";
+
     internal const string Form = "1-64 characters of A-Z a-z 0-9 _ -";
 
     private static readonly SearchValues<byte> Bytes =

@@ -3,6 +3,7 @@ using ClusterActors.Benchmarks.Commands;
 using ClusterActors.Benchmarks.Kestrel;
 using ClusterActors.Benchmarks.Links;
 using ClusterActors.Benchmarks.Micro;
+using ClusterActors.Benchmarks.Rollout;
 using ClusterActors.Benchmarks.Threads;
 
 return args switch
@@ -14,6 +15,7 @@ return args switch
     ["commands", .. var options] when CommandsOptions.TryParse(options, out var commands) => await CommandsScenario.RunAsync(commands),
     ["threads", .. var options] when ThreadsOptions.TryParse(options, out var threads) => await ThreadsScenario.RunAsync(threads),
     ["authority", .. var options] when AuthorityOptions.TryParse(options, out var authority) => await AuthorityScenario.RunAsync(authority),
+    ["rollout", var clients, "--", .. var program] when int.TryParse(clients, out var count) && count > 0 && program.Length > 0 => await RolloutScenario.RunAsync(count, program),
     _ => Usage(),
 };
 
@@ -27,6 +29,7 @@ static int Usage()
                ClusterActors.Benchmarks commands --port N --spare N [--rounds N] [--clients N]
                ClusterActors.Benchmarks threads --port N [--rounds N] [--seconds N] [--clients N]
                ClusterActors.Benchmarks authority [EVENT...] [--rounds N] [--pause N] [--load N] -- NODE run [OPTION...]
+               ClusterActors.Benchmarks rollout CLIENTS -- NODE
         The measurements of whole servers are run by run.sh; see docs/contribute/benchmarking.md.
         """);
     return 2;

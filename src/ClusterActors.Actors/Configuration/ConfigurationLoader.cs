@@ -35,7 +35,7 @@ public static class ConfigurationLoader
     }
 
     internal static LoadedConfiguration Load(
-        string? file, IReadOnlyList<string> sets, Func<string, string?> environment, string machineName)
+        string? file, IReadOnlyList<string> sets, Func<string, string?> environment, string machineName, IReadOnlyDictionary<string, string>? variables = null)
     {
         ArgumentNullException.ThrowIfNull(sets);
         var journal = new SettingsJournal();
@@ -43,6 +43,8 @@ public static class ConfigurationLoader
         var files = new HoconFiles();
         var read = file is null ? null : Reading(() => files.Read(file));
         var written = read is null ? reference : reference.Under(read);
+        if (variables is not null)
+            written = EnvironmentSettings.Apply(variables, written, reference, journal);
         foreach (var set in sets)
         {
             written = SetOption.Apply(set, written, journal);

@@ -17,7 +17,7 @@ internal static class HostSettings
         return ToSection(configuration.GetSection(key), reference, section => locate(section.Path) ?? new($"IConfiguration {section.Path}", 0));
     }
 
-    private static HoconSection ToSection(IConfigurationSection from, HoconSection? reference, Func<IConfigurationSection, HoconOrigin> originOf)
+    public static HoconSection ToSection(IConfigurationSection from, HoconSection? reference, Func<IConfigurationSection, HoconOrigin> originOf)
     {
         var section = HoconSection.Empty(originOf(from));
         foreach (var child in from.GetChildren())

@@ -200,9 +200,13 @@ public sealed record AllocationSettings
     /// <summary>How long a connection slot stays reserved for a client, 1 s - 10 min. Key <c>leaseTime</c>.</summary>
     public required TimeSpan LeaseTime { get; init; }
 
+    /// <summary>Whether the leader evens the load without a command. Key <c>rebalance</c>, off or slowly.</summary>
+    internal bool RebalancesSlowly { get; init; }
+
     internal static AllocationSettings Read(SettingsReader reader) => reader.Complete(new AllocationSettings
     {
         LeaseTime = reader.Time("leaseTime", TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10)),
+        RebalancesSlowly = reader.Choice("rebalance", ("off", false), ("slowly", true)),
     });
 }
 

@@ -7,6 +7,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Certificates;
+using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Inventory;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
@@ -50,6 +51,7 @@ internal sealed class NodeStart
     private StartedWorker? _worker;
     private IActorRef? _commands;
     private IActorRef? _departure;
+    private IActorRef? _mover;
     private IActorRef? _leadership;
 
     private NodeStart(StartContext node, IActorRegistry registry)
@@ -114,6 +116,7 @@ internal sealed class NodeStart
     private static StartContext StartTransport(ActorSystem system, NodeSettings settings, Startup startup, TimeProvider time, bool usesData)
     {
         LogThrottle.Install(system, time);
+        DescriptorLimit.Check(settings, system.Log);
         var metrics = NodeMetrics.Install(system, settings.Node);
         var gateway = SettingsMapping.ToGateway(settings);
         var loops = NodeParts.Of(system).Loops;
@@ -152,7 +155,8 @@ internal sealed class NodeStart
         if (!Settings.ClustersSwitch)
             return;
         _departure = start.StartDeparture(_worker);
-        _commands = start.StartCommands(_worker, _departure, resources.ChangesFile, resources.Changes);
+        _mover = System.ActorOf(ClientMoverActor.Props(_node.Loops, _node.Parts.Broadcaster), "client-mover");
+        _commands = start.StartCommands(_worker, _departure, _mover, resources.ChangesFile, resources.Changes);
         _registry.Register<CommandActor>(_commands);
     }
 
@@ -207,6 +211,8 @@ internal sealed class NodeStart
     {
         var props = MetricsReporterActor.Props(
             SettingsMapping.ToReporter(Settings), MachineSampler.Create(_node.Time), _worker!.Actor, gateway, _commands!, _node.Gate, _manager, _node.Origins);
-        _registry.Register<MetricsReporterActor>(System.ActorOf(props, "metrics-reporter"));
+        var reporter = System.ActorOf(props, "metrics-reporter");
+        _registry.Register<MetricsReporterActor>(reporter);
+        SpreadShutdown.Register(_node, _worker.Actor, _mover!, reporter);
     }
 }

@@ -32,6 +32,7 @@ internal static class SettingsMapping
     {
         Node = settings.Node,
         LeaseTime = settings.Allocation.LeaseTime,
+        RebalancesSlowly = settings.Allocation.RebalancesSlowly,
         ReportInterval = settings.Report.Interval,
         CshBBrainLateAfter = settings.Compat.LateAfter,
         CshBBrainMaxClientCount = settings.Compat.MaxClientCount,

@@ -12,6 +12,7 @@ using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Gateway.Tokens;
 using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Chat;
@@ -59,6 +60,7 @@ internal sealed class WorkerStart
     public StartedWorker Start()
     {
         NodeInstruments.RegisterWorker(_node.Metrics.Meter, new WorkerFigures(Parts.Clients, Parts.Broadcaster.Total, _threads, _failures, Readiness.Of(System)));
+        ProgramFigures.Of(System).Watch(_handler, _failures, _node.Metrics.HandlerDuration);
         NodeInstruments.RegisterDelivery(_node.Metrics.Meter, _delivery);
         var backup = _handler.UsesData ? StartBackup() : null;
         var partitions = FleetStoreStart.StartPartitions(_node, isLocked: Settings.ClustersSwitch || backup is not null);
@@ -80,13 +82,13 @@ internal sealed class WorkerStart
     }
 
     /// <summary>Starts the actor that executes the commands of managers.</summary>
-    public IActorRef StartCommands(StartedWorker worker, IActorRef departure, WorkerChangesFile? file, WorkerChanges changes)
+    public IActorRef StartCommands(StartedWorker worker, IActorRef departure, IActorRef mover, WorkerChangesFile? file, WorkerChanges changes)
     {
         var rule = ResizeRule.ReaderWriters(SettingsMapping.ToLimits(Settings.Worker));
         var loops = System.ActorOf(ReaderWriterActor.Props(_node.Io, () => _node.Loops.Count, rule), "reader-writers");
         var props = CommandActor.Props(
             new CommandSettings(Settings.Node), worker.Actor, loops, worker.Backup, worker.Exchange, worker.ClientSearch, file, changes, _node.Time, _node.Gate,
-            worker.Partitions, departure);
+            worker.Partitions, departure, mover);
         return System.ActorOf(props, "commands");
     }
 

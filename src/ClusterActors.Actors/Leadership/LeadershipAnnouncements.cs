@@ -148,7 +148,8 @@ internal static class OwnStatus
         options.Node,
         (options.IsWorker ? 1 : 0) | (options.Manager.Current is null ? 0 : 2),
         state.Workers.Count,
-        state.Voter is { } voter ? Of(state, voter, now) : null);
+        state.Voter is { } voter ? Of(state, voter, now) : null)
+    { Release = RunningProgram.Release, Uptime = RunningProgram.UptimeMs };
 
     private static VoterReport Of(LeadershipState state, VoterState voter, TimeSpan now)
     {

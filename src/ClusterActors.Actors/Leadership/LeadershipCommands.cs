@@ -172,7 +172,14 @@ internal sealed record VoterReport(long Promised, bool Admitted, TimeSpan Silent
 /// <param name="Role">1 worker, 2 manager, 3 both.</param>
 /// <param name="Workers">How many workers report to it.</param>
 /// <param name="Voter">Null if it is not a voter.</param>
-internal sealed record PeerStatus(string Address, string Run, VoterSetId Set, string Node, int Role, int Workers, VoterReport? Voter);
+internal sealed record PeerStatus(string Address, string Run, VoterSetId Set, string Node, int Role, int Workers, VoterReport? Voter)
+{
+    /// <summary>The version of its program; null before version 0.7.</summary>
+    public string? Release { get; init; }
+
+    /// <summary>Milliseconds since its process started; null before version 0.7.</summary>
+    public long? Uptime { get; init; }
+}
 
 /// <summary>
 /// Chooses the successor of a leader that shuts down: the first connected, voting manager with a recent status.

@@ -7,6 +7,7 @@ using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Metrics;
@@ -26,6 +27,8 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Departure _departure = Departure.Of(Context.System);
+    private readonly MoveProgress _moves = MoveProgress.Of(Context.System);
+    private readonly ProgramFigures _program = ProgramFigures.Of(Context.System);
     private readonly ReporterSettings _settings;
     private readonly IMachineSampler _sampler;
     private readonly IActorRef _worker;
@@ -110,7 +113,7 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
     {
         FleetEvent[] events = [.. _events];
         _events.Clear();
-        return ReportFigures.Of(worker, _links, _sampler.Sample()) with
+        return _program.AddTo(ReportFigures.Of(worker, _links, _sampler.Sample())) with
         {
             Node = _settings.Node,
             Run = _gate.Run,
@@ -121,6 +124,8 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
             Leases = worker.Leases,
             Origins = _origins.Current,
             Decommissioned = _departure.IsDecommissioned,
+            Movable = _moves.Movable,
+            Moving = _moves.Moving is > 0 and var moving ? moving : null,
             Events = events,
         };
     }
@@ -150,6 +155,7 @@ internal static class ReportFigures
         Ports = worker.Ports,
         QueueLength = worker.QueueLength,
         Draining = worker.Draining,
+        NotReady = worker.IsNotReady,
     };
 }
 

@@ -68,6 +68,12 @@ internal enum ClientCount
 
     /// <summary>Payload bytes before compression.</summary>
     BytesSent,
+
+    /// <summary>Connections that a rebalance may move.</summary>
+    MovableOpened,
+
+    /// <summary>Those of them that have ended.</summary>
+    MovableClosed,
 }
 
 /// <summary>

@@ -34,7 +34,7 @@ internal sealed class NodeMetrics : IExtension, IDisposable
     {
         Meter = new Meter(new MeterOptions(MeterName) { Tags = [new("clusteractors.node", node)], Scope = system });
         ConnectionDuration = Durations("clusteractors.client.connection.duration", "Duration of client connections.", LongTimes);
-        HandlerDuration = Durations("clusteractors.handler.duration", "Time the handler took for the messages of one read from a client.", ShortTimes);
+        HandlerDuration = new HandlerTimer(Durations("clusteractors.handler.duration", "Time the handler took for the messages of one read from a client.", ShortTimes));
         TimeInQueue = Durations("clusteractors.handler.time_in_queue", "Time the messages of one read from a client waited for a worker thread.", ShortTimes);
         SyncDuration = Durations("clusteractors.data.sync.duration", "Time taken to sync a batch of writes to disk.", ShortTimes);
         TokenKeyLoads = Meter.CreateCounter<long>("clusteractors.token_keys.loads", "{load}", "Attempts to load the keys that verify tokens, by their result.");
@@ -44,7 +44,7 @@ internal sealed class NodeMetrics : IExtension, IDisposable
 
     public Histogram<double> ConnectionDuration { get; }
 
-    public Histogram<double> HandlerDuration { get; }
+    public HandlerTimer HandlerDuration { get; }
 
     public Histogram<double> TimeInQueue { get; }
 

@@ -39,6 +39,16 @@ public interface IClient
     object? State { get; set; }
 
     /// <summary>
+    /// Gets or sets whether a drain, a rebalance or a shutdown moves the worker's other clients first. Set it while a reconnect
+    /// would disturb the user, for example during a payment. It delays the move but does not prevent it.
+    /// </summary>
+    bool MoveLast
+    {
+        get => false;
+        set { }
+    }
+
+    /// <summary>
     /// Gets the services of the handler call that is running for this client. Resolve scoped services such as a <c>DbContext</c> here.
     /// </summary>
     /// <remarks>Each call has a scope of its own, which is created on first use and disposed when the call has completed.</remarks>

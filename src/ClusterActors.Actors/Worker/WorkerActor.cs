@@ -353,6 +353,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         var status = new WorkerQueries.Status(
             _options.ClientCount(), _options.MaxClientCount, _threads.Count, _threads.Waiting, _ports.Open, [.. _leases], _draining || _rejectsWrites || _diskStall is not null)
         {
+            IsNotReady = !_draining && (_rejectsWrites || _diskStall is not null),
             ClientTotal = _options.ClientTotal(),
             MessageTotal = _options.MessageTotal(),
         };

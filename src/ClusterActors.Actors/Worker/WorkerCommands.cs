@@ -101,6 +101,9 @@ public static class WorkerQueries
         ImmutableArray<string> Leases,
         bool Draining = false) : INoSerializationVerificationNeeded
     {
+        /// <summary>Whether <see cref="Draining"/> is set although no operator has drained the worker.</summary>
+        public bool IsNotReady { get; init; }
+
         /// <summary>Clients that have connected since the server started.</summary>
         public long ClientTotal { get; init; }
 

@@ -6,6 +6,8 @@ using ClusterActors.Client;
 using ClusterActors.Node.Dev;
 using ClusterActors.Node.Operator.Backups;
 using ClusterActors.Node.Operator.Inventory;
+using ClusterActors.Node.Operator.Kubernetes;
+using ClusterActors.Node.Operator.Rollouts;
 using ClusterActors.Node.Run;
 
 namespace ClusterActors.Node.Operator;
@@ -85,6 +87,7 @@ internal static class CommandLine
         run.AddTo(root, runNode);
         root.Add(DevCommand.Create(console));
         root.Add(CheckConfigCommand.Create(console));
+        root.Add(HealthCommand.Create(console));
         root.Add(StatusCommand.Create(console));
         root.Add(DashboardCommand.Create(console));
         root.Add(AllocateCommand.Create(console));
@@ -92,8 +95,11 @@ internal static class CommandLine
         root.Add(CommandCommand.Create(console));
         root.Add(DrainCommand.CreateDrain(console));
         root.Add(DrainCommand.CreateUndrain(console));
+        root.Add(RebalanceCommand.Create(console));
+        root.Add(RolloutCommand.Create(console));
         root.Add(DecommissionCommand.Create(console));
         root.Add(CanStopCommand.Create(console));
+        root.Add(KubernetesCommand.Create(console));
         root.Add(ClientsCommand.CreateList(console));
         root.Add(ClientsCommand.CreateDisconnect(console));
         root.Add(SendCommand.Create(console));

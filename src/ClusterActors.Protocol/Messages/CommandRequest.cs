@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ClusterActors.Protocol.Messages;
 
-/// <summary>Actions 2-5, 7, 8, 10-14, 32 and 78: a command for a worker (PROTOCOL.md section 4.4).</summary>
+/// <summary>Actions 2-5, 7, 8, 10-14, 32, 78 and 91: a command for a worker (PROTOCOL.md section 4.4).</summary>
 /// <param name="Command">The command.</param>
 [EditorBrowsable(Never)]
 public sealed record CommandRequest(ServerCommand Command) : Message
@@ -33,13 +33,16 @@ public sealed record CommandRequest(ServerCommand Command) : Message
         text is { Length: > 0 } && Encoding.UTF8.GetByteCount(text) <= MaxNameBytes && !text.Any(char.IsControl);
 }
 
-/// <summary>Reads actions 2-5, 7, 8, 10-14, 32 and 78 (PROTOCOL.md section 4.4) from a well-formed message.</summary>
+/// <summary>Reads actions 2-5, 7, 8, 10-14, 32, 78 and 91 (PROTOCOL.md section 4.4) from a well-formed message.</summary>
 internal ref struct CommandReader
 {
     private int? _count;
     private int? _port;
     private int? _drain;
+    private int? _over;
     private bool? _on;
+    private bool? _all;
+    private bool? _paced;
     private BackupOrder? _what;
     private bool? _force;
     private long? _epoch;
@@ -54,7 +57,7 @@ internal ref struct CommandReader
     private ClientCommandReader _clients;
 
     /// <summary>Whether <see cref="Read"/> knows the action.</summary>
-    public static bool Knows(long action) => action is (>= 2 and <= 5) or 7 or 8 or (>= 10 and <= 14) or 32 or 78;
+    public static bool Knows(long action) => action is (>= 2 and <= 5) or 7 or 8 or (>= 10 and <= 14) or 32 or 78 or 91;
 
     /// <summary>Returns the command, or an error message.</summary>
     public static (Message? Message, string? Reason) Read(long action, ReadOnlySpan<byte> payload)
@@ -80,6 +83,7 @@ internal ref struct CommandReader
         13 => "client, address or user",
         14 => "part and level",
         32 => "to (or ip and port), and content or what=data",
+        91 => "count and over",
         _ => "count",
     };
 
@@ -91,12 +95,13 @@ internal ref struct CommandReader
         5 when _count is { } count => new ServerCommand.RemoveReaderWriters(count),
         7 when _port is { } port => new ServerCommand.OpenPort(port),
         8 when _port is { } port => new ServerCommand.ClosePort(port, _drain),
-        10 when _on is { } on => new ServerCommand.Drain(on),
+        10 when _on is { } on => new ServerCommand.Drain(on) { IsPaced = _paced ?? false },
         11 when _what is { } what && (what is BackupOrder.Scrub or BackupOrder.Restore || _origin is not null) => new ServerCommand.Backup(what, _origin, _force ?? false),
         12 or 13 => _clients.Build(action),
         14 when _part is { } part && _level is { } level => new ServerCommand.SetLogLevel(part, level),
         32 => _exchange.Build(),
         78 when _on is { } on => new ServerCommand.Decommission(on),
+        91 when (_count, _over) is ({ } count, { } over) => new ServerCommand.MoveClients(count, over, _all ?? false),
         _ => null,
     };
 
@@ -105,12 +110,20 @@ internal ref struct CommandReader
     {
         if (action <= 5 && name.SequenceEqual("count"u8))
             return TakeNumber("count", value, 1, ref _count);
+        if (action == 91 && name.SequenceEqual("count"u8))
+            return TakeNumber("count", value, 0, ref _count);
+        if (action == 91 && name.SequenceEqual("over"u8))
+            return TakeNumber("over", value, 0, ref _over);
+        if (action == 91 && name.SequenceEqual("all"u8))
+            return TakeSwitch("all", value, ref _all);
         if (action is 7 or 8 && name.SequenceEqual("port"u8))
             return TakeNumber("port", value, 0, ref _port);
         if (action == 8 && name.SequenceEqual("drain"u8))
             return TakeNumber("drain", value, 0, ref _drain);
         if (action is 10 or 78 && name.SequenceEqual("on"u8))
             return TakeSwitch("on", value, ref _on);
+        if (action == 10 && name.SequenceEqual("paced"u8))
+            return TakeSwitch("paced", value, ref _paced);
         if (action == 11 && name.SequenceEqual("what"u8))
             return TakeOrder(value);
         if (action == 11 && name.SequenceEqual("origin"u8))
@@ -192,7 +205,7 @@ internal ref struct CommandReader
         value.Contains((byte)'%') ? PercentCoding.Decode(value, new byte[value.Length]) : value;
 }
 
-/// <summary>Writes actions 2-5, 7, 8, 10-14, 32 and 78 (PROTOCOL.md section 4.4).</summary>
+/// <summary>Writes actions 2-5, 7, 8, 10-14, 32, 78 and 91 (PROTOCOL.md section 4.4).</summary>
 internal static class CommandWriter
 {
     public static long ActionOf(ServerCommand command) => command switch
@@ -210,6 +223,7 @@ internal static class CommandWriter
         ServerCommand.SetLogLevel => 14,
         ServerCommand.Exchange or ServerCommand.SendEntries => 32,
         ServerCommand.Decommission => 78,
+        ServerCommand.MoveClients => 91,
         _ => throw new ArgumentException($"{command.GetType().Name} has no wire format.", nameof(command)),
     };
 
@@ -238,11 +252,18 @@ internal static class CommandWriter
                 if (drain is { } seconds)
                     parameters.Add("drain"u8, seconds);
                 break;
-            case ServerCommand.Drain(var on):
+            case ServerCommand.Drain(var on) { IsPaced: var isPaced }:
                 parameters.Add("on"u8, on ? 1 : 0);
+                if (isPaced)
+                    parameters.Add("paced"u8, 1);
                 break;
             case ServerCommand.Decommission(var on):
                 parameters.Add("on"u8, on ? 1 : 0);
+                break;
+            case ServerCommand.MoveClients(var count, var milliseconds, var all):
+                parameters.Add("count"u8, count);
+                parameters.Add("over"u8, milliseconds);
+                parameters.Add("all"u8, all ? 1 : 0);
                 break;
             case ServerCommand.Backup(var what, var origin, var force):
                 parameters.Add("what"u8, what.ToWord());

@@ -39,7 +39,14 @@ public abstract record ServerCommand
 
     /// <summary>Action 10: stop or resume accepting new clients. Connected clients are still served.</summary>
     /// <param name="On">Whether to drain.</param>
-    public sealed record Drain(bool On) : ServerCommand;
+    public sealed record Drain(bool On) : ServerCommand
+    {
+        /// <summary>
+        /// Whether a <see cref="MoveClients"/> follows, so that the handler need not send its clients away. Parameter <c>paced</c>
+        /// (extension).
+        /// </summary>
+        public bool IsPaced { get; init; }
+    }
 
     /// <summary>
     /// Action 78: drain a worker and move all data off it, or undo that. The reply confirms the start; action 75 shows the
@@ -47,6 +54,19 @@ public abstract record ServerCommand
     /// </summary>
     /// <param name="On">Whether to decommission the worker.</param>
     public sealed record Decommission(bool On) : ServerCommand;
+
+    /// <summary>
+    /// Action 91: close clients at a steady rate, so that they reconnect to other workers. It replaces a move in progress. The
+    /// reply confirms the start; reports show the progress.
+    /// </summary>
+    /// <param name="Count">The most clients to close; 0 only stops a move.</param>
+    /// <param name="Milliseconds">The time over which to spread the closes.</param>
+    /// <param name="All">Whether to include clients that would return to this worker if it accepted them.</param>
+    public sealed record MoveClients(int Count, int Milliseconds, bool All) : ServerCommand
+    {
+        /// <summary>Stops a move.</summary>
+        public static MoveClients Stop { get; } = new(0, 0, false);
+    }
 
     /// <summary>Action 11: start an operation on a local store. The reply confirms the start; reports show the progress.</summary>
     /// <param name="What">The operation.</param>
@@ -157,6 +177,9 @@ public static class ServerCommandWords
             ServerCommand.ClosePort(var port, { } seconds) => Words(Words("close-port", port) + " --drain", seconds),
             ServerCommand.Drain(var on) => on ? "drain" : "undrain",
             ServerCommand.Decommission(var on) => on ? "decommission" : "decommission --undo",
+            ServerCommand.MoveClients { Count: 0 } => "stop moving clients",
+            ServerCommand.MoveClients(var count, var milliseconds, _) =>
+                string.Create(CultureInfo.InvariantCulture, $"move {(count == int.MaxValue ? "all" : (object)count)} clients over {milliseconds / 1000.0:0.#} s"),
             ServerCommand.SetLogLevel(var part, var level) => $"log-level {Wording.Name(part)} {level.ToWord()}",
             ServerCommand.Backup(var what, var origin, var force) =>
                 $"backup {what.ToWord()}{(origin is null ? "" : $" {origin}")}{(force ? " --force" : "")}",

@@ -101,6 +101,39 @@ public sealed record ServerReport
     /// </summary>
     public bool? Decommissioned { get; init; }
 
+    /// <summary>
+    /// Clients that a rebalance may move; <see langword="null"/> if the worker does not know action 91. Parameter <c>movable</c>
+    /// (extension).
+    /// </summary>
+    public int? Movable { get; init; }
+
+    /// <summary>Clients that a move in progress has yet to close. Parameter <c>moving</c> (extension).</summary>
+    public int? Moving { get; init; }
+
+    /// <summary>
+    /// Whether <see cref="Draining"/> is set only because the worker cannot write, as while it starts or its disk is full.
+    /// Parameter <c>notReady</c> (extension), 1 or absent.
+    /// </summary>
+    public bool NotReady { get; init; }
+
+    /// <summary>The version of the program, such as <c>0.7.0</c>. Parameter <c>release</c> (extension).</summary>
+    public string? Release { get; init; }
+
+    /// <summary>The version of the handler's assembly, unless the handler is built in. Parameter <c>handlerVersion</c> (extension).</summary>
+    public string? HandlerVersion { get; init; }
+
+    /// <summary>Milliseconds since the process started. Parameter <c>uptime</c> (extension).</summary>
+    public long? Uptime { get; init; }
+
+    /// <summary>Total exceptions of the handler since the start. Parameter <c>failureTotal</c> (extension).</summary>
+    public long? FailureTotal { get; init; }
+
+    /// <summary>Total handler calls that were timed, a sample of all. Parameter <c>handlerSamples</c> (extension).</summary>
+    public long? HandlerSamples { get; init; }
+
+    /// <summary>Total microseconds of those calls. Parameter <c>handlerTime</c> (extension).</summary>
+    public long? HandlerTime { get; init; }
+
     /// <summary>Lease tokens that clients presented since the last report. Parameter <c>leases</c>, comma-separated.</summary>
     public IReadOnlyList<string> Leases { get; init; } = [];
 
@@ -132,15 +165,15 @@ internal ref struct ReportReader
     public const int MaxTextLength = 128;
 
     private int _coreCount, _readerWriterCount, _workerCount, _clientCount, _clustersCount, _localCount, _port;
-    private int? _role, _maxClientCount, _acceptorCount, _queueLength;
-    private long? _clientTotal, _messageTotal, _epoch, _memoryTotal, _memoryUsed, _processMemory;
+    private int? _role, _maxClientCount, _acceptorCount, _queueLength, _movable, _moving;
+    private long? _clientTotal, _messageTotal, _epoch, _memoryTotal, _memoryUsed, _processMemory, _uptime, _failureTotal, _handlerSamples, _handlerTime;
     private double? _cpuUsage, _processCpuUsage;
-    private string? _node, _run, _version;
+    private string? _node, _run, _version, _release, _handlerVersion;
     private int[]? _ports;
     private string[]? _leases, _urls;
     private IReadOnlyList<OriginView>? _origins;
     private IReadOnlyList<FleetEvent>? _events;
-    private bool _draining;
+    private bool _draining, _notReady;
     private bool? _decommissioned;
     private string? _allowed;
 
@@ -155,9 +188,16 @@ internal ref struct ReportReader
                 : name.SequenceEqual("urls"u8) ? Urls(value)
                 : !name.SequenceEqual("role"u8) || Role(value),
             5 => name.SequenceEqual("ports"u8) ? Ports(value) : !name.SequenceEqual("epoch"u8) || Whole(value, ref _epoch),
-            6 => name.SequenceEqual("leases"u8) ? Leases(value) : !name.SequenceEqual("events"u8) || Events(value),
-            7 => name.SequenceEqual("origins"u8) ? Origins(value) : !name.SequenceEqual("version"u8) || Text(value, ref _version),
+            6 => name.SequenceEqual("leases"u8) ? Leases(value)
+                : name.SequenceEqual("moving"u8) ? Whole(value, int.MaxValue, ref _moving)
+                : name.SequenceEqual("uptime"u8) ? Whole(value, ref _uptime)
+                : !name.SequenceEqual("events"u8) || Events(value),
+            7 => name.SequenceEqual("origins"u8) ? Origins(value)
+                : name.SequenceEqual("movable"u8) ? Whole(value, int.MaxValue, ref _movable)
+                : name.SequenceEqual("release"u8) ? Text(value, ref _release)
+                : !name.SequenceEqual("version"u8) || Text(value, ref _version),
             8 => name.SequenceEqual("cpuUsage"u8) ? Percent(value, ref _cpuUsage)
+                : name.SequenceEqual("notReady"u8) ? Flag(value, ref _notReady)
                 : !name.SequenceEqual("draining"u8) || Flag(value, ref _draining),
             9 => !name.SequenceEqual("coreCount"u8) || Whole(value, int.MaxValue, ref _coreCount),
             10 => name.SequenceEqual("localCount"u8) ? Whole(value, int.MaxValue, ref _localCount)
@@ -166,12 +206,16 @@ internal ref struct ReportReader
                 : name.SequenceEqual("workerCount"u8) ? Whole(value, int.MaxValue, ref _workerCount)
                 : name.SequenceEqual("clientTotal"u8) ? Whole(value, ref _clientTotal)
                 : name.SequenceEqual("queueLength"u8) ? Whole(value, int.MaxValue, ref _queueLength)
+                : name.SequenceEqual("handlerTime"u8) ? Whole(value, ref _handlerTime)
                 : !name.SequenceEqual("memoryTotal"u8) || Whole(value, ref _memoryTotal),
-            12 => !name.SequenceEqual("messageTotal"u8) || Whole(value, ref _messageTotal),
+            12 => name.SequenceEqual("failureTotal"u8) ? Whole(value, ref _failureTotal)
+                : !name.SequenceEqual("messageTotal"u8) || Whole(value, ref _messageTotal),
             13 => name.SequenceEqual("clustersCount"u8) ? Whole(value, int.MaxValue, ref _clustersCount)
                 : name.SequenceEqual("acceptorCount"u8) ? Whole(value, int.MaxValue, ref _acceptorCount)
                 : !name.SequenceEqual("processMemory"u8) || Whole(value, ref _processMemory),
             14 => name.SequenceEqual("maxClientCount"u8) ? Whole(value, int.MaxValue, ref _maxClientCount)
+                : name.SequenceEqual("handlerVersion"u8) ? Text(value, ref _handlerVersion)
+                : name.SequenceEqual("handlerSamples"u8) ? Whole(value, ref _handlerSamples)
                 : !name.SequenceEqual("decommissioned"u8) || Flag(value, ref _decommissioned),
             15 => !name.SequenceEqual("processCpuUsage"u8) || Percent(value, ref _processCpuUsage),
             17 => !name.SequenceEqual("readerWriterCount"u8) || Whole(value, int.MaxValue, ref _readerWriterCount),
@@ -209,6 +253,15 @@ internal ref struct ReportReader
         QueueLength = _queueLength,
         Draining = _draining,
         Decommissioned = _decommissioned,
+        Movable = _movable,
+        Moving = _moving,
+        NotReady = _notReady,
+        Release = _release,
+        HandlerVersion = _handlerVersion,
+        Uptime = _uptime,
+        FailureTotal = _failureTotal,
+        HandlerSamples = _handlerSamples,
+        HandlerTime = _handlerTime,
         Leases = _leases ?? [],
         Origins = _origins ?? [],
         Events = _events ?? [],
@@ -399,6 +452,17 @@ internal static class ReportFields
         sink.Number("draining"u8, report.Draining ? 1 : 0);
         if (report.Decommissioned is { } decommissioned)
             sink.Number("decommissioned"u8, decommissioned ? 1 : 0);
+        Number(ref sink, "movable"u8, report.Movable);
+        Number(ref sink, "moving"u8, report.Moving);
+        Number(ref sink, "notReady"u8, report.NotReady ? 1 : null);
+        if (report.Release is { } release)
+            sink.Text("release"u8, release);
+        if (report.HandlerVersion is { } handlerVersion)
+            sink.Text("handlerVersion"u8, handlerVersion);
+        Number(ref sink, "uptime"u8, report.Uptime);
+        Number(ref sink, "failureTotal"u8, report.FailureTotal);
+        Number(ref sink, "handlerSamples"u8, report.HandlerSamples);
+        Number(ref sink, "handlerTime"u8, report.HandlerTime);
         if (report.Leases.Count > 0)
             sink.Texts("leases"u8, report.Leases);
         if (report.Origins.Count > 0)

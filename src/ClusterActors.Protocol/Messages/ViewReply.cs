@@ -154,6 +154,12 @@ public sealed record VoterView(string Address)
     /// <summary>1 worker, 2 manager, 3 both. A manager-only server sends no reports and appears in no other list.</summary>
     public int? Role { get; init; }
 
+    /// <summary>The version of its program.</summary>
+    public string? Release { get; init; }
+
+    /// <summary>Milliseconds since its process started.</summary>
+    public long? Uptime { get; init; }
+
     /// <summary>Whether the manager currently has a link to the voter.</summary>
     public bool Linked { get; init; }
 
@@ -198,6 +204,9 @@ internal static class VoterViewJson
         if (voter.Holder is { } holder)
             json.WriteString("holder"u8, holder);
         WriteNumber(json, "epoch"u8, voter.Epoch);
+        if (voter.Release is { } release)
+            json.WriteString("release"u8, release);
+        WriteNumber(json, "uptime"u8, voter.Uptime);
     }
 
     public static VoterView? Read(JsonObjectReader members)
@@ -206,6 +215,8 @@ internal static class VoterViewJson
         {
             Node = members.TextIfAny("node"),
             Role = (int?)members.WholeIfAny("role", 3),
+            Release = members.TextIfAny("release"),
+            Uptime = members.WholeIfAny("uptime", long.MaxValue),
             Linked = members.FlagIfAny("linked") ?? false,
             Seen = members.WholeIfAny("seen", long.MaxValue),
             Promised = members.WholeIfAny("promised", long.MaxValue),

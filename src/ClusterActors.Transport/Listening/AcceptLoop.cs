@@ -226,7 +226,7 @@ internal static partial class DescriptorReserve
         }
     }
 
-    private static nint Allowed()
+    public static nint Allowed()
     {
         if (!OperatingSystem.IsLinux() || GetLimit(LimitOfDescriptors, out var limit) != 0)
             return nint.MaxValue;

@@ -126,6 +126,20 @@ const specs = {
     assert.ok(waiting.at >= 40000 && waiting.at <= 45000, `${waiting.at}`);
   },
 
+  async "A client that is moved comes back when the close frame says, and only after code 1001"() {
+    for (const [code, pause] of [[1001, 50], [1000, 15000]]) {
+      const world = new World();
+      world.client({ managers: ["m:1"], worker: "w:1" });
+      await world.pass(0);
+      world.sockets[0].open();
+      await world.pass(0);
+      world.sockets[0].say("clusteractors:heartbeat=30000");
+      world.sockets[0].drop("this server is moving its clients; reconnect-within=100", code);
+      await world.pass(16);
+      assert.equal(world.states.find(state => state.name === "asking").at, pause);
+    }
+  },
+
   async "A laptop that slept for an hour does not take its worker for dead"() {
     const world = new World();
     await world.connected();

@@ -106,6 +106,8 @@ internal static class Examples
         (new CommandRequest(new ServerCommand.ListClients(ClientFilter.All)) { Node = "w-1" }, "action=12&most=100&node=w-1"),
         (new CommandRequest(new ServerCommand.ListClients(new ClientFilter { Id = 7, Address = "::1", User = "老&=" }, 42, 5)), "action=12&client=7&address=::1&user=老%26%3D&before=42&most=5"),
         (new CommandRequest(new ServerCommand.Disconnect(new ClientFilter { Id = 42 }, "go=home")) { Seq = "k" }, "action=13&seq=k&client=42&reason=go%3Dhome"),
+        (new CommandRequest(new ServerCommand.Drain(true) { IsPaced = true }), "action=10&on=1&paced=1"),
+        (new CommandRequest(new ServerCommand.MoveClients(80, 2000, All: true)), "action=91&count=80&over=2000&all=1"),
         (new CommandRequest(new ServerCommand.Disconnect(new ClientFilter { User = "ann" })), "action=13&user=ann"),
         (new CommandRequest(new ServerCommand.Exchange("w-2", "a=b\n")) { Seq = "e", Node = "w-1" }, "action=32&seq=e&to=w-2&content=a%3Db%0A&node=w-1"),
         (new CommandRequest(new ServerCommand.SendEntries("w-2", new EntrySelection.ByPrefix("user/"), "")), "action=32&to=w-2&what=data&prefix=user/&position="),

@@ -4,6 +4,7 @@ using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Messages;
@@ -179,12 +180,15 @@ internal sealed class ClientActor : AcceptedActor
         _isWebSocket = peer is Peer.Web;
         _handle.Compresses = peer is Peer.Web { Upgrade.Compresses: true };
         _heartbeatSeconds = peer.HeartbeatSeconds;
+        _handle.IsMovable = peer.Lease?.StartsWith(LeaseToken.PinnedPrefix, StringComparison.Ordinal) == false;
     }
 
     protected override void OnOpened()
     {
         _wasOpen = true;
         _handle.LaneClients.Counters.Add(ClientCount.Accepted);
+        if (_handle.IsMovable)
+            _handle.LaneClients.Counters.Add(ClientCount.MovableOpened);
         Throttle = _context.Reading is { } limits ? new ReadThrottle(limits, Self) : null;
         _handle.LaneClients.Add(this);
         _handle.Present = this;
@@ -368,6 +372,8 @@ internal sealed class ClientActor : AcceptedActor
     private void CountEnd()
     {
         _handle.LaneClients.Counters.Add(ClientEnding.CountOf(_ended, OwnCode, HasPeerClosed, _isLost));
+        if (_handle.IsMovable)
+            _handle.LaneClients.Counters.Add(ClientCount.MovableClosed);
         if (_context.Metrics.ConnectionDuration.Enabled)
             _context.Metrics.ConnectionDuration.Record(Connection.Age.TotalSeconds);
     }

@@ -55,7 +55,8 @@ internal static class LeadershipMessageReader
             fields.Name("node"),
             (int)fields.Number("role", 1, 3),
             (int)fields.Number("workers", max: int.MaxValue),
-            fields.Has("promised") || fields.Has("admitted") ? ReadReport(fields) : null);
+            fields.Has("promised") || fields.Has("admitted") ? ReadReport(fields) : null)
+        { Release = fields.NameOrNull("release"), Uptime = fields.NumberOrNull("uptime") };
         reason = note.Action == 69 ? fields.Reason : $"action {note.Action} is not 69";
         return reason is null ? status : null;
     }

@@ -64,6 +64,7 @@ internal static class LeadershipMessageWriter
             Number("role", status.Role),
             Number("workers", status.Workers),
             .. status.Voter is { } voter ? Values(voter) : [],
+            .. status is { Release: { } release, Uptime: { } uptime } ? [Text("release", release), Number("uptime", uptime)] : Array.Empty<Parameter>(),
         ]);
 
     private static AuthorityNote Write(VoterReply reply) => Note(
