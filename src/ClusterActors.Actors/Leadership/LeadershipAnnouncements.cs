@@ -152,8 +152,11 @@ internal sealed class LeadershipRoutes
 /// <summary>Builds the status that this node sends to other servers.</summary>
 internal static class OwnStatus
 {
-    public static PeerStatus Of(LeadershipState state, LeadershipOptions options, TimeSpan now) =>
-        Of(state, options.Node, (options.IsWorker ? 1 : 0) | (options.Manager.Current is null ? 0 : 2), now);
+    public static PeerStatus Of(LeadershipState state, LeadershipOptions options, TimeSpan now)
+    {
+        var role = (options.IsWorker ? 1 : 0) | (options.Manager.Current is null ? 0 : 2);
+        return Of(state, options.Node, role, now) with { Release = RunningProgram.Release, Uptime = RunningProgram.UptimeMs };
+    }
 
     public static PeerStatus Of(LeadershipState state, string node, int role, TimeSpan now) => new(
         state.Self.Node, state.Self.Run, state.Voters.Id, node, role, state.Workers.Count, state.ReportsAsVoter ? Of(state, state.Voter!, now) : null);
