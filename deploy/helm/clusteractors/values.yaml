@@ -12,6 +12,7 @@ image:
 settings: ""
 
 # A Secret with the keys "fleet", "operator" and "viewer". If this is empty, the chart creates one with random values.
+# The optional keys "fleet-next", "operator-next" and "viewer-next" hold second secrets during a rotation.
 existingSecret: ""
 
 clusterDomain: cluster.local

@@ -6,6 +6,7 @@ using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
@@ -29,6 +30,8 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
     public CancellationToken Stopping { get; init; }
 
     public DrainSignal? Drain { get; init; }
+
+    public MoveProgress? Moves { get; init; }
 
     public CancellationToken Draining => Drain?.Token ?? Stopping;
 

@@ -9,6 +9,7 @@ using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Transport.Loops;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -63,6 +64,7 @@ internal sealed class NodeParts : IExtension
             Log = PartLogger.Of(system, setup.Handler ?? typeof(BusinessHost)),
             Stopping = WhenLeaving(system),
             Drain = DrainSignal.Of(system),
+            Moves = MoveProgress.Of(system),
 
             // The store rejects requests until it is open. The worker removes it if the handler turns out not to use data.
             Store = Stores.Own,

@@ -20,7 +20,7 @@ internal static class NodeRunner
     {
         try
         {
-            var configuration = options.Load();
+            var configuration = ConfigurationSource.Open(options.Load);
             var run = RunAsync(configuration, TimeProvider.System, cancellation);
             var limit = ShutdownTimeout + (configuration.Settings.RunsWorker ? configuration.Settings.FleetStore.HandOverTimeout : default);
             if (await Task.WhenAny(run, TakesTooLongAsync(limit, cancellation)).ConfigureAwait(false) == run)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using Microsoft.Extensions.Logging;
 
@@ -69,7 +70,8 @@ internal sealed class HubSessions(IBusinessHost host, HubMap map, ILogger<HubHan
             var moved = 0;
             foreach (var (_, session) in _sessions)
             {
-                if (!IsMovingClients || host.Stopping.IsCancellationRequested)
+                // A paced drain closes the clients at the operator's rate.
+                if (!IsMovingClients || host.Stopping.IsCancellationRequested || host is BusinessHost { Moves.IsPaced: true })
                     break;
                 if (session.Connection is null || session.ConnectionClosedRequested.IsCancellationRequested)
                     continue;

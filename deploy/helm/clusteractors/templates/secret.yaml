@@ -9,5 +9,8 @@ metadata:
 data:
   {{- range $key := list "fleet" "operator" "viewer" }}
   {{ $key }}: {{ dig "data" $key (randAlphaNum 43 | b64enc) $current | quote }}
+  {{- with dig "data" (printf "%s-next" $key) "" $current }}
+  {{ $key }}-next: {{ quote . }}
+  {{- end }}
   {{- end }}
 {{- end }}

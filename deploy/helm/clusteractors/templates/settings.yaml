@@ -22,6 +22,9 @@ data:
         secretFile = /etc/clusteractors/secrets/fleet
         operatorSecretFile = /etc/clusteractors/secrets/operator
         viewerSecretFile = /etc/clusteractors/secrets/viewer
+        secondSecretFile = /etc/clusteractors/secrets/fleet-next
+        secondOperatorSecretFile = /etc/clusteractors/secrets/operator-next
+        secondViewerSecretFile = /etc/clusteractors/secrets/viewer-next
       }
     }
   {{- end }}
