@@ -158,7 +158,8 @@ public sealed class HostingSpecs : IDisposable
     {
         await using var worker = await TestWorker.StartAsync<Echo>();
 
-        using var response = await _http.PostAsync(new Uri($"http://127.0.0.1:{worker.Port}/chat/negotiate"), null);
+        // Without a lease, this node would first reply as a manager.
+        using var response = await _http.PostAsync(new Uri($"http://127.0.0.1:{worker.Port}/chat/negotiate?lease=any"), null);
 
         Assert.Equal(HttpStatusCode.NotFound, response.StatusCode);
         Assert.Contains("AddClusterActorsHubs", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);

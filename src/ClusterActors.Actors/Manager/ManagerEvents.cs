@@ -124,7 +124,7 @@ public static class ManagerQueries
     /// <param name="Node">Node id of the worker.</param>
     /// <param name="Ip">Its address.</param>
     /// <param name="Port">One of its open client ports.</param>
-    /// <param name="Lease">Token of 22 characters that the client presents when it connects.</param>
+    /// <param name="Lease">The token that the client presents when it connects.</param>
     /// <param name="Expires">How long the slot stays reserved, from now.</param>
     /// <param name="Explain">See <see cref="IAllocationAnswer.Explain"/>.</param>
     public sealed record AllocationGranted(

@@ -18,7 +18,7 @@ internal static class RoomsEndpoint
 
     private static async Task<RoomsView> AskAsync(ManagerPool managers, RunningNode? node, CancellationToken cancellation)
     {
-        if (node is { Settings.ClustersSwitch: false })
+        if (node is { Settings.JoinsAkkaCluster: false })
         {
             return RoomsStart.Find(node.System) is { } rooms
                 ? await RoomReports.OfAsync(rooms, node.Settings.Node, hasLease: true, new RoomsRequest(), readsStore: false)

@@ -64,8 +64,15 @@ internal sealed class ScriptedServer : IAsyncDisposable
         var running = new List<Task>();
         foreach (var script in scripts)
         {
-            var socket = await _listener.AcceptSocketAsync(_end.Token);
-            running.Add(RunAsync(script, socket));
+            try
+            {
+                running.Add(RunAsync(script, await _listener.AcceptSocketAsync(_end.Token)));
+            }
+            catch (Exception failure) when (failure is InvalidOperationException or SocketException && _end.IsCancellationRequested)
+            {
+                // The listener was stopped before the accept saw the cancellation.
+                throw new OperationCanceledException(_end.Token);
+            }
         }
 
         await Task.WhenAll(running);

@@ -60,16 +60,17 @@ export function Rooms({ view, types, why }) {
         <th>Type</th><th>Workers</th><th class="right">Running</th><th class="right">Calls/s</th><th class="right">Failures/s</th><th class="right">Mean duration</th>
       </tr></thead>
       <tbody>${types.map(row => html`
-        <tr key=${row.type}>
+        <tr key=${row.type} class="server">
           <td>${row.type}</td>
           <td><button aria-expanded=${open === row.type} onClick=${() => setOpen(open === row.type ? undefined : row.type)}>${count(row.workers.length, "worker")}</button></td>
           <${Figures} ...${row}/>
         </tr>
-        ${open === row.type && row.workers.map(worker => html`<tr key=${`${row.type} ${worker.node}`} class="quiet"><td></td><td>${worker.node}</td><${Figures} ...${worker}/></tr>`)}`)}
+        ${open === row.type && row.workers.map(worker => html`<tr key=${`${row.type} ${worker.node}`} class="server quiet"><td></td><td>${worker.node}</td><${Figures} ...${worker}/></tr>`)}`)}
       </tbody>
     </table>
   </section>`;
 }
 
-const Figures = ({ live, calls, failures, meanMs }) => [number.format(live), rate(calls), rate(failures), milliseconds(meanMs)]
-  .map(text => html`<td class="right number">${text}</td>`);
+const Figures = ({ live, calls, failures, meanMs }) =>
+  Object.entries({ "running": number.format(live), "calls/s": rate(calls), "failures/s": rate(failures), "mean duration": milliseconds(meanMs) })
+    .map(([label, text]) => html`<td class="right number" data-name=${label}>${text}</td>`);
