@@ -8,6 +8,8 @@ namespace ClusterActors.Benchmarks.Rollout;
 /// <summary>Clients that each increment their own room or their own key once a second, in turn, and check every reply.</summary>
 internal sealed class SteadyClients(IReadOnlyList<ServerAddress> managers) : IAsyncDisposable
 {
+    private const int MaxConnecting = 200;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _end = new();
@@ -16,6 +18,7 @@ internal sealed class SteadyClients(IReadOnlyList<ServerAddress> managers) : IAs
 
     // A ManagerClient handles one request at a time, and one for each client would double the descriptors.
     private readonly ConcurrentBag<ManagerClient> _idleManagers = [];
+    private readonly SemaphoreSlim _connecting = new(MaxConnecting);
     private long _lost;
     private long _crossed;
 
@@ -47,6 +50,7 @@ internal sealed class SteadyClients(IReadOnlyList<ServerAddress> managers) : IAs
         foreach (var manager in _idleManagers)
             await manager.DisposeAsync();
         _end.Dispose();
+        _connecting.Dispose();
     }
 
     private async Task RunAsync(int number)
@@ -97,6 +101,7 @@ internal sealed class SteadyClients(IReadOnlyList<ServerAddress> managers) : IAs
     {
         while (true)
         {
+            await _connecting.WaitAsync(_end.Token);
             var manager = _idleManagers.TryTake(out var idle) ? idle : new ManagerClient(managers);
             try
             {
@@ -109,6 +114,7 @@ internal sealed class SteadyClients(IReadOnlyList<ServerAddress> managers) : IAs
             finally
             {
                 _idleManagers.Add(manager);
+                _connecting.Release();
             }
         }
     }
