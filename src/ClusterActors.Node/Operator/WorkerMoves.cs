@@ -19,8 +19,11 @@ internal sealed class WorkerMoves(ManagerClient client, OperatorConsole console,
     private readonly HashSet<string> _started = [];
 
     /// <summary>Returns a receiver that prints the progress, unless the output must be JSON.</summary>
-    public static Action<string, string> Printer(OperatorConsole console, bool json) =>
-        json ? (_, _) => { } : (node, text) => console.WriteLine(CommandLines.Line(node, text, 0));
+    public static Action<string, string> Printer(OperatorConsole console, bool json) => (node, text) =>
+    {
+        if (!json)
+            console.WriteLine(CommandLines.Line(node, text, 0));
+    };
 
     /// <summary>Whether a refusal means that the leader or the worker runs version 0.6 or older.</summary>
     public static bool IsTooOld(RequestRefusedException refusal) => refusal.Code == FailureCode.UnknownAction;

@@ -189,11 +189,19 @@ public sealed class ConnectionIdSpecs(SharedFleet shared) : IClassFixture<Shared
         }
     }
 
-    // A new leader needs ten seconds to know that its list of workers is complete.
+    // A new leader needs ten seconds to know that its list of workers is complete. Until then, the call times out.
     [RelayFact]
     [Trait("Category", "Slow")]
-    public async Task A_connection_of_a_worker_that_is_not_in_the_fleet_does_not_exist() =>
-        Assert.False(await One.Host.Groups.AddAsync($"gone~{Key}", "tea"));
+    public async Task A_connection_of_a_worker_that_is_not_in_the_fleet_does_not_exist()
+    {
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        Task<bool> adding;
+        do
+            adding = One.Host.Groups.AddAsync($"gone~{Key}", "tea", limit.Token);
+        while (await Record.ExceptionAsync(() => adding) is TimeoutException);
+
+        Assert.False(await adding);
+    }
 
     [RelayFact]
     public async Task A_stream_waits_for_a_paused_reader_and_everything_arrives()

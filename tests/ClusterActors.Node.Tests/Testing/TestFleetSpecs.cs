@@ -97,7 +97,9 @@ public class TestFleetSpecs
         await added.KillAsync();
 
         await Eventually.HoldsAsync(() => fleet.Log.Any(line => line.Contains("as UNREACHABLE", StringComparison.Ordinal)), "the cluster misses the worker");
-        Assert.DoesNotContain(fleet.Log, line => line.Contains("[Leaving]", StringComparison.Ordinal));
+
+        // The killed worker may still log its own leave, which reaches no other node.
+        Assert.DoesNotContain(fleet.Log, line => !line.StartsWith(added.Name, StringComparison.Ordinal) && line.Contains("[Leaving]", StringComparison.Ordinal));
     }
 
     [Fact]
