@@ -4,8 +4,8 @@
 rollout() {
   local line detail
 
-  # In the background, so that this script reacts to a signal immediately.
-  TMPDIR="$work" dotnet "$benchmarks" rollout "${ROLLOUT_CLIENTS:-10000}" -- "${node[@]}" >"$work/rollout.txt" &
+  # In the background, so that this script reacts to a signal immediately. Its idle threads must not spin, since it shares the cores.
+  DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 TMPDIR="$work" dotnet "$benchmarks" rollout "${ROLLOUT_CLIENTS:-10000}" -- "${node[@]}" >"$work/rollout.txt" &
   running+=("$!")
   wait "$!" || return 1
   running=()

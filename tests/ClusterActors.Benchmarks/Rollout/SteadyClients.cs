@@ -5,8 +5,14 @@ using ClusterActors.Client;
 
 namespace ClusterActors.Benchmarks.Rollout;
 
+/// <summary>A request that got its reply.</summary>
+/// <param name="Kind"><c>room</c> or <c>key</c>.</param>
+/// <param name="SentAt">The time of day, as in the nodes' logs.</param>
+/// <param name="Milliseconds">How long the reply took.</param>
+internal readonly record struct Answered(string Kind, DateTime SentAt, double Milliseconds);
+
 /// <summary>Clients that each increment their own room or their own key once a second, in turn, and check every reply.</summary>
-internal sealed class SteadyClients(IReadOnlyList<ServerAddress> managers) : IAsyncDisposable
+internal sealed class SteadyClients(IReadOnlyList<ServerAddress> managers, RolloutLogs logs) : IAsyncDisposable
 {
     private const int MaxConnecting = 200;
 
@@ -22,8 +28,7 @@ internal sealed class SteadyClients(IReadOnlyList<ServerAddress> managers) : IAs
     private long _lost;
     private long _crossed;
 
-    /// <summary>The time of each answered request in milliseconds.</summary>
-    public ConcurrentQueue<double> Times { get; } = [];
+    public ConcurrentQueue<Answered> Replies { get; } = [];
 
     /// <summary>The timestamp of each connection.</summary>
     public ConcurrentQueue<long> Connections { get; } = [];
@@ -71,12 +76,13 @@ internal sealed class SteadyClients(IReadOnlyList<ServerAddress> managers) : IAs
                     await Task.WhenAny(reply, TickAsync());
                     if (reply.IsCompleted)
                         await reply;
-                    var (start, which) = (Stopwatch.GetTimestamp(), turn % 2);
+                    var (start, sentAt, which) = (Stopwatch.GetTimestamp(), DateTime.UtcNow, turn % 2);
+                    var kind = which == 0 ? "room" : "key";
                     isAsking = true;
-                    await connection.SendAsync($"{(which == 0 ? "room" : "key")}/{number}", _end.Token).ContinueWith(sent => sent.Exception, TaskScheduler.Default);
+                    await connection.SendAsync($"{kind}/{number}", _end.Token).ContinueWith(sent => sent.Exception, TaskScheduler.Default);
                     var value = long.Parse((await reply.WaitAsync(TimeSpan.FromMinutes(1))).Text, CultureInfo.InvariantCulture);
                     isAsking = false;
-                    Times.Enqueue(Stopwatch.GetElapsedTime(start).TotalMilliseconds);
+                    Replies.Enqueue(new Answered(kind, sentAt, Stopwatch.GetElapsedTime(start).TotalMilliseconds));
                     if (value <= values[which])
                         Interlocked.Increment(ref _lost);
                     values[which] = value;
@@ -85,9 +91,14 @@ internal sealed class SteadyClients(IReadOnlyList<ServerAddress> managers) : IAs
             catch (Exception failure) when (failure is ConnectionLostException or TimeoutException)
             {
                 if (!failure.Message.Contains("reconnect-within=", StringComparison.Ordinal))
+                {
                     Failures.Enqueue(failure.Message);
+                    logs.Note($"client {number} of {connection.Allocation.Node} failed: {failure.Message}");
+                }
                 else if (isAsking)
+                {
                     Interlocked.Increment(ref _crossed);
+                }
             }
 
             _workers.TryRemove(number, out _);
