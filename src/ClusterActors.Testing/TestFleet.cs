@@ -212,7 +212,9 @@ public sealed class TestFleet : IAsyncDisposable
             return $"{worker.Name}: {reason}";
         var figures = ManagerFigures.Of(_manager!.System);
         var (listed, running) = (figures.ServersIn(ServerState.Up) + figures.ServersIn(ServerState.Draining), _workers.Count(each => each.IsRunning));
-        return listed < running ? $"the manager lists {listed} of {running} workers" : null;
+        return listed < running ? $"the manager lists {listed} of {running} workers"
+            : figures.Servers.Any(server => server.Node == worker.Name && server.Report.LastResort) ? $"the manager lists {worker.Name} as starting"
+            : null;
     }
 
     private string[] LastLines(int count) =>

@@ -59,8 +59,10 @@ internal static class FleetStoreStart
             // The actor keeps the time limit itself, unless its disk is stalled.
             var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             partitions.Tell(new PartitionCommands.HandOver(() => done.TrySetResult()), ActorRefs.NoSender);
-            if (router.Partitions.HasHeld)
-                await done.Task.WaitAsync(options.HandOverTimeout + TimeSpan.FromSeconds(1)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!router.Partitions.HasHeld || !settings.ClustersSwitch)
+                return Akka.Done.Instance;
+            readiness.BeginHandOver();
+            await done.Task.WaitAsync(options.HandOverTimeout + TimeSpan.FromSeconds(1)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return Akka.Done.Instance;
         });
         return partitions;

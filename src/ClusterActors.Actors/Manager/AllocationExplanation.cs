@@ -20,6 +20,7 @@ internal static class AllocationExplanation
         { Ground: ChoiceReason.OnlyOne } => "chosen: the only one with room",
         { Ground: ChoiceReason.Trial } => "chosen: to test whether clients can reach it again",
         { Ground: ChoiceReason.Origin } => "chosen: it serves the requested data",
+        { Ground: ChoiceReason.LastResort } => "chosen: it is starting or stopping, but no other worker has room",
         { Ground: ChoiceReason.Key } => "chosen: first with room in the order of this key",
         { Ground: ChoiceReason.Load, Other: { } other } => Invariant(
             $"chosen: lowest load of two picked ({choice.Chosen.Load(settings):0.00##} against {other.Load(settings):0.00##})"),
@@ -53,7 +54,7 @@ internal static class AllocationExplanation
         if (choice.Ground == ChoiceReason.Origin)
             return server.Node == choice.Chosen.Node ? Why(choice, settings) : "does not serve the requested data";
         if (server.Node == choice.Chosen.Node)
-            return key is null || choice.Ground == ChoiceReason.Trial ? Why(choice, settings) : WhyKey(server, state, key, now);
+            return key is null || choice.Ground is ChoiceReason.Trial or ChoiceReason.LastResort ? Why(choice, settings) : WhyKey(server, state, key, now);
         if (key is not null)
             return "further down in the order of this key";
         if (server.Node != choice.Other?.Node)

@@ -49,7 +49,18 @@ internal static class AllocationPolicy
                 break;
         }
 
+        choice ??= LastResort(state, key, impossible, now);
         return (state, choice is null ? null : choice with { Avoided = avoided });
+    }
+
+    /// <summary>Picks a worker that is starting or stopping, so that a fleet that has just started refuses no client.</summary>
+    private static Choice? LastResort(ManagerState state, string? key, ImmutableArray<string> impossible, TimeSpan now)
+    {
+        if (state.Registry.CountOf(Standing.Draining) == 0)
+            return null;
+        var workers = state.Registry.Servers.Where(server => server.Report.LastResort && !impossible.Contains(server.Node) && server.HasRoomDespiteDraining(state.Settings, now));
+        var chosen = key is null ? workers.MinBy(server => server.Load(state.Settings)) : workers.MaxBy(server => Rendezvous.Score(Rendezvous.Hash(key), server.Hash));
+        return chosen is null ? null : new Choice(chosen, null, ChoiceReason.LastResort);
     }
 
     /// <summary>Picks a doubtful worker without outstanding leases. With a key, it must also rank highest for the key.</summary>
@@ -198,7 +209,9 @@ internal static class Allocation
     }
 
     private static IEnumerable<string> WithoutTls(ServerRegistry registry) =>
-        registry.Eligible.All.Concat(registry.Doubtful.All).Select(worker => worker.Node).Where(node => registry.Find(node) is { IsSecure: false });
+        from server in registry.Servers
+        where !server.IsSecure && (server.Standing is Standing.Eligible or Standing.Doubtful || server is { Standing: Standing.Draining, Report.LastResort: true })
+        select server.Node;
 
     private static string NoTls(ImmutableArray<string> without) =>
         $"no worker can accept a client that requires TLS: {without[0]}{(without.Length > 1 ? " and others have" : " has")} no TLS port (set tls or publicAddress on the worker)";
@@ -253,6 +266,9 @@ internal enum ChoiceReason
 
     /// <summary>It serves the requested store.</summary>
     Origin,
+
+    /// <summary>It is starting or stopping, but no other worker has room.</summary>
+    LastResort,
 }
 
 /// <summary>

@@ -148,8 +148,7 @@ internal static class StorePrimaries
     private static bool TakesClients(ServerEntry server, ManagerSettings settings, TimeSpan now)
     {
         var lacksItsOwn = server.Report.Origins.Any(data => data.Origin == server.Node && data.State is not (OriginState.Serving or OriginState.Degraded));
-        var judged = lacksItsOwn ? server with { Report = server.Report with { Draining = false } } : server;
-        return judged.Judge(settings, now) is Standing.Eligible or Standing.Doubtful;
+        return (lacksItsOwn || server.Report is { Draining: false } or { LastResort: true }) && server.HasRoomDespiteDraining(settings, now);
     }
 
     private static bool IsSilent(ServerEntry server, ManagerSettings settings, TimeSpan now) =>

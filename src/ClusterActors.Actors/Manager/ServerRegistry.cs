@@ -201,6 +201,10 @@ internal sealed record ServerEntry
         return ReportedAt - since <= settings.LateAfter(Server.Kind);
     }
 
+    /// <summary>Whether it would have room for a client if it did not report that it is draining.</summary>
+    public bool HasRoomDespiteDraining(ManagerSettings settings, TimeSpan now) =>
+        (this with { Report = Report with { Draining = false } }).Judge(settings, now) is Standing.Eligible or Standing.Doubtful;
+
     /// <summary>Whether the server can be allocated to at <paramref name="now"/>, and otherwise why not.</summary>
     public Standing Judge(ManagerSettings settings, TimeSpan now) => Presence switch
     {

@@ -77,6 +77,7 @@ internal static class StandingReason
             Standing.Full => string.Create(CultureInfo.InvariantCulture, $"full ({server.Taken} of {server.Capacity(settings)})"),
             Standing.NoPort => "no client port is open",
             Standing.ManagerOnly => "dedicated manager: accepts no clients",
+            Standing.Draining when server.Report.LastResort => "not ready: starting or stopping, so it gets clients only if no other worker can take them",
             Standing.Draining when server.Report.NotReady => "not ready: cannot write, so it accepts no new clients",
             Standing.Draining => "draining: accepts no new clients",
             Standing.Late => $"late: last report {Seconds(server.Silence(now))} ago",

@@ -13,8 +13,8 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Metrics;
 
 /// <summary>
-/// Sends this worker's report to every manager: once per interval, and immediately after a manager connects or a command changes
-/// the worker. A report combines the status of the worker and the gateway with a machine sample.
+/// Sends this worker's report to every manager: once per interval, and immediately after a manager connects or the worker
+/// changes. A report combines the status of the worker and the gateway with a machine sample.
 /// </summary>
 internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
 {
@@ -29,6 +29,8 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
     private readonly Departure _departure = Departure.Of(Context.System);
     private readonly MoveProgress _moves = MoveProgress.Of(Context.System);
     private readonly ProgramFigures _program = ProgramFigures.Of(Context.System);
+    private readonly Readiness _readiness = Readiness.Of(Context.System);
+    private readonly IActorRef _self = Context.Self;
     private readonly ReporterSettings _settings;
     private readonly IMachineSampler _sampler;
     private readonly IActorRef _worker;
@@ -80,8 +82,11 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
             _log.Warning("Some figures cannot be measured here: {Missing}", missing);
         _gateway.Tell(GatewayCommands.Subscribe.Instance);
         _commands.Tell(WorkerCommands.Subscribe.Instance);
+        _readiness.LastResortChanged += ReportNow;
         Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _settings.Interval);
     }
+
+    protected override void PostStop() => _readiness.LastResortChanged -= ReportNow;
 
     protected override void OnReceive(object message)
     {
@@ -108,6 +113,8 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
                 break;
         }
     }
+
+    private void ReportNow() => _self.Tell(Tick.Instance, ActorRefs.NoSender);
 
     private ServerReport Build(WorkerQueries.Status worker)
     {
@@ -156,6 +163,7 @@ internal static class ReportFigures
         QueueLength = worker.QueueLength,
         Draining = worker.Draining,
         NotReady = worker.IsNotReady,
+        LastResort = worker.IsLastResort,
     };
 }
 

@@ -350,10 +350,12 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
 
     private WorkerQueries.Status Describe()
     {
+        var (cannotWrite, isLastResort) = (_rejectsWrites || _diskStall is not null, _readiness.IsLastResort);
         var status = new WorkerQueries.Status(
-            _options.ClientCount(), _options.MaxClientCount(), _threads.Count, _threads.Waiting, _ports.Open, [.. _leases], _draining || _rejectsWrites || _diskStall is not null)
+            _options.ClientCount(), _options.MaxClientCount(), _threads.Count, _threads.Waiting, _ports.Open, [.. _leases], _draining || cannotWrite || isLastResort)
         {
-            IsNotReady = !_draining && (_rejectsWrites || _diskStall is not null),
+            IsNotReady = !_draining && (cannotWrite || isLastResort),
+            IsLastResort = !_draining && !cannotWrite && isLastResort,
             ClientTotal = _options.ClientTotal(),
             MessageTotal = _options.MessageTotal(),
         };

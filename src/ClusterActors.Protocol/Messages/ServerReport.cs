@@ -111,10 +111,16 @@ public sealed record ServerReport
     public int? Moving { get; init; }
 
     /// <summary>
-    /// Whether <see cref="Draining"/> is set only because the worker cannot write, as while it starts or its disk is full.
+    /// Whether <see cref="Draining"/> is set only because the worker is starting, is stopping or cannot write.
     /// Parameter <c>notReady</c> (extension), 1 or absent.
     /// </summary>
     public bool NotReady { get; init; }
+
+    /// <summary>
+    /// Whether the worker is <see cref="NotReady"/> but can serve the clients that no other worker can take. Parameter
+    /// <c>lastResort</c> (extension), 1 or absent.
+    /// </summary>
+    public bool LastResort { get; init; }
 
     /// <summary>The version of the program, such as <c>0.7.0</c>. Parameter <c>release</c> (extension).</summary>
     public string? Release { get; init; }
@@ -173,7 +179,7 @@ internal ref struct ReportReader
     private string[]? _leases, _urls;
     private IReadOnlyList<OriginView>? _origins;
     private IReadOnlyList<FleetEvent>? _events;
-    private bool _draining, _notReady;
+    private bool _draining, _notReady, _lastResort;
     private bool? _decommissioned;
     private string? _allowed;
 
@@ -201,6 +207,7 @@ internal ref struct ReportReader
                 : !name.SequenceEqual("draining"u8) || Flag(value, ref _draining),
             9 => !name.SequenceEqual("coreCount"u8) || Whole(value, int.MaxValue, ref _coreCount),
             10 => name.SequenceEqual("localCount"u8) ? Whole(value, int.MaxValue, ref _localCount)
+                : name.SequenceEqual("lastResort"u8) ? Flag(value, ref _lastResort)
                 : !name.SequenceEqual("memoryUsed"u8) || Whole(value, ref _memoryUsed),
             11 => name.SequenceEqual("clientCount"u8) ? Whole(value, int.MaxValue, ref _clientCount)
                 : name.SequenceEqual("workerCount"u8) ? Whole(value, int.MaxValue, ref _workerCount)
@@ -256,6 +263,7 @@ internal ref struct ReportReader
         Movable = _movable,
         Moving = _moving,
         NotReady = _notReady,
+        LastResort = _lastResort,
         Release = _release,
         HandlerVersion = _handlerVersion,
         Uptime = _uptime,
@@ -455,6 +463,7 @@ internal static class ReportFields
         Number(ref sink, "movable"u8, report.Movable);
         Number(ref sink, "moving"u8, report.Moving);
         Number(ref sink, "notReady"u8, report.NotReady ? 1 : null);
+        Number(ref sink, "lastResort"u8, report.LastResort ? 1 : null);
         if (report.Release is { } release)
             sink.Text("release"u8, release);
         if (report.HandlerVersion is { } handlerVersion)

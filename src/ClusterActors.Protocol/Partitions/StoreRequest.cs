@@ -130,4 +130,7 @@ public enum StoreStatus
 
     /// <summary>Notification: all watches of this link on a partition have ended.</summary>
     WatchesEnded,
+
+    /// <summary>Notification: the sender is stopping. Unanswered and later writes on this link that name their partition do nothing.</summary>
+    WritesEnded,
 }

@@ -65,6 +65,39 @@ public class AllocationSpecs
         }
     }
 
+    public class A_worker_that_is_starting_or_stopping
+    {
+        private readonly ManagerDriver _manager = new();
+
+        [Fact]
+        public void Gets_clients_only_when_the_others_are_full_and_only_up_to_its_limit()
+        {
+            _manager.Report(1, AWorker("ready", clients: 49));
+            _manager.Report(2, Starting("new", max: 1));
+            _manager.Report(3, Starting("disk-full") with { LastResort = false });
+
+            Assert.Equal("ready", _manager.Grant().Node);
+            Assert.Equal("new", _manager.Grant().Node);
+            Assert.Equal("no-capacity", _manager.Refusal().Code);
+        }
+
+        [Fact]
+        public void Gets_the_keys_that_it_will_have_when_all_are_ready()
+        {
+            string[] keys = [.. Enumerable.Range(0, 10).Select(number => $"key-{number}")];
+            _manager.Report(1, Starting("a"));
+            _manager.Report(2, Starting("b"));
+            var early = keys.Select(key => _manager.Grant(key).Node).ToList();
+
+            _manager.Report(1, AWorker("a"));
+            _manager.Report(2, AWorker("b"));
+
+            Assert.Equal(early, keys.Select(key => _manager.Grant(key).Node));
+        }
+
+        private static ServerReport Starting(string node, int max = 50) => AWorker(node, max: max) with { Draining = true, NotReady = true, LastResort = true };
+    }
+
     public class An_allocation
     {
         private readonly ManagerDriver _manager = new();

@@ -80,6 +80,8 @@ test("a worker that cannot write is not called draining", () => {
   const view = fleet([worker("a", { state: "draining", notReady: 1 }), worker("b")]);
   assert.equal(servers(view)[0].stateText, "not ready");
   assert.deepEqual(worst(view), [Level.warning, "a is not ready: it gets no new clients until it can write"]);
+  const starting = fleet([worker("a", { state: "draining", notReady: 1, lastResort: 1 }), worker("b")]);
+  assert.deepEqual(worst(starting), [Level.warning, "a is not ready: it is starting or stopping"]);
 });
 
 test("the CPU is that of the process", () => {

@@ -124,7 +124,8 @@ function troublesOf(server, rate, workers) {
   if (state === "unreachable") add(Level.trouble, "cannot be reached");
   if (state === "late") add(Level.warning, `has not reported for ${duration(server.lastReport)}`);
   if (state === "gone") add(server.left ? Level.fact : Level.warning, server.left ? "has left" : "is lost: it was unreachable for too long");
-  if (state === "draining" && server.notReady) add(Level.warning, "is not ready: it gets no new clients until it can write");
+  if (state === "draining" && server.lastResort) add(Level.warning, "is not ready: it is starting or stopping");
+  else if (state === "draining" && server.notReady) add(Level.warning, "is not ready: it gets no new clients until it can write");
   else if (state === "draining") add(Level.warning, clients > 0 ? `is draining, ${count(clients, "client")} left` : "is drained and gets no new clients");
   if (isLost(server)) return found;
 
