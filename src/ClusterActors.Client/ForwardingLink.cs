@@ -51,7 +51,10 @@ internal sealed class ForwardingLink : IAsyncDisposable
         while (pending.Count > 0)
         {
             var message = await _stream.ReceiveAsync<BackupMessage.Forwarded>(_timeout, cancellation);
-            foreach (var response in StoreCodec.ReadResponses(message.Items) ?? throw Broken("sent malformed responses"))
+            var responses = StoreCodec.ReadResponses(message.Items) ?? throw Broken("sent malformed responses");
+
+            // The id 0 marks a notification.
+            foreach (var response in responses.Where(response => response.Id != 0))
                 handle(pending.Remove(response.Id, out var index) ? index : throw Broken("sent a response to an unknown request"), response);
             _received += message.Items.Length;
             if (_received - _confirmed >= ConfirmBytes)

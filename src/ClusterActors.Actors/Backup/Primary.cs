@@ -19,10 +19,11 @@ namespace ClusterActors.Actors.Backup;
 [SuppressMessage("Design", "CA1001", Justification = "End disposes of them.")]
 internal sealed class Primary
 {
-    /// <summary>A fence that waits for the writes in flight, so that a planned move leaves no outcome unknown.</summary>
+    /// <summary>
+    /// A fence that waits for the writes in flight, so that a planned move leaves no outcome unknown. It waits while the replicas
+    /// respond, however slowly, but at most for a lease.
+    /// </summary>
     private sealed record DelayedFence(IActorRef Link, long Ownership, TimeSpan Until);
-
-    private static readonly TimeSpan MaxFenceDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly PrimaryOptions _options;
     private readonly OpenOrigin _origin;
@@ -210,7 +211,7 @@ internal sealed class Primary
         _origin.Disk.ApplyThrough(Math.Min(State.Committed, State.TermSequence));
         _writer.CompleteCommitted();
         _options.Store.ServeUntil(State.ServesUntil);
-        if (_fence is { } fence && (!_writer.HasUncommitted || Now >= fence.Until))
+        if (_fence is { } fence && (!_writer.HasUncommitted || !Serves || Now >= fence.Until))
             Fence(fence.Link, fence.Ownership);
     }
 
@@ -260,7 +261,7 @@ internal sealed class Primary
             return;
         }
 
-        _fence = new DelayedFence(link, ownership, Now + MaxFenceDelay);
+        _fence = new DelayedFence(link, ownership, Now + State.Rules.Lease);
         _writer.QuorumRefusal = WhyNoQuorum();
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using ClusterActors.Actors.Backup.Partitions;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
@@ -27,6 +28,7 @@ internal sealed class ForwardedLinkActor : UntypedActor
     private readonly PartitionEndpoint _endpoint;
     private long _sent;
     private long _received;
+    private bool _isOpen;
 
     public ForwardedLinkActor(StoreRouter router, PeerLinkEvents.Offered offer)
     {
@@ -56,6 +58,9 @@ internal sealed class ForwardedLinkActor : UntypedActor
                 SendResponses();
                 break;
             case PeerLinkEvents.Opened:
+                _isOpen = true;
+                break;
+            case PartitionEvents.HandedOver:
                 break;
             case PeerLinkEvents.Ended or Terminated:
                 Context.Stop(Self);
@@ -64,6 +69,9 @@ internal sealed class ForwardedLinkActor : UntypedActor
                 Unhandled(message);
                 break;
         }
+
+        if (_isOpen && _router.HasHandedOver)
+            _endpoint.EndWrites();
     }
 
     private void Handle(BackupMessage message)

@@ -82,6 +82,7 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
     private long _backlog;
     private int _running;
     private int _wakeUpSent;
+    private bool _hasEndedWrites;
 
     private PartitionStores Partitions => partitions;
 
@@ -115,7 +116,7 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
         else
         {
             Interlocked.Increment(ref _running);
-            if (request.Operation is StoreOperation.Put or StoreOperation.Remove or StoreOperation.Add)
+            if (IsWrite(request))
                 BeginWrite(request);
             else
                 _reads.Add(request);
@@ -132,6 +133,18 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
             return;
         ThreadPool.UnsafeQueueUserWorkItem(static work => work.Reads.ForEach(work.Endpoint.Read), (Endpoint: this, Reads: _reads), preferLocal: false);
         _reads = [];
+    }
+
+    /// <summary>
+    /// Promises the caller that no further write is executed, so that it can repeat those that cross the end of the link. Does
+    /// nothing while a request is running.
+    /// </summary>
+    public void EndWrites()
+    {
+        if (_hasEndedWrites || Volatile.Read(ref _running) > 0)
+            return;
+        _hasEndedWrites = true;
+        Respond(new StoreResponse(0, StoreStatus.WritesEnded));
     }
 
     /// <summary>Queues a response for the caller. Any thread can call it.</summary>
@@ -165,6 +178,8 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
 
     private static int SizeOf(StoreResponse response) => ResponseBytes + response.Key.Length + response.Value.Length;
 
+    private static bool IsWrite(StoreRequest request) => request.Operation is StoreOperation.Put or StoreOperation.Remove or StoreOperation.Add;
+
     private StoreResponse? WhyNotNow(StoreRequest request)
     {
         if (WhyInvalid(request) is { } wrong)
@@ -180,7 +195,9 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
             return StoreResponse.Failed(request.Id, StoreStatus.Retry, $"{partitions.Node} is overloaded");
 
         // A write to a primary without its lease could only end with an unknown outcome.
-        return partitions[request.Partition].ReadRefusal is { } refusal ? Refusal(request, refusal) : null;
+        if (partitions[request.Partition].ReadRefusal is { } refusal)
+            return Refusal(request, refusal);
+        return _hasEndedWrites && IsWrite(request) ? StoreResponse.Failed(request.Id, StoreStatus.Retry, $"{partitions.Node} is stopping") : null;
     }
 
     private StoreResponse Refusal(StoreRequest request, DataRefusal refusal)
@@ -193,15 +210,19 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
             _ => StoreStatus.Retry,
         };
         var response = StoreResponse.Failed(request.Id, status, status == StoreStatus.Invalid ? refusal.Msg : $"{partitions.Node}: {refusal.Msg}");
-        return refusal.Code == DataCode.NotOwner && partitions.Table.Rows[request.Partition].Primary is { } primary && primary != partitions.Node
+
+        // A fenced primary names its successor, which serves before any table says so.
+        var row = partitions.Table.Rows[request.Partition];
+        return refusal.Code == DataCode.NotOwner && (row.Primary == partitions.Node ? row.Successor : row.Primary) is { } primary && primary != partitions.Node
             ? response with { Key = Encoding.UTF8.GetBytes(primary) }
             : response;
     }
 
+    // In this order, so that the response precedes the notice of EndWrites.
     private void Finish(StoreResponse response)
     {
-        Interlocked.Decrement(ref _running);
         Respond(response);
+        Interlocked.Decrement(ref _running);
     }
 
     private void BeginWrite(StoreRequest request)

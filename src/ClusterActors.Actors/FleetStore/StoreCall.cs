@@ -16,8 +16,8 @@ internal abstract class StoreCall(StoreRequest request)
     /// <summary>Why the last attempt did nothing; null before the first.</summary>
     public string? Obstacle { get; set; }
 
-    /// <summary>When the router noticed that the worker which has the request is no longer the primary.</summary>
-    public TimeSpan? StrandedAt { get; set; }
+    /// <summary>When the last attempt was sent.</summary>
+    public TimeSpan SentAt { get; set; }
 
     /// <summary>The bytes for which the <see cref="StoreRouter"/> admitted it; null if it does not count against those limits.</summary>
     public int? Admitted { get; set; }

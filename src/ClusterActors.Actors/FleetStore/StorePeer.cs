@@ -38,6 +38,12 @@ internal sealed class StorePeer(string node, PartitionEndpoint? local)
     /// <summary>Why there is no link.</summary>
     public string Obstacle { get; set; } = $"connecting to {node}";
 
+    /// <summary>When its last response arrived.</summary>
+    public TimeSpan HeardAt { get; set; }
+
+    /// <summary>Whether it has promised that the unanswered writes on this link do nothing.</summary>
+    public bool HasEndedWrites { get; set; }
+
     public bool IsOpen => local is not null || Link is not null;
 
     public bool HasRoom => _bytes < WindowBytes;
@@ -45,10 +51,10 @@ internal sealed class StorePeer(string node, PartitionEndpoint? local)
     public IReadOnlyCollection<StoreCall> Calls => _calls.Values;
 
     /// <summary>Sends a call with the next <see cref="Flush"/>.</summary>
-    public void Send(StoreCall call, int partition)
+    public void Send(StoreCall call, int partition, TimeSpan now)
     {
         call.Request = call.Request with { Id = ++_lastId, Partition = partition };
-        call.StrandedAt = null;
+        call.SentAt = now;
         _calls.Add(call.Request.Id, call);
         _bytes += call.Bytes;
         Send(call.Request);
@@ -94,7 +100,7 @@ internal sealed class StorePeer(string node, PartitionEndpoint? local)
     {
         StoreCall[] calls = [.. _calls.Values];
         _calls.Clear();
-        (Link, _items, _bytes, _received, _confirmed) = (null, null, 0, 0, 0);
+        (Link, HasEndedWrites, _items, _bytes, _received, _confirmed) = (null, false, null, 0, 0, 0);
         return calls;
     }
 }

@@ -20,6 +20,7 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     private readonly ConcurrentQueue<StoreCall> _submitted = new();
     private readonly long[] _outcomes = new long[(int)StoreStatus.Unknown + 1];
     private volatile string? _closed;
+    private volatile bool _hasHandedOver;
     private int _wakeUpSent;
     private int _calls;
     private long _bytes;
@@ -38,6 +39,13 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
 
     /// <summary>How often watchers were told that they may have missed changes. Only the actor counts it.</summary>
     public long Resets { get; set; }
+
+    /// <summary>Whether this worker is stopping, and is the primary of no partition any more.</summary>
+    public bool HasHandedOver
+    {
+        get => _hasHandedOver;
+        set => _hasHandedOver = value;
+    }
 
     /// <summary>Returns how many calls have ended with a status.</summary>
     public long CountOf(StoreStatus status) => Volatile.Read(ref _outcomes[(int)status]);

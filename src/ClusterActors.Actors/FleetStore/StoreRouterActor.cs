@@ -30,8 +30,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RedialAfter = TimeSpan.FromMilliseconds(200);
 
-    // After a move, the old primary's last responses may still be on their way.
-    private static readonly TimeSpan StrandedTimeout = TimeSpan.FromSeconds(1);
+    // After a planned move, the old primary still answers its last writes. After a failover, it has long been silent.
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(3);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly StoreRouter _router;
@@ -105,6 +105,11 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
             case PeerLinkEvents.Offered offered:
                 Context.ActorOf(ForwardedLinkActor.Props(_router, offered));
                 break;
+            case PartitionEvents.HandedOver:
+                _router.HasHandedOver = true;
+                foreach (var link in Context.GetChildren())
+                    link.Tell(message);
+                break;
             case PeerLinkEvents.Opened opened:
                 HandleOpened(opened);
                 break;
@@ -164,7 +169,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         var peer = _primaries[partition];
         if (peer is { IsOpen: true, HasRoom: true })
         {
-            peer.Send(call, partition);
+            peer.Send(call, partition, _router.Now);
             return;
         }
 
@@ -244,11 +249,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         RetryWaiting();
     }
 
-    private bool IsOverdue(StoreCall call, StorePeer peer, TimeSpan now)
-    {
-        call.StrandedAt = _primaries[call.Request.Partition] == peer ? null : call.StrandedAt ?? now;
-        return now >= call.Deadline || now >= call.StrandedAt + (call.IsWrite ? StrandedTimeout : TimeSpan.Zero);
-    }
+    private bool IsOverdue(StoreCall call, StorePeer peer, TimeSpan now) => now >= call.Deadline
+        || (_primaries[call.Request.Partition] != peer && (!call.IsWrite || (now - call.SentAt >= MaxSilence && now - peer.HeardAt >= MaxSilence)));
 
     private void HandleMessage(PeerLinkEvents.Came received)
     {
@@ -268,6 +270,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
 
     private void HandleResponses(StorePeer peer, IEnumerable<StoreResponse> responses)
     {
+        peer.HeardAt = _router.Now;
         foreach (var response in responses)
         {
             if (response.Id == 0)
@@ -305,7 +308,9 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     // A former primary may still send changes. They would arrive out of order, and the reset covers them.
     private void HandleNotification(StorePeer peer, StoreResponse notice)
     {
-        if (notice.Status == StoreStatus.WatchesEnded && notice.Number >= 0 && notice.Number < _primaries.Length && _primaries[notice.Number] == peer)
+        if (notice.Status == StoreStatus.WritesEnded)
+            peer.HasEndedWrites = true;
+        else if (notice.Status == StoreStatus.WatchesEnded && notice.Number >= 0 && notice.Number < _primaries.Length && _primaries[notice.Number] == peer)
             _watches.Renew((int)notice.Number);
         else if (notice.Status is StoreStatus.WasPut or StoreStatus.WasRemoved or StoreStatus.HasExpired && _primaries[FleetPartitions.Of(notice.Key.Span, _primaries.Length)] == peer)
             _watches.Publish(notice);
@@ -321,8 +326,13 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
             foreach (var node in named)
                 _peers.TryAdd(node, new StorePeer(node, local: null));
             Array.Resize(ref _primaries, placed.Table.Rows.Length);
-            for (var partition = 0; partition < _primaries.Length; partition++)
-                SetPrimary(partition, placed.Table.Rows[partition].Primary is { } primary ? _peers[primary] : null);
+            foreach (var (partition, row) in placed.Table.Rows.Index())
+            {
+                // A hint at the successor is newer than the table.
+                if (row.Successor is null || row.Successor != _primaries[partition]?.Node)
+                    SetPrimary(partition, row.Primary is { } primary ? _peers[primary] : null);
+            }
+
             Disconnect([.. _peers.Values.Where(peer => !named.Contains(peer.Node) && peer is { Calls.Count: 0, Dialing: null })]);
 
             // A stopping worker cannot dial any more, so link early to wherever the handler's last calls may go.
@@ -396,8 +406,15 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     private void HandleLinkLost(StorePeer peer, string reason)
     {
         peer.Obstacle = $"the link to {peer.Node} has ended: {reason}";
+        var didNothing = peer.HasEndedWrites;
         foreach (var call in peer.Reset())
-            HandleLost(call, peer.Obstacle);
+        {
+            if (didNothing)
+                Wait(call, peer.Obstacle);
+            else
+                HandleLost(call, peer.Obstacle);
+        }
+
         for (var partition = 0; partition < _primaries.Length; partition++)
         {
             if (_primaries[partition] == peer)

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Backup.Planner;
 
@@ -33,6 +34,8 @@ internal sealed class PartitionHandOver(PartitionsOptions options, Action done, 
             return true;
         _isDone = true;
         LogRest(slots, reason);
+        if (!options.Partitions.Table.Rows.Any(row => row.Primary == node || row.Successor == node))
+            options.Router.Tell(PartitionEvents.HandedOver.Instance, ActorRefs.NoSender);
         done();
         return false;
     }

@@ -50,7 +50,10 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
     private IActorRef? _replica;
     private ReplicaPulse _pulse = new();
     private bool _isReleased;
-    private PeerLinkEvents.Offered? _seeding;
+    private bool _isSeeding;
+
+    // The successor's link, while it waits for the replica to be seeded.
+    private PeerLinkEvents.Offered? _waiting;
     private BackupEvents.BackupPeersKnown _known = new([], IsSettled: true) { Holders = [] };
     private TimeSpan _startAt;
 
@@ -120,12 +123,12 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
             Accept(readable);
         else if (offered.Use == StreamUse.Read)
             Refuse(FailureCode.UnknownNode, $"{options.Stores.Node} has no data of {_origin}");
-        else if (_isReleased || _seeding is not null)
+        else if (_isReleased || _waiting is not null)
             Refuse(FailureCode.Unreachable, "the replica is being replaced; try again in a moment");
         else if (_primary is not null && _role is Role.Promoted or Role.Registered && replica is null)
             Refuse(FailureCode.Unreachable, $"{options.Stores.Node} is the primary of {_origin}, or was until now");
-        else if (maySeed && replica is null && _primary is not null && _role == Role.Fenced)
-            BeginSeeding(offered);
+        else if (_isSeeding || (maySeed && TryBeginSeeding()))
+            _waiting = offered;
         else
             Accept(replica ?? StartReplica());
 
@@ -150,6 +153,10 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
                 break;
             case PrimaryEvents.Fenced:
                 _role = Role.Fenced;
+
+                // The successor cannot serve without its replica, so prepare that while it opens its own store.
+                if (_known.Holders is { Length: > 1 } holders && holders.Contains(options.Stores.Node))
+                    TryBeginSeeding();
                 break;
             case PrimaryEvents.Closed:
                 _role = Role.Starting;
@@ -269,18 +276,24 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
         EndSeeding();
     }
 
-    private void BeginSeeding(PeerLinkEvents.Offered offered)
+    private bool TryBeginSeeding()
     {
-        _seeding = offered;
-        _primary!.Tell(new PrimaryCommands.SeedReplica(Disk(files.ReplicaOf(number))));
+        if (_isSeeding || _replica is not null || _primary is null || _role != Role.Fenced)
+            return false;
+        _primary.Tell(new PrimaryCommands.SeedReplica(Disk(files.ReplicaOf(number))));
+        return _isSeeding = true;
     }
 
     private void EndSeeding()
     {
-        if (_seeding is not { } offered)
+        if (!_isSeeding)
             return;
-        _seeding = null;
-        HandleOffer(offered, maySeed: false);
+        var offered = _waiting;
+        (_isSeeding, _waiting) = (false, null);
+        if (offered is not null)
+            HandleOffer(offered, maySeed: false);
+        else if (PartitionFiles.HasStore(files.ReplicaOf(number)))
+            StartReplica();
     }
 
     private void Release()

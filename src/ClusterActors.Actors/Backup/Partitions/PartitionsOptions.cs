@@ -73,4 +73,10 @@ internal static class PartitionEvents
     /// <param name="Problem">Why the leader has not confirmed it; null if it has.</param>
     /// <param name="IsRefused">Whether the problem lasts until an operator acts, so that requests need not wait.</param>
     public sealed record Placed(PlacementTable Table, string? Problem, bool IsRefused) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>This worker is stopping, and all its primaries have moved.</summary>
+    public sealed record HandedOver : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static HandedOver Instance { get; } = new();
+    }
 }
