@@ -35,6 +35,14 @@ internal sealed class MemberStart(StartContext node, MembershipSystem member)
     {
         var rooms = new ShardedRooms(runtime, node.Settings.Node);
         _workload = _workload?.And(rooms.Workload) ?? rooms.Workload;
+
+        // Rooms that are left after this time are handed off together when the node leaves the cluster.
+        CoordinatedShutdown.Get(node.System).AddTask(FleetStoreStart.HandOverPhase, "hand-over-rooms", async () =>
+        {
+            Readiness.Of(node.System).BeginHandOver();
+            await rooms.HandOverAsync().WaitAsync(node.Settings.FleetStore.HandOverTimeout / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return Done.Instance;
+        });
         return rooms;
     }
 

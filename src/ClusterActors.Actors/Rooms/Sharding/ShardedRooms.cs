@@ -13,7 +13,7 @@ namespace ClusterActors.Actors.Rooms.Sharding;
 /// </summary>
 internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRouter
 {
-    private sealed record Running(IActorRef Link, MemberLease Lease);
+    private sealed record Running(IActorRef Link, MemberLease Lease, IActorRef Region, IActorRef Departure);
 
     private sealed class Parent(MemberLease lease) : IRoomParent
     {
@@ -34,6 +34,7 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
         remember-entities = off
         passivate-idle-entity-after = off
         buffer-size = 20000
+        rebalance-interval = 100ms
         use-lease = ""
         """;
 
@@ -51,6 +52,16 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
             request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Retry, "this worker has no lease from the fleet's leader; check that there is a leader and that akkaPort is open between all nodes"));
     }
 
+    /// <summary>Has this worker's shards moved to the workers that stay. Completes when they have moved, or cannot.</summary>
+    public Task HandOverAsync()
+    {
+        if (Volatile.Read(ref _running) is not { Lease.IsHeld: true } running)
+            return Task.CompletedTask;
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        running.Departure.Tell(new RoomDepartureActor.Depart(running.Region, done), ActorRefs.NoSender);
+        return done.Task;
+    }
+
     /// <summary>The settings that register <see cref="RoomSerializer"/>.</summary>
     public static Config Serializers() => ConfigurationFactory.ParseString($$"""
         akka.actor {
@@ -64,11 +75,14 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
         var lease = MemberLease.Of(system);
         var link = system.ActorOf(RoomLinkActor.Props(runtime.Replies, runtime.TryDeliver, runtime.Caller.ResendAll), RoomLinkActor.Name);
         system.ActorOf(RoomReportActor.Props(runtime, node), RoomReportActor.Name);
+        var (stopping, cluster) = (new StoppingHosts(), Akka.Cluster.Cluster.Get(system));
+        var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);
+        var placement = new ShardPlacement(ShardAllocationStrategy.LeastShardAllocationStrategy(ShardPlacement.MaxMoves, relativeLimit: 1), () => stopping.HostsOf(cluster));
         var sharding = ClusterSharding.Get(system);
         var (own, all) = (ConfigurationFactory.ParseString(Region), system.Settings.Config);
         var settings = ClusterShardingSettings.Create(own.WithFallback(all.GetConfig("akka.cluster.sharding")), own.WithFallback(all.GetConfig("akka.cluster.singleton")));
         var region = await sharding
-            .StartAsync(TypeName, runtime.EntityProps(new Parent(lease)), settings, new RoomShards(link), sharding.DefaultShardAllocationStrategy(settings), StopRoom.Instance)
+            .StartAsync(TypeName, runtime.EntityProps(new Parent(lease)), settings, new RoomShards(link), placement, StopRoom.Instance)
             .ConfigureAwait(false);
         link.Tell(new RoomLinkActor.UseRegion(region));
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "bypass-the-room-region", () =>
@@ -76,6 +90,6 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
             link.Tell(RoomLinkActor.Leaving.Instance);
             return Task.FromResult(Done.Instance);
         });
-        Volatile.Write(ref _running, new Running(link, lease));
+        Volatile.Write(ref _running, new Running(link, lease, region, departure));
     }
 }

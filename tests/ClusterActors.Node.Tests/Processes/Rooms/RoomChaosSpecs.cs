@@ -104,6 +104,7 @@ public sealed class RoomChaosSpecs(ITestOutputHelper output)
         {
             member.Send(Signal.Terminate);
             Assert.Equal(0, await member.EndAsync());
+            Assert.Contains("has handed over its rooms", member.Output, StringComparison.Ordinal);
         }
     }
 

@@ -1,0 +1,112 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Cluster.Sharding;
+using Akka.Event;
+using ClusterActors.Actors.Logs;
+using Cluster = Akka.Cluster.Cluster;
+
+namespace ClusterActors.Actors.Rooms.Sharding;
+
+/// <summary>
+/// Has the shards of a stopping worker moved gradually, before it leaves the cluster and hands off the rest all at once. It
+/// announces the stop to all workers, because any of them may run <see cref="ShardPlacement"/>, and records their announcements.
+/// It has no children and one behavior.
+/// </summary>
+internal sealed class RoomDepartureActor : UntypedActor, IWithTimers
+{
+    /// <summary>This worker is stopping.</summary>
+    /// <param name="Region">Its shard region.</param>
+    /// <param name="Done">Completes when the region is empty, or when no shard can move.</param>
+    public sealed record Depart(IActorRef Region, TaskCompletionSource Done) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static Tick Instance { get; } = new();
+    }
+
+    /// <summary>The actor's name, which is the same on all workers.</summary>
+    public const string Name = "room-departure";
+
+    private const string Announcement = "stopping";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+
+    private readonly ILoggingAdapter _log = Context.GetPartLogger();
+    private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly StoppingHosts _stopping;
+    private Depart? _departure;
+
+    public RoomDepartureActor(StoppingHosts stopping) => _stopping = stopping;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(StoppingHosts stopping) => Akka.Actor.Props.Create(() => new RoomDepartureActor(stopping));
+
+    protected override void PostStop() => _departure?.Done.TrySetResult();
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Announcement:
+                _stopping.Add(Sender.Path.Address);
+                break;
+            case Depart departure:
+                _departure = departure;
+                Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, Interval);
+                Continue(departure);
+                break;
+            case Tick:
+                Continue(_departure!);
+                break;
+            case ShardRegionStats shards:
+                if (shards.Stats.Count + shards.Failed.Count == 0 && _departure!.Done.TrySetResult())
+                    _log.Info("This worker has handed over its rooms");
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    // The announcements go on after the region is empty, so that it gets no new shards.
+    private void Continue(Depart departure)
+    {
+        _stopping.Add(_cluster.SelfAddress);
+        var hosts = _stopping.HostsOf(_cluster);
+        foreach (var other in hosts.Staying.Union(hosts.Stopping).Remove(hosts.Self))
+            Context.ActorSelection(new RootActorPath(other) / "user" / Name).Tell(Announcement, Self);
+        if (hosts.Staying.IsEmpty || !hosts.AreReachable)
+            departure.Done.TrySetResult();
+        else if (!departure.Done.Task.IsCompleted)
+            departure.Region.Tell(GetShardRegionStats.Instance);
+    }
+}
+
+/// <summary>The workers that have recently announced their stop. An announcement expires, because the worker may return at its address. Thread-safe.</summary>
+internal sealed class StoppingHosts
+{
+    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
+
+    private readonly ConcurrentDictionary<Address, long> _announcedAt = [];
+
+    public void Add(Address worker)
+    {
+        foreach (var old in _announcedAt.Where(announcement => !IsRecent(announcement.Value)))
+            _announcedAt.TryRemove(old);
+        _announcedAt[worker] = Stopwatch.GetTimestamp();
+    }
+
+    public RoomHosts HostsOf(Cluster cluster)
+    {
+        var state = cluster.State;
+        var up = state.Members.Where(member => member.Status == MemberStatus.Up && member.HasRole(ShardedRooms.Role)).Select(member => member.Address).ToImmutableHashSet();
+        var stopping = up.Where(worker => _announcedAt.TryGetValue(worker, out var at) && IsRecent(at)).ToImmutableHashSet();
+        return new RoomHosts(cluster.SelfAddress, up.Except(stopping), stopping, !state.Unreachable.Any(member => member.HasRole(ShardedRooms.Role)));
+    }
+
+    private static bool IsRecent(long timestamp) => Stopwatch.GetElapsedTime(timestamp) < Lifetime;
+}
