@@ -81,7 +81,7 @@ async function watch() {
 
 // Repeats a bid until it has a reply. The room counts the same bid only once.
 async function bid(amount) {
-  const lot = item.lot;
+  const [lot, pressedAt] = [item.lot, performance.now()];
   isBidding = true;
   render();
   while (isBidding && lot === item.lot && connection.state !== "Disconnected") {
@@ -91,8 +91,9 @@ async function bid(amount) {
       await watch();
       break;
     } catch {
-      showNotice(`Sending your bid of ${money.format(amount)} again…`);
-      await pause(500);
+      // A move to another worker takes a moment, which is not worth a notice.
+      if (performance.now() - pressedAt > 5000) showNotice(`Sending your bid of ${money.format(amount)} again…`);
+      await pause(200);
     }
   }
   isBidding = false;

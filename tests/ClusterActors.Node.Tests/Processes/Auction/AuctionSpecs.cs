@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using ClusterActors.Node.Tests.Operator;
 using static ClusterActors.Node.Tests.Processes.Auction.RunningAuction;
@@ -23,6 +24,14 @@ public sealed class AuctionSpecs
     private const string RecordNotices = """
         (window.notices = [], new MutationObserver(() => notices.push(document.querySelector('#notice').textContent))
           .observe(document.querySelector('#notice'), { childList: true }))
+        """;
+
+    // Outbids the other page whenever it leads, and counts the bids.
+    private const string KeepBidding = """
+        (window.pressed = 0, window.bidding = setInterval(() => {
+          const button = document.querySelector('#raises button:enabled');
+          if (button && document.querySelector('#leader').textContent.endsWith(' leads')) pressed++, button.click();
+        }, 100))
         """;
 
     /// <summary>Two bidders on different workers bid against each other while the worker that runs the lot is killed.</summary>
@@ -55,10 +64,7 @@ public sealed class AuctionSpecs
     {
         SkipWithoutTools();
         await using var auction = new RunningAuction();
-        await auction.StartAsync(
-            ["dotnet", Path.Combine(AppContext.BaseDirectory, "ClusterActors.Node.dll")],
-            Path.Combine(NodeProcess.Root, "samples/Auction"),
-            new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name);
+        await StartSampleAsync(auction);
         var (ann, bo) = await BidThroughAKillAsync(auction);
         await ann.RunAsync(CountSales);
         await bo.RunAsync(CountSales);
@@ -93,4 +99,41 @@ public sealed class AuctionSpecs
             return console.Output;
         }
     }
+
+    [SkippableFact]
+    public async Task A_rollout_restarts_the_workers_while_two_pages_keep_bidding_and_neither_shows_a_notice()
+    {
+        SkipWithoutTools();
+        await using var auction = new RunningAuction();
+        await StartSampleAsync(auction);
+        var (ann, bo) = await auction.JoinAsync();
+        await PressAsync(ann, 10);
+        BrowserTab[] tabs = [ann, bo];
+        foreach (var tab in tabs)
+            await tab.RunAsync($"({RecordNotices}, {KeepBidding})");
+
+        var captured = new CapturedConsole(width: 200);
+        var code = await Node.Operator.CommandLine.RunAsync(
+            ["rollout", "--skip", "manager", "--manager", auction.Manager, "--", "sh", "-c", "echo restart $1 > \"$0\"", auction.Input, "{node}"],
+            captured.Console with { Time = TimeProvider.System, WatchInterval = TimeSpan.FromMilliseconds(300) },
+            (_, _) => throw new InvalidOperationException(),
+            CancellationToken.None);
+        Assert.True(code == 0 && captured.Output.Contains("node 2 of 2", StringComparison.Ordinal), captured.Output + captured.Errors);
+
+        var bids = 1;
+        foreach (var tab in tabs)
+            bids += int.Parse(await tab.RunAsync("(clearInterval(bidding), pressed)"), CultureInfo.InvariantCulture);
+        Assert.True(bids > 10, $"only {bids} bids");
+        foreach (var tab in tabs)
+        {
+            // Each bid raises the price by 10.
+            await tab.HoldsAsync($"document.querySelector('#price').textContent.replace(/\\D/g, '') === '{bids * 10}'");
+            Assert.Equal("[]", await tab.RunAsync("JSON.stringify(notices.filter(Boolean))"));
+        }
+    }
+
+    private static Task StartSampleAsync(RunningAuction auction) => auction.StartAsync(
+        ["dotnet", Path.Combine(AppContext.BaseDirectory, "ClusterActors.Node.dll")],
+        Path.Combine(NodeProcess.Root, "samples/Auction"),
+        new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name);
 }

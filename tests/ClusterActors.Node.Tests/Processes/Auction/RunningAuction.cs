@@ -19,6 +19,9 @@ public sealed class RunningAuction : IAsyncDisposable
     /// <summary>The cluster port of the manager.</summary>
     public string Manager => Find(@" status -m (\S+)");
 
+    /// <summary>A named pipe that is the standard input of <c>dev</c>.</summary>
+    public string Input => Path.Combine(_folder.Path, "input");
+
     private string Output => string.Join('\n', _output);
 
     public static void SkipWithoutTools()
@@ -34,9 +37,11 @@ public sealed class RunningAuction : IAsyncDisposable
     public async Task StartAsync(string[] clusteractors, string folder, string configuration)
     {
         var handler = $"Auction.Worker.AuctionHandler, {folder}/Worker/bin/{configuration}/net10.0/Auction.Worker.dll";
-        await RunAsync("\nready: ", [$"Authentication__Schemes__Bearer__Authority={_page}", $"TMPDIR={_folder.Path}", .. clusteractors, "dev", "--random-ports", "--handler", handler]);
+        await Tools.RunAsync("mkfifo", _folder.Path, Input);
+        await RunAsync("\nready: ", Input, [$"Authentication__Schemes__Bearer__Authority={_page}", $"TMPDIR={_folder.Path}", .. clusteractors, "dev", "--random-ports", "--handler", handler]);
         await RunAsync(
             "Now listening",
+            "/dev/null",
             [
                 "dotnet", "run", "--no-build", "-c", configuration, "--project", $"{folder}/Backend", "--",
                 $"--Urls={_page}", $"--SigningKeyFile={_folder.Path}/key.pem",
@@ -125,9 +130,9 @@ public sealed class RunningAuction : IAsyncDisposable
         return tab;
     }
 
-    private async Task RunAsync(string ready, string[] command)
+    private async Task RunAsync(string ready, string input, string[] command)
     {
-        var process = Tools.Start("sh", _folder.Path, ["-c", "exec env \"$@\" < /dev/null 2>&1", "sh", .. command]);
+        var process = Tools.Start("sh", _folder.Path, ["-c", "exec env \"$@\" <> \"$0\" 2>&1", input, .. command]);
         _processes.Add(process);
         process.OutputDataReceived += (_, line) => _output.Enqueue(line.Data ?? "");
         process.BeginOutputReadLine();
