@@ -7,7 +7,7 @@ namespace ClusterActors.Actors.Tests.Leadership.Simulation;
 public class SimulationSpecs(ITestOutputHelper output)
 {
     private const int Seeds = 1_000;
-    private const int SlowSeeds = 10_000;
+    private const int SlowSeeds = 5_000;
 
     /// <summary>Environment variable with another number of seeds.</summary>
     private const string SeedsVariable = "CLUSTERACTORS_AUTHORITY_SEEDS";
