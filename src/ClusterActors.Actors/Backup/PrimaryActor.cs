@@ -335,7 +335,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     private void StepDown(Ownership ownership)
     {
         _directory.Clear();
-        if (_options.Rules.IsPlaced)
+        if (_options.Origin != _options.Node)
             _log.Info("The primary of {Origin} is now {Node}", _options.Origin, ownership.Primary.Node);
         else
             _log.Warning("The primary of {Origin} is now {Node}. Run 'backup restore {Origin}' to move the data back", _options.Origin, ownership.Primary.Node, _options.Origin);
