@@ -97,9 +97,9 @@ compare() { # SCENARIO LIMIT A_NAME A_PORT A_PID B_NAME B_PORT B_PID DEPTH OPTIO
   shift 9
   local -a common=(-c "$CONNECTIONS" -d "$depth" -m 1 "$@")
 
-  # First runs that do not count: the just-in-time compiler settles, also for connections that come and go.
-  for ((slice = 0; slice < 8; slice++)); do
-    load "$a" -p "$a_port" -w 0 -t 1 "${common[@]}" && load "$b" -p "$b_port" -w 0 -t 1 "${common[@]}" || return 1
+  # First runs that do not count: the just-in-time compiler settles, also for connections that come and go, which takes 2,000 of them.
+  for ((slice = 0; slice < 40; slice++)); do
+    load "$a" -p "$a_port" -w 0 -t "$SLICE" "${common[@]}" && load "$b" -p "$b_port" -w 0 -t "$SLICE" "${common[@]}" || return 1
   done
   for ((pair = 1; pair <= PAIRS; pair++)); do
     a_slices=() b_slices=()
