@@ -1,5 +1,6 @@
 using Akka;
 using Akka.Actor;
+using Akka.Event;
 using ClusterActors.Actors.FleetActors;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Membership;
@@ -35,12 +36,17 @@ internal sealed class MemberStart(StartContext node, MembershipSystem member)
     {
         var rooms = new ShardedRooms(runtime, node.Settings.Node);
         _workload = _workload?.And(rooms.Workload) ?? rooms.Workload;
-
-        // Rooms that are left after this time are handed off together when the node leaves the cluster.
         CoordinatedShutdown.Get(node.System).AddTask(FleetStoreStart.HandOverPhase, "hand-over-rooms", async () =>
         {
             Readiness.Of(node.System).BeginHandOver();
-            await rooms.HandOverAsync().WaitAsync(node.Settings.FleetStore.HandOverTimeout / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var (moved, limit) = (rooms.HandOverAsync(), node.Settings.FleetStore.HandOverTimeout / 2);
+            await moved.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!moved.IsCompleted)
+            {
+                node.System.Log.Warning(
+                    "Not all rooms have moved within {Seconds:0.#} s (half of fleetStore.handOverTimeout). The rest move together, so their calls wait longer", limit.TotalSeconds);
+            }
+
             return Done.Instance;
         });
         return rooms;
