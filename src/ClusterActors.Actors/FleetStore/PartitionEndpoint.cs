@@ -89,6 +89,8 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
     /// <summary>Bytes of responses that the caller has not received yet.</summary>
     private long Backlog => Volatile.Read(ref _backlog);
 
+    public static bool IsWrite(StoreRequest request) => request.Operation is StoreOperation.Put or StoreOperation.Remove or StoreOperation.Add;
+
     /// <summary>Returns why a request is invalid, or null.</summary>
     public static string? WhyInvalid(StoreRequest request) => request switch
     {
@@ -177,8 +179,6 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
     }
 
     private static int SizeOf(StoreResponse response) => ResponseBytes + response.Key.Length + response.Value.Length;
-
-    private static bool IsWrite(StoreRequest request) => request.Operation is StoreOperation.Put or StoreOperation.Remove or StoreOperation.Add;
 
     private StoreResponse? WhyNotNow(StoreRequest request)
     {

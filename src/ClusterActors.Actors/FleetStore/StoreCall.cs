@@ -29,7 +29,7 @@ internal abstract class StoreCall(StoreRequest request)
         set => _isAbandoned = value;
     }
 
-    public bool IsWrite => Request.Operation is StoreOperation.Put or StoreOperation.Remove or StoreOperation.Add;
+    public bool IsWrite => PartitionEndpoint.IsWrite(Request);
 
     public int Bytes => Request.Key.Length + Request.Value.Length;
 
