@@ -26,6 +26,10 @@ public sealed class FrameReader : IDisposable
     private State _state;
     private bool _isCompressed;
 
+    // What is left of a frame whose message is delivered in pieces, and the length of the piece that the caller is using.
+    private FrameHeader _unread;
+    private int _piece;
+
     /// <summary>Creates a reader for a connection that has completed its handshake.</summary>
     public FrameReader(FrameRules rules)
     {
@@ -61,7 +65,12 @@ public sealed class FrameReader : IDisposable
     public bool IsInsideMessage => _state is State.InText or State.InBinary;
 
     /// <summary>The number of bytes buffered for an incomplete message.</summary>
-    public int KeptBytes => IsInsideMessage ? _fragments.Length : 0;
+    public int KeptBytes => IsInsideMessage ? _fragments.Length - _piece : 0;
+
+    private int Room => _rules.MaxMessageBytes - _fragments.Length;
+
+    // A frame is cut after a multiple of the masking key's length, so that the same key unmasks the rest.
+    private int RoomInWholeMasks => Math.Max(sizeof(uint), Room - (Room % sizeof(uint)));
 
     /// <summary>Sets the size limit for subsequent messages, for example after a link has authenticated.</summary>
     public void Allow(int maxMessageBytes) => _rules = _rules with { MaxMessageBytes = maxMessageBytes };
@@ -115,6 +124,9 @@ public sealed class FrameReader : IDisposable
             _state = State.BetweenMessages;
         }
 
+        if (_piece > 0 && IsInsideMessage)
+            _fragments.RemoveFirst(_piece);
+        _piece = 0;
         if (_state == State.AwaitingFirstFrame)
             SkipLineEnds(input, out consumed);
         var found = _state == State.Finished ? FrameEvent.NeedMore(0) : ReadFrames(input, ref consumed);
@@ -130,28 +142,36 @@ public sealed class FrameReader : IDisposable
             var rest = input[consumed..];
             if (rest.IsEmpty)
                 return FrameEvent.NeedMore(0);
-            var status = FrameHeaderReader.TryRead(rest, out var header, out var needed, out var reason, _rules.TakesCompressed);
-            if (status == ReadStatus.Violation)
-                return Fail(CloseCode.ProtocolError, reason!);
-            if (status == ReadStatus.NeedMore)
-                return FrameEvent.NeedMore(needed);
-            if (Check(header, out var code) is { } wrong)
-                return Fail(code, wrong);
+            var (header, start) = (_unread, 0);
+            if (header.PayloadLength == 0)
+            {
+                var status = FrameHeaderReader.TryRead(rest, out header, out start, out var reason, _rules.TakesCompressed);
+                if (status == ReadStatus.Violation)
+                    return Fail(CloseCode.ProtocolError, reason!);
+                if (status == ReadStatus.NeedMore)
+                    return FrameEvent.NeedMore(start);
+                if (Check(header, out var code) is { } wrong)
+                    return Fail(code, wrong);
+            }
 
-            var length = header.Length + (int)header.PayloadLength;
+            var endsPiece = !header.IsControl && header.PayloadLength > Room;
+            var length = start + (int)(endsPiece ? Math.Min(header.PayloadLength, RoomInWholeMasks) : header.PayloadLength);
             if (rest.Length < length)
                 return FrameEvent.NeedMore(length);
             consumed += length;
-            var payload = rest[header.Length..length];
+            var payload = rest[start..length];
             if (header.MaskingKey is { } key)
                 FrameMask.Apply(payload, key);
             if (header.IsControl)
                 return ReadControl(header.Opcode, payload);
             if (header.Opcode != Opcode.Continuation)
                 _isCompressed = header.IsCompressed;
-            if (header.Fin)
+            _unread = header with { PayloadLength = header.PayloadLength - payload.Length };
+            if (header.Fin && _unread.PayloadLength == 0)
                 return ReadLast(header.Opcode, payload);
             KeepFragment(header.Opcode, payload);
+            if (endsPiece)
+                return ReadPiece();
         }
     }
 
@@ -178,7 +198,8 @@ public sealed class FrameReader : IDisposable
         if (header.Opcode != Opcode.Continuation && IsInsideMessage)
             return "a new message inside a fragmented one";
         code = CloseCode.TooBig;
-        return header.PayloadLength > _rules.MaxMessageBytes - _fragments.Length
+        var isCompressed = IsInsideMessage ? _isCompressed : header.IsCompressed;
+        return header.PayloadLength > Room && (isCompressed || !_rules.SplitsLongMessages)
             ? $"the message exceeds {_rules.MaxMessageBytes} bytes: a frame of {header.PayloadLength} bytes after {_fragments.Length} buffered"
             : null;
     }
@@ -223,6 +244,18 @@ public sealed class FrameReader : IDisposable
         if (isText && !Utf8.IsValid(payload))
             return Fail(CloseCode.InvalidPayload, NotUtf8);
         return FrameEvent.Message(isText ? FrameEventKind.Text : FrameEventKind.Binary, payload);
+    }
+
+    // A character that the end of a piece has cut stays in the buffer, and begins the next piece.
+    private FrameEvent ReadPiece()
+    {
+        var (piece, isText) = (_fragments.Length, _state == State.InText);
+        if (isText && Rune.DecodeLastFromUtf8(_fragments.Written, out _, out var cut) == OperationStatus.NeedMoreData)
+            piece -= cut;
+        if (isText && !Utf8.IsValid(_fragments.Written[..piece]))
+            return Fail(CloseCode.InvalidPayload, NotUtf8);
+        _piece = piece;
+        return FrameEvent.Message(isText ? FrameEventKind.Text : FrameEventKind.Binary, _fragments.Written[..piece]);
     }
 
     private void KeepFragment(Opcode opcode, ReadOnlySpan<byte> payload)
@@ -435,6 +468,12 @@ internal struct FragmentBuffer
         Length = total;
     }
 
+    public void RemoveFirst(int count)
+    {
+        Written[count..].CopyTo(_buffer);
+        Length -= count;
+    }
+
     public void Release()
     {
         ReturnBuffer();
@@ -476,6 +515,12 @@ public sealed record FrameRules
 
     /// <summary>Whether compression was negotiated (<see cref="MessageDeflate"/>).</summary>
     public bool TakesCompressed { get; init; }
+
+    /// <summary>
+    /// Whether a message over <see cref="MaxMessageBytes"/> is delivered as several messages of about that size. This suits a
+    /// protocol that marks the ends of its own messages. A compressed message is still refused.
+    /// </summary>
+    public bool SplitsLongMessages { get; init; }
 }
 
 /// <summary>Whether received frames must be masked (PROTOCOL.md sections 2 and 7).</summary>
