@@ -42,8 +42,7 @@ public sealed class Connection : IChannelHandler
         _writer = new ConnectionWriter(this);
         _since = lane.Loop.Now;
         _clock = new ConnectionClock(_since);
-        var remote = (IPEndPoint)socket.RemoteEndPoint!;
-        Remote = remote.Address.IsIPv4MappedToIPv6 ? new IPEndPoint(remote.Address.MapToIPv4(), remote.Port) : remote;
+        Remote = WithoutMapping((IPEndPoint)socket.RemoteEndPoint!);
         LocalPort = ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
@@ -119,6 +118,9 @@ public sealed class Connection : IChannelHandler
     internal int Slot { get; set; } = -1;
 
     internal IoLoop Loop => _lane.Loop;
+
+    /// <summary>The address at which the peer has reached this machine. Valid until the connection ends.</summary>
+    internal IPAddress LocalAddress => WithoutMapping((IPEndPoint)_socket.LocalEndPoint!).Address;
 
     /// <summary>Sets <see cref="IsLast"/>.</summary>
     public void EndLast()
@@ -427,6 +429,8 @@ public sealed class Connection : IChannelHandler
 
     internal void TooSlow(SocketError error) => Disconnect(ConnectionEnd.SlowConsumer, error);
 
+    private static IPEndPoint WithoutMapping(IPEndPoint end) => end.Address.IsIPv4MappedToIPv6 ? new(end.Address.MapToIPv4(), end.Port) : end;
+
     private void GiveUpMessage(bool isLate)
     {
         if (!IsClosing && _arriving.GiveUp())
@@ -503,7 +507,10 @@ public sealed record ConnectionSettings
     /// <summary>Pending output, in bytes, above which reading pauses until the output drops to half this value.</summary>
     public int OutputHighWater { get; init; } = 256 * 1024;
 
-    /// <summary>Pending output, in bytes, above which a further write closes the connection as a slow consumer.</summary>
+    /// <summary>
+    /// Pending output, in bytes, above which a further write closes the connection as a slow consumer. The largest pending write
+    /// does not count.
+    /// </summary>
     public int OutputLimit { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>

@@ -57,6 +57,7 @@ internal sealed class ConnectionWriter(Connection connection)
 
     private readonly OutputBuffer _waiting = new();
     private LinkedList<Part>? _parts;
+    private LargestWrite _largest;
     private int _partsLength;
     private int _ownParts;
     private int _counted;
@@ -75,14 +76,15 @@ internal sealed class ConnectionWriter(Connection connection)
     /// <summary>Whether pending output is low enough to resume reading.</summary>
     public bool IsBelowLowWater => Length <= connection.Settings.OutputHighWater / 2;
 
+    private bool IsOverLimit => Length - _largest.Pending > connection.Settings.OutputLimit;
+
     private ReadOnlySpan<byte> Next => _parts?.First is { } first ? first.Value.Bytes : _waiting.Pending;
 
     public void Start(IChannel channel) => _channel = channel;
 
     public void Queue()
     {
-        // A single message, such as the view of a large fleet, may exceed the limit. A further write after it may not.
-        _overflowing |= Length > connection.Settings.OutputLimit;
+        BeginWrite();
         if (_queued)
             return;
         _queued = true;
@@ -92,7 +94,7 @@ internal sealed class ConnectionWriter(Connection connection)
     /// <summary>Adds shared output. It is deferred until other connections have sent.</summary>
     public void Write(SharedOutput shared, int start, int end)
     {
-        _overflowing |= Length > connection.Settings.OutputLimit;
+        BeginWrite();
         if (end - start > CopyUpTo || connection.IsStuck)
             Append(shared, start, end);
         else if (_waiting.Length == 0 && start == 0 && end == shared.Length)
@@ -186,6 +188,13 @@ internal sealed class ConnectionWriter(Connection connection)
         Count();
     }
 
+    // The write that passes the limit is accepted. A further write after it is not.
+    private void BeginWrite()
+    {
+        _largest.BeginWrite(Length);
+        _overflowing |= IsOverLimit;
+    }
+
     private void SendAll()
     {
         while (Length > 0)
@@ -250,6 +259,7 @@ internal sealed class ConnectionWriter(Connection connection)
 
     private void Consume(int count)
     {
+        _largest.Consume(count);
         if (_parts?.First is not { } first)
         {
             _waiting.Consume(count);
@@ -283,7 +293,7 @@ internal sealed class ConnectionWriter(Connection connection)
 
     private void Stuck()
     {
-        if (_overflowing && Length > connection.Settings.OutputLimit)
+        if (_overflowing && IsOverLimit)
         {
             connection.TooSlow(SocketError.NoBufferSpaceAvailable);
             return;

@@ -29,6 +29,7 @@ public abstract class SlowConsumerSpecs(PollEngine engine) : TransportContract(e
     {
         var (peer, server) = await PairAsync(Silent, SmallReceiveBuffer);
         server.Actor.Tell(new TestConnection.Do(connection => connection.Output.Write(new byte[3 * MoreThanBuffersHold])));
+        server.Actor.Tell(new TestConnection.Do(connection => connection.Output.Write(new byte[MoreThanBuffersHold + 2])));
 
         server.Actor.Tell(new TestConnection.Do(connection => connection.Output.Write(new byte[1])));
 
@@ -37,6 +38,21 @@ public abstract class SlowConsumerSpecs(PollEngine engine) : TransportContract(e
             await Journal.NextAsync<ConnectionEvents.Disconnected>());
         await Assert.ThrowsAsync<SocketException>(peer.ReadToEndAsync);
         Assert.Equal(0, Host.Group.ConnectionCount);
+    }
+
+    [Theory]
+    [InlineData(MoreThanBuffersHold)] // just within the limit
+    [InlineData(3 * MoreThanBuffersHold)]
+    public async Task The_largest_message_does_not_count_against_those_after_it(int largest)
+    {
+        var (peer, server) = await PairAsync(Silent, SmallReceiveBuffer);
+        int[] writes = [1, largest, MoreThanBuffersHold - 2, 1, 1];
+
+        foreach (var length in writes)
+            await TestConnection.DoAsync(server.Actor, connection => connection.Output.Write(new byte[length]));
+
+        Assert.Equal(writes.Sum(), (await peer.ReadExactlyAsync(writes.Sum())).Length);
+        Assert.True(Journal.IsEmpty);
     }
 
     [Fact]

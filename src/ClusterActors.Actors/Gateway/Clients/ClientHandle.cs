@@ -40,6 +40,7 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
 
     private Push? _pushes;
     private int _pushedBytes;
+    private int _largestPush;
     private int _diverted;
     private ulong _buckets = DeliveryOrder.NoGroups;
     private int _sentMessages;
@@ -207,7 +208,7 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
     {
         var frames = scope.Pushes.Copy(replies.Pending);
         replies.Dispose();
-        Interlocked.Add(ref _pushedBytes, frames.Count);
+        CountPushed(frames.Count);
 
         // Send has counted these messages already.
         AddPush(new Push(frames, messages: 0, content: 0));
@@ -224,7 +225,8 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
 
     private bool PushOrDivert(HandlerScope scope, Opcode opcode, ReadOnlySpan<byte> payload)
     {
-        if (Volatile.Read(ref _pushedBytes) > context.OutputLimit)
+        // As in the connection's output, one large message does not count.
+        if (Volatile.Read(ref _pushedBytes) - Volatile.Read(ref _largestPush) > context.OutputLimit)
         {
             _gone = true;
             Tell(Overrun.Instance);
@@ -236,12 +238,20 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
         if (mustDivert)
             scope.Flush();
         var frame = Compresses ? scope.Pushes.Compress(opcode, payload) : scope.Pushes.Frame(opcode, payload);
-        Interlocked.Add(ref _pushedBytes, frame.Count);
+        CountPushed(frame.Count);
         if (mustDivert)
             Divert(new Push(frame, messages: 1, payload.Length));
         else if (Volatile.Read(ref _pushes)?.TryExtend(frame, payload.Length) != true)
             AddPush(new Push(frame, messages: 1, payload.Length));
         return true;
+    }
+
+    private void CountPushed(int bytes)
+    {
+        var largest = Volatile.Read(ref _largestPush);
+        while (bytes > largest)
+            largest = Interlocked.CompareExchange(ref _largestPush, bytes, largest);
+        Interlocked.Add(ref _pushedBytes, bytes);
     }
 
     private void AddPush(Push push)

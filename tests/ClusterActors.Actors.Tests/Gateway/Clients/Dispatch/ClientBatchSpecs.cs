@@ -213,6 +213,8 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         Add(batch, "keep me");
         batch.Handle();
 
+        // The largest message does not count.
+        Assert.True(kept!.Say(new string('x', 3000)));
         Assert.True(kept!.Say(new string('x', 2000)));
         Assert.False(kept!.Say("one more"));
         Assert.False(kept!.Say("and another"));
