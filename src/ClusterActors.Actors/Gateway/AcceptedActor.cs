@@ -19,6 +19,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     /// <summary>A negotiate request that waits for the leader. <c>Opening</c> is its head.</summary>
     private sealed record Allocating(Peer.Negotiating Peer, byte[] Opening);
 
+    private const string SchemeHint = " The proxy did not report the client's scheme, so HTTPS is assumed. For plain HTTP, have it send X-Forwarded-Proto.";
     private const string Answered = "the request was answered without opening a connection";
 
     private bool _counted;
@@ -104,6 +105,14 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         Refuse(refusal.Text, why);
     }
 
+    /// <summary>Logs and counts a refusal.</summary>
+    protected void ReportRefusal(string reason, ClientCount why)
+    {
+        OnRefused(why);
+        const string Line = "Refused a connection from {Remote} to port {Port}: {Reason}";
+        LogThrottle.Of(Context.System).Log(Log, LogLevel.InfoLevel, $"{Connection.LocalPort} {reason}", Line, Connection.Remote, Connection.LocalPort, reason);
+    }
+
     protected override int OnOpening(ReadOnlySpan<byte> bytes)
     {
         _isHttp = takesHttp && OpeningDetector.Detect(bytes) == Opening.Http;
@@ -123,6 +132,9 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         var status = OpeningReader().TryRead(bytes, out var peer, out var consumed, out var reason);
         if (status == ReadStatus.NeedMore)
             return 0;
+
+        if (takesHttp && Settings.Proxies?.TrustsHttpHeadersOf(Connection.Remote.Address) == true && peer is not null)
+            peer = peer with { IsFromTrustedProxy = true };
 
         // Health checks and the static page are already answered. They need no client address.
         var proxyError = takesHttp ? Settings.Proxies?.FindClient(Connection, _isHttp ? bytes : []) : null;
@@ -241,19 +253,28 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         _allocating = allocating;
         Connection.PauseReading();
 
-        // A client that uses TLS must not be sent to a port without it, because its token would follow.
-        var request = new AllocateRequest { Secure = Connection.TlsOutcome is { IsEncrypted: true } || allocating.Peer.Request.IsForwardedHttps };
+        var request = new AllocateRequest { Secure = MayUseTls(allocating.Peer.Request) };
         gateway.Tell(new GatewayCommands.AskAllocation(request) { From = Connection.Remote.Address.ToString() }, Self);
     }
+
+    // A client that uses TLS must not be sent to a port without it, because its token would follow.
+    private bool MayUseTls(NegotiateRequest request) => Connection.TlsOutcome is { IsEncrypted: true } || request.IsForwardedHttps || request.IsSchemeUnknown;
 
     private void Redirect(Allocating allocating, Reply? reply)
     {
         _allocating = null;
         if (Connection.IsClosing)
             return;
-        if (reply is { IsDone: true } && AllocationReply.TryRead(reply, out var worker, out _))
+        var request = allocating.Peer.Request;
+        var worker = reply is { IsDone: true } && AllocationReply.TryRead(reply, out var allocation, out _) ? allocation : null;
+        if (worker?.Node == Settings.Node && Settings is { IsWorker: true, IsManager: true, Managers.Count: <= 1 })
         {
-            allocating.Peer.Request.WriteRedirect(Connection.Output, worker!);
+            // The client's URL leads here again. Among several managers, a load balancer might send its WebSocket to another one.
+            Admit(allocating.Peer with { OwnLease = worker.Lease }, allocating.Opening);
+        }
+        else if (worker is not null)
+        {
+            request.WriteRedirect(Connection.Output, worker);
             EndNegotiation();
         }
         else if (Settings.IsWorker && Readiness.Of(Context.System).WhyNot is null)
@@ -264,6 +285,8 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         else
         {
             var reason = $"No worker could be allocated: {reply?.Msg ?? "the leader is not known or did not answer"}.";
+            if (request.IsSchemeUnknown && reply?.Code == FailureCode.NoCapacity)
+                reason += SchemeHint;
             Reject(allocating.Peer, HttpRefusal.TryLater(reason, Peer.RetryAfterSeconds), ClientCount.RefusedLeaving);
         }
     }
@@ -277,9 +300,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
 
     private void Refuse(string reason, ClientCount why)
     {
-        OnRefused(why);
-        const string Line = "Refused a connection from {Remote} to port {Port}: {Reason}";
-        LogThrottle.Of(Context.System).Log(Log, LogLevel.InfoLevel, $"{Connection.LocalPort} {reason}", Line, Connection.Remote, Connection.LocalPort, reason);
+        ReportRefusal(reason, why);
         Refused(reason);
     }
 

@@ -33,6 +33,21 @@ internal static class ExplainedRefusals
     /// <summary>The reply of a worker's client port to <see cref="ClientIntent.AskManager"/>.</summary>
     public static HttpRefusal NotAManagerPort { get; } = new(421, "Misdirected Request", "this port serves clients; connect to it directly");
 
+    /// <summary>Why a manager refuses a SignalR client that has opened a WebSocket.</summary>
+    public static string NegotiationSkipped =>
+        "This is a manager, which serves no hubs. Turn off skipNegotiation, so that it can redirect the client to a worker. You need no sticky sessions.";
+
+    /// <summary>Refuses a first message that is SignalR's handshake, in a form that its clients show. Close the connection afterwards.</summary>
+    /// <returns>False for any other message.</returns>
+    public static bool TryRefuseHubHandshake(IBufferWriter<byte> output, FrameEventKind kind, ReadOnlySpan<byte> message)
+    {
+        // JSON, and a record separator after it.
+        if (message is not [(byte)'{', .., 0x1e])
+            return false;
+        FrameWriter.Write(output, kind == FrameEventKind.Text ? Opcode.Text : Opcode.Binary, Encoding.UTF8.GetBytes($"{{\"error\":\"{NegotiationSkipped}\"}}\u001e"));
+        return true;
+    }
+
     /// <summary>Reads the intent of a valid handshake.</summary>
     /// <param name="peer">The client.</param>
     /// <param name="opening">Its handshake.</param>

@@ -25,8 +25,14 @@ internal abstract record Peer
     /// <summary>Whether it is an existing CshBBrain server or client (PROTOCOL.md section 5).</summary>
     public virtual bool IsCshBBrain => false;
 
-    /// <summary>Whether the request comes from a page of another host that <c>security.allowedOrigins</c> does not name.</summary>
+    /// <summary>Whether the request comes from a page of another host name that <c>security.allowedOrigins</c> does not name.</summary>
     public bool IsFromUnlistedPage { get; init; }
+
+    /// <summary>Whether the request comes from a proxy whose HTTP headers are trusted.</summary>
+    public bool IsFromTrustedProxy { get; init; }
+
+    /// <summary>Whether the headers say that a proxy has received the request over HTTPS.</summary>
+    public virtual bool IsForwardedHttps => false;
 
     /// <summary>Returns the rules that the peer's frames must follow.</summary>
     public abstract FrameRules Rules(int maxMessageBytes);
@@ -64,12 +70,18 @@ internal abstract record Peer
     {
         public override string? Lease => Upgrade.Lease;
 
-        public override int? HeartbeatSeconds => Upgrade.HeartbeatSeconds;
+        /// <inheritdoc cref="ClientAdmission.IsByteStream"/>
+        public bool IsByteStream { get; init; }
+
+        public override int? HeartbeatSeconds => IsByteStream ? null : Upgrade.HeartbeatSeconds;
+
+        public override bool IsForwardedHttps => Upgrade.IsForwardedHttps;
 
         public override FrameRules Rules(int maxMessageBytes) => FrameRules.WebSocketServer with
         {
             MaxMessageBytes = maxMessageBytes,
             TakesCompressed = Upgrade.Compresses,
+            SplitsLongMessages = IsByteStream,
         };
 
         public override void WriteAccept(IBufferWriter<byte> output, AccessChallenge? challenge = null) => WebSocketWriter.WriteAccept(output, Upgrade);
@@ -89,15 +101,20 @@ internal abstract record Peer
         public static HttpRefusal NoHubs { get; } =
             new(404, "Not Found", "This worker has no SignalR hubs. Map them with AddClusterActorsHubs from the package ClusterActors.SignalR.");
 
-        public override string? Lease => Request.Lease;
+        /// <summary>The lease for this node, if the client was allocated to it and is not redirected.</summary>
+        public string? OwnLease { get; init; }
+
+        public override string? Lease => OwnLease ?? Request.Lease;
 
         public override int? HeartbeatSeconds => null;
+
+        public override bool IsForwardedHttps => Request.IsForwardedHttps;
 
         public override FrameRules Rules(int maxMessageBytes) => throw new InvalidOperationException("No frames follow a negotiate request.");
 
         public override void WriteAccept(IBufferWriter<byte> output, AccessChallenge? challenge = null)
         {
-            var token = NegotiateRequest.CreateToken();
+            var token = OwnLease is null ? NegotiateRequest.CreateToken() : NegotiateRequest.CreateToken(OwnLease);
             Request.WriteTransports(output, ConnectionIds.Of(Node, NegotiateRequest.KeyOf(token)), token);
         }
 
@@ -190,7 +207,7 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
         return ReadStatus.Violation;
     }
 
-    private bool IsUnlisted(PageOrigin? page) => page is { IsOfHost: false } && settings.Origins?.Names(page.Origin) != true;
+    private bool IsUnlisted(PageOrigin? page) => page is { SharesCookies: false } && settings.Origins?.Names(page.Origin) != true;
 
     /// <summary>Answers a health check. Some load balancers use OPTIONS by default.</summary>
     private bool TryAnswerHealth(PlainRequest request)

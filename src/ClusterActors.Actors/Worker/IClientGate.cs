@@ -124,6 +124,12 @@ public sealed record ClientAdmission
     /// <summary>The key in the client's connection id, if the gate has chosen one. It must be unique on this worker.</summary>
     internal string? ConnectionKey { get; init; }
 
+    /// <summary>
+    /// Whether the handler reads the client's messages as one stream of bytes, and enforces its own size limit. The worker then
+    /// splits long messages, and adds no heartbeats of its own.
+    /// </summary>
+    internal bool IsByteStream { get; init; }
+
     /// <summary>Builds the principal on first use, because it takes more memory than an idle connection.</summary>
     internal Lazy<ClaimsPrincipal>? LazyPrincipal { get; init; }
 

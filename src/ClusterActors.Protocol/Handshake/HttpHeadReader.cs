@@ -137,6 +137,9 @@ internal sealed class UpgradeHeaders
     /// <summary>Whether a proxy has received the request over HTTPS; null if no proxy reports the scheme.</summary>
     public bool? IsForwardedHttps { get; private set; }
 
+    /// <summary>The <c>Authorization</c> header.</summary>
+    public string? Authorization { get; private set; }
+
     /// <summary>Whether a browser asks for permission to send a request from another origin.</summary>
     public bool IsPreflight { get; private set; }
 
@@ -174,8 +177,12 @@ internal sealed class UpgradeHeaders
             IsPreflight = true;
         else if (Ascii.EqualsIgnoreCase(name, "Access-Control-Request-Headers"u8))
             PreflightHeaders = Encoding.UTF8.GetString(value);
+        else if (Ascii.EqualsIgnoreCase(name, "Authorization"u8))
+            Authorization = Encoding.UTF8.GetString(value);
         else if (Ascii.EqualsIgnoreCase(name, "X-Forwarded-Proto"u8))
-            (IsForwarded, IsForwardedHttps) = (true, IsForwardedHttps is true || HttpHeadReader.ListContains(value, "https"u8));
+            TakeSchemes(value);
+        else if (Ascii.EqualsIgnoreCase(name, "Forwarded"u8))
+            TakeForwarded(value);
         else
             IsForwarded |= IsSetByProxies(name);
     }
@@ -184,9 +191,25 @@ internal sealed class UpgradeHeaders
     {
         var prefix = "X-Forwarded-"u8;
         return Ascii.EqualsIgnoreCase(name, "Via"u8)
-            || Ascii.EqualsIgnoreCase(name, "Forwarded"u8)
             || Ascii.EqualsIgnoreCase(name, "X-Real-IP"u8)
             || (name.Length > prefix.Length && Ascii.EqualsIgnoreCase(name[..prefix.Length], prefix));
+    }
+
+    // Some proxies report the scheme of a WebSocket as wss.
+    private void TakeSchemes(ReadOnlySpan<byte> schemes) => (IsForwarded, IsForwardedHttps) =
+        (true, IsForwardedHttps is true || HttpHeadReader.ListContains(schemes, "https"u8) || HttpHeadReader.ListContains(schemes, "wss"u8));
+
+    // As in for=192.0.2.60;proto=https (RFC 7239 section 4).
+    private void TakeForwarded(ReadOnlySpan<byte> value)
+    {
+        IsForwarded = true;
+        var name = "proto="u8;
+        foreach (var range in value.SplitAny(",;"u8))
+        {
+            var pair = value[range].Trim(" \t"u8);
+            if (pair.Length > name.Length && Ascii.EqualsIgnoreCase(pair[..name.Length], name))
+                TakeSchemes(pair[name.Length..].Trim((byte)'"'));
+        }
     }
 
     private void TakeConnection(ReadOnlySpan<byte> value)
@@ -264,7 +287,9 @@ internal static class RequestTarget
     /// <summary>Finds the lease that a client claims. Returns false with a reason if it is invalid.</summary>
     public static bool TryFindLease(ReadOnlySpan<byte> query, out string? lease, out string? reason)
     {
-        lease = reason = null;
+        (lease, reason) = (NegotiateRequest.FindLease(query, out var isHubClient), null);
+        if (lease is not null)
+            return true;
         foreach (var range in query.Split((byte)'&'))
         {
             var parameter = query[range];
@@ -276,7 +301,12 @@ internal static class RequestTarget
             else if (!LeaseToken.IsValid(token))
                 reason = $"lease {Wording.Quote(token)} is invalid; it must be {LeaseToken.Form}.";
             if (reason is not null)
-                return false;
+            {
+                // In the URL of a hub, such a parameter is the application's own.
+                lease = null;
+                return isHubClient;
+            }
+
             lease = Encoding.ASCII.GetString(token);
         }
 
@@ -316,6 +346,19 @@ public sealed record PageOrigin(string Origin, string Host, bool IsForwarded)
 
     /// <summary>Whether the page has the same host and port that the browser addressed.</summary>
     public bool IsOfHost => Origin.IndexOf("://", StringComparison.Ordinal) is > 0 and var scheme && Origin[(scheme + 3)..].Equals(Host, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// Whether the page has the host name that the browser addressed, on any port. Such a page has the same cookies (RFC 6265
+    /// section 8.5).
+    /// </summary>
+    public bool SharesCookies => Origin.IndexOf("://", StringComparison.Ordinal) is > 0 and var scheme
+        && Split(Origin[(scheme + 3)..]).Name.Equals(HostName, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The host that the browser addressed, without its port.</summary>
+    internal string HostName => Split(Host).Name;
+
+    /// <summary>Whether the browser must have used TLS. An HTTPS page can send plain requests only directly to its own machine.</summary>
+    internal bool RequiresTls => Origin.StartsWith(Https, StringComparison.OrdinalIgnoreCase) && (IsForwarded || !IsThisMachine(HostName));
 
     // Other schemes belong to browser extensions and embedded browsers, which the user installed.
     private bool IsForeign(string scheme) =>

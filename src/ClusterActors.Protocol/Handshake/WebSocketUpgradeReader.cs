@@ -98,6 +98,7 @@ public static class WebSocketUpgradeReader
             Subprotocol = headers.Subprotocol,
             Compresses = headers.OffersDeflate,
             IsForwarded = headers.IsForwarded,
+            IsForwardedHttps = headers.IsForwardedHttps is true,
             HeartbeatSeconds = RequestTarget.FindHeartbeat(query),
         };
         return null;
@@ -143,6 +144,9 @@ public sealed record WebSocketUpgrade(string Path, string Host, string Key, stri
 
     /// <summary>Whether a proxy has forwarded the request (<see cref="PageOrigin.IsForwarded"/>).</summary>
     public bool IsForwarded { get; init; }
+
+    /// <summary>Whether the headers say that a proxy has received the request over HTTPS.</summary>
+    public bool IsForwardedHttps { get; init; }
 
     /// <summary>The page that opens the connection; <see langword="null"/> for a program.</summary>
     public PageOrigin? Page => Origin is null ? null : new PageOrigin(Origin, Host, IsForwarded);

@@ -9,12 +9,17 @@ namespace ClusterActors.SignalR.Connections;
 /// Sends what SignalR writes to a client, with one WebSocket message per flush. SignalR flushes whole hub messages, so group
 /// messages that the worker sends between them corrupt nothing. It holds a buffer only between a write and its flush.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "Each flush returns the buffer.")]
+[SuppressMessage("Design", "CA1001", Justification = "Each flush returns the buffer, and a cancellation source without a timer holds nothing.")]
 internal sealed class ClientWriter(IClient client) : PipeWriter
 {
     private readonly OutputBuffer _buffer = new();
+    private readonly CancellationTokenSource _aborted = new();
+    private volatile bool _isWaiting;
 
     public IClient Client => client;
+
+    /// <summary>Whether a flush is waiting for the client to read. Thread-safe.</summary>
+    public bool IsWaiting => _isWaiting;
 
     /// <summary>The kind of message that the connection's protocol uses.</summary>
     public MessageKind Kind { get; set; } = MessageKind.Text;
@@ -34,14 +39,24 @@ internal sealed class ClientWriter(IClient client) : PipeWriter
     {
         var isOpen = _buffer.Length == 0 || client.Send(Kind, _buffer.Pending);
         _buffer.Dispose();
-        isOpen = isOpen && await client.WaitToSendAsync(cancellationToken).ConfigureAwait(false);
-        return new FlushResult(isCanceled: false, isCompleted: !isOpen);
+        var room = isOpen ? client.WaitToSendAsync(cancellationToken) : new(false);
+        return room.IsCompleted
+            ? new FlushResult(isCanceled: false, isCompleted: !await room.ConfigureAwait(false))
+            : await WaitAsync(room.AsTask()).ConfigureAwait(false);
     }
 
-    // SignalR does not call this. A flush ends with the connection, which the worker closes if the client stops reading.
-    public override void CancelPendingFlush()
-    {
-    }
+    /// <summary>Ends the wait of this flush and of all later ones. SignalR calls it when it aborts the connection.</summary>
+    public override void CancelPendingFlush() => _ = _aborted.CancelAsync();
 
     public override void Complete(Exception? exception = null) => _buffer.Dispose();
+
+    private async Task<FlushResult> WaitAsync(Task<bool> room)
+    {
+        _isWaiting = true;
+        await ((Task)room).WaitAsync(_aborted.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _isWaiting = false;
+        return room.IsCompleted
+            ? new FlushResult(isCanceled: false, isCompleted: !await room.ConfigureAwait(false))
+            : new FlushResult(isCanceled: true, isCompleted: false);
+    }
 }

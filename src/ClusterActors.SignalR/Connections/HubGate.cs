@@ -23,6 +23,11 @@ namespace ClusterActors.SignalR.Connections;
 /// </summary>
 internal sealed class HubGate(IServiceProvider services, IReadOnlyDictionary<string, HubRoute> routes, HubSessions sessions)
 {
+    private sealed class Authenticated : IAuthenticateResultFeature
+    {
+        public AuthenticateResult? AuthenticateResult { get; set; }
+    }
+
     private readonly IServiceScopeFactory _scopes = services.GetRequiredService<IServiceScopeFactory>();
     private readonly IHttpContextAccessor? _accessor = services.GetService<IHttpContextAccessor>();
     private readonly IUserIdProvider _userIds = services.GetRequiredService<IUserIdProvider>();
@@ -40,49 +45,36 @@ internal sealed class HubGate(IServiceProvider services, IReadOnlyDictionary<str
         }
 
         // A client with a lease was allocated just before the drain. It would not retry its first connection, so it is moved later.
-        if (sessions.IsMovingClients && !request.Query.ContainsKey("lease"))
+        if (sessions.IsMovingClients && !opening.HasLease)
             return ClientAdmission.Refuse("This worker is draining. Connect through a manager.", StatusCodes.Status503ServiceUnavailable);
 
-        var http = CreateHttpContext(request, opening, route);
+        var http = HubRequest.CreateContext(request, opening, route);
         _accessor?.HttpContext = http;
+        try
+        {
+            return await DecideAsync(http, route, request, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (!http.Response.HasStarted)
+                await sessions.CompleteAsync(http).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<ClientAdmission> DecideAsync(DefaultHttpContext http, HubRoute route, ClientRequest request, CancellationToken cancellation)
+    {
         var scope = _scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
             http.RequestServices = scope.ServiceProvider;
             http.RequestAborted = cancellation;
             var (authentication, refusal) = await AuthorizeAsync(http, route, request).WaitAsync(cancellation).ConfigureAwait(false);
-            if (refusal is not null || opening.NegotiatedPath is not null)
+            if (HubRequest.Of(http).IsAborted)
+                return ClientAdmission.Refuse("The application has aborted the request.");
+            if (refusal is not null || !request.IsWebSocket)
                 return refusal ?? ClientAdmission.Anonymous;
             return Accept(http, route, request, authentication);
         }
-    }
-
-    private static DefaultHttpContext CreateHttpContext(ClientRequest request, HttpOpening opening, HubRoute route)
-    {
-        var http = new DefaultHttpContext();
-        http.Request.Method = request.IsWebSocket ? HttpMethods.Get : HttpMethods.Post;
-        http.Request.Protocol = HttpProtocol.Http11;
-        http.Request.Scheme = opening.IsEncrypted ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
-        http.Request.Path = PathString.FromUriComponent(request.Path);
-        http.Request.QueryString = opening.Query.Length == 0 ? QueryString.Empty : new QueryString($"?{opening.Query}");
-        foreach (var (name, value) in request.Headers)
-            http.Request.Headers[name] = value;
-
-        // Browsers send cookies for every page that connects. Any site could otherwise act as the user who views it.
-        if (opening.IsFromUnlistedPage)
-            http.Request.Headers.Remove("Cookie");
-
-        // A browser cannot set headers on a WebSocket, so its SignalR client sends the token in the query.
-        if (request.Token is { Length: > 0 } token && http.Request.Headers.Authorization.Count == 0)
-            http.Request.Headers.Authorization = $"Bearer {token}";
-        http.Connection.RemoteIpAddress = request.Remote.Address;
-        http.Connection.RemotePort = request.Remote.Port;
-        http.Connection.LocalPort = request.Port;
-        if (request.Certificate is not null)
-            http.Connection.ClientCertificate = request.Certificate;
-        http.User = request.Proven.Principal;
-        http.SetEndpoint(route.Endpoint);
-        return http;
     }
 
     // The middleware would also challenge, which redirects to a login page, and throws if there is no scheme.
@@ -122,16 +114,22 @@ internal sealed class HubGate(IServiceProvider services, IReadOnlyDictionary<str
 
     private ClientAdmission Accept(DefaultHttpContext http, HubRoute route, ClientRequest request, AuthenticateResult? authentication)
     {
-        var key = NegotiateRequest.KeyOf(request.Query.GetValueOrDefault("id") is { Length: > 0 } token ? token : NegotiateRequest.CreateToken());
+        // The client appends its token to the application's query, which may have an id too.
+        var key = NegotiateRequest.KeyOf(http.Request.Query["id"].LastOrDefault(id => NegotiateRequest.IsToken(id)) ?? NegotiateRequest.CreateToken());
         var id = ConnectionIds.Of(sessions.Node, key);
         if (sessions.Find(id) is not null)
             return ClientAdmission.Refuse("A connection with this id is already open. Negotiate again.", StatusCodes.Status409Conflict);
 
         // The gate's scope ends now. The connection gets a scope of its own if a hub asks for one.
         http.Features.Set<IServiceProvidersFeature>(new RequestServicesFeature(http, _scopes));
+        if (authentication is { Succeeded: true })
+            http.Features.Set<IAuthenticateResultFeature>(new Authenticated { AuthenticateResult = authentication });
         var session = new HubSession(id, route, http) { Accessor = _accessor };
-        return ClientAdmission.Accept(UserOf(session) is { Length: > 0 } user ? user : null) with
+        var user = UserOf(session);
+        HubRequest.Of(http).Upgrade(session);
+        return ClientAdmission.Accept(user is { Length: > 0 } ? user : null) with
         {
+            IsByteStream = true,
             Principal = http.User,
             State = session,
             ConnectionKey = key,

@@ -32,19 +32,23 @@ internal sealed class HubSession : ConnectionContext, IDuplexPipe, IConnectionUs
     // How long a busy hub may take to start the calls that a client sent before it disconnected.
     private static readonly TimeSpan LastCallsTimeout = TimeSpan.FromSeconds(1);
 
+    // After its output has drained, a client has one more heartbeat in which its waiting pings are read.
+    private const int TicksAfterWait = 2;
+
     private readonly Pipe _input = new(InputOptions);
     private readonly CancellationTokenSource _closed = new();
     private readonly CancellationTokenSource _closeRequested = new();
     private ImmutableArray<(Action<object> Callback, object State)> _heartbeats = [];
     private IDictionary<object, object?>? _items;
     private ClientWriter? _output;
+    private int _pausedTicks;
     private Task _running = Task.CompletedTask;
     private volatile HubConnectionContext? _connection;
 
     public HubSession(string id, HubRoute route, HttpContext http)
     {
         (ConnectionId, Route, HttpContext, User) = (id, route, http, http.User);
-        ConnectionClosed = http.RequestAborted = _closed.Token;
+        ConnectionClosed = _closed.Token;
         ConnectionClosedRequested = _closeRequested.Token;
         Transport = this;
         Features.Set(this);
@@ -85,6 +89,8 @@ internal sealed class HubSession : ConnectionContext, IDuplexPipe, IConnectionUs
     public override IDuplexPipe Transport { get; set; }
 
     public override EndPoint? RemoteEndPoint => Client.Remote;
+
+    public override EndPoint? LocalEndPoint => HttpContext?.Connection is { LocalIpAddress: { } address } local ? new IPEndPoint(address, local.LocalPort) : null;
 
     public PipeReader Input => _input.Reader;
 
@@ -160,19 +166,26 @@ internal sealed class HubSession : ConnectionContext, IDuplexPipe, IConnectionUs
     /// <summary>Lets SignalR send its pings and check its timeouts.</summary>
     public void Tick()
     {
+        // The worker reads no pings from a client that is behind, so SignalR's timeout must wait. The worker closes that client
+        // itself if it stops reading.
+        _pausedTicks = _output!.IsWaiting ? TicksAfterWait : Math.Max(0, _pausedTicks - 1);
         foreach (var (callback, state) in _heartbeats)
-            callback(state);
+        {
+            if (_pausedTicks == 0 || state is not HubConnectionContext)
+                callback(state);
+        }
     }
 
     private async Task RunAsync(HubSessions sessions)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var http = HttpContext!;
         try
         {
             // The gate has checked the id, but two clients may have passed it together.
             if (!sessions.TryAdd(this))
                 return;
-            Accessor?.HttpContext = HttpContext;
+            Accessor?.HttpContext = http;
 
             // Before SignalR's handshake, so that a client whose start has completed is known to all workers.
             await Route.Hub.JoinAsync(Client).ConfigureAwait(false);
@@ -187,8 +200,7 @@ internal sealed class HubSession : ConnectionContext, IDuplexPipe, IConnectionUs
             sessions.Remove(this);
             Client.Close("the hub connection has ended");
             await _input.Reader.CompleteAsync().ConfigureAwait(false);
-            if (HttpContext?.Features.Get<IServiceProvidersFeature>() is IAsyncDisposable scope)
-                await scope.DisposeAsync().ConfigureAwait(false);
+            await sessions.CompleteAsync(http).ConfigureAwait(false);
         }
     }
 }

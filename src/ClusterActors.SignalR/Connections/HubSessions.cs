@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.SignalR.Connections;
@@ -36,6 +37,10 @@ internal sealed class HubSessions(IBusinessHost host, HubMap map, ILogger<HubHan
     public bool TryAdd(HubSession session) => _sessions.TryAdd(session.ConnectionId, session);
 
     public void Remove(HubSession session) => _sessions.TryRemove(KeyValuePair.Create(session.ConnectionId, session));
+
+    /// <summary>Ends a request or a connection, and disposes of what the application has registered with it.</summary>
+    public Task CompleteAsync(HttpContext http) => HubRequest.Of(http).CompleteAsync(
+        failure => log.LogError(failure, "A callback of HttpResponse.OnCompleted has failed for a request to {Path}", http.Request.Path));
 
     public void Dispose() => _heartbeat.Dispose();
 

@@ -340,7 +340,9 @@ internal sealed class ClientActor : AcceptedActor
             _end = Context.System.Scheduler.ScheduleTellOnceCancelable(time, Self, goodbye, Self);
         }
 
-        Accept(peer is Peer.Web web && admission.Subprotocol is { } chosen ? new Peer.Web(web.Upgrade with { Subprotocol = chosen }) : peer);
+        if (peer is Peer.Web { Upgrade: var upgrade } web)
+            peer = web with { Upgrade = upgrade with { Subprotocol = admission.Subprotocol ?? upgrade.Subprotocol }, IsByteStream = admission.IsByteStream };
+        Accept(peer);
 
         // Run the handler's connect call without waiting for the client's first message.
         OnReadEnd();

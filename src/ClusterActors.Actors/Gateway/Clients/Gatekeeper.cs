@@ -51,7 +51,13 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? application, 
         return request with
         {
             IsWebSocket = peer is Peer.Web,
-            Http = new HttpOpening(head.Query, connection.TlsOutcome is { IsEncrypted: true }, (peer as Peer.Negotiating)?.Request.HubPath, peer.IsFromUnlistedPage),
+            Http = new HttpOpening(
+                head.Query,
+                IsEncrypted: connection.TlsOutcome is { IsEncrypted: true } || peer is { IsFromTrustedProxy: true, IsForwardedHttps: true },
+                (peer as Peer.Negotiating)?.Request.HubPath,
+                peer.IsFromUnlistedPage,
+                HasLease: peer.Lease is not null,
+                connection.LocalAddress),
             Path = head.Path,
             Query = query,
             Headers = head.Headers,

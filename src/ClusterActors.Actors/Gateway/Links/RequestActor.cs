@@ -5,6 +5,7 @@ using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Membership;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Frames;
@@ -148,6 +149,14 @@ internal sealed class RequestActor : AcceptedActor, IWithTimers
     {
         if (_isJava && !_isUsed)
             Timers.Cancel(nameof(StillSilent));
+        if (!_isUsed && !_context.IsClusterPort && ExplainedRefusals.TryRefuseHubHandshake(Connection.Output, kind, payload))
+        {
+            // At any other close code, Microsoft's .NET client discards the explanation.
+            ReportRefusal(ExplainedRefusals.NegotiationSkipped, ClientCount.RefusedOpening);
+            CloseWith(CloseCode.Normal, "a manager serves no hubs; turn off skipNegotiation");
+            return;
+        }
+
         Reply? refusal;
         var isRead = kind == FrameEventKind.Binary
             ? ExchangeCodec.TryReadBinary(payload, out var message, out refusal)
