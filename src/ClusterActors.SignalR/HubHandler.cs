@@ -5,7 +5,9 @@ using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
+using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.SignalR;
 
@@ -16,10 +18,15 @@ namespace ClusterActors.SignalR;
 [SuppressMessage("Design", "CA1033", Justification = "Only the worker calls these methods. A derived class just names an assembly.")]
 public class HubHandler : IAsyncBusinessHandler, IClientGate, IHubRouter
 {
+    // The warning has a category of its own, so that an application can turn off nothing else with it.
+    private const string MiddlewareCategory = "ClusterActors.SignalR.Middleware";
+
     private readonly FrozenDictionary<string, HubRoute> _routes;
     private readonly HubGate _gate;
     private readonly HubSessions _sessions;
     private readonly ClientResults _results;
+    private readonly LargeMessages _large;
+    private readonly WorkerLifetime _lifetime;
 
     /// <summary>Creates the handler. The container calls this.</summary>
     /// <param name="services">The services, on which <see cref="HubServices.AddHubHandler"/> was called.</param>
@@ -31,10 +38,18 @@ public class HubHandler : IAsyncBusinessHandler, IClientGate, IHubRouter
         _routes = map.Endpoints.ToFrozenDictionary(endpoint => endpoint.Path, endpoint => new HubRoute(endpoint, services));
         _sessions = services.GetRequiredService<HubSessions>();
         _results = services.GetRequiredService<ClientResults>();
+        _large = services.GetRequiredService<LargeMessages>();
+        _lifetime = services.GetRequiredService<WorkerLifetime>();
         _gate = new HubGate(services, _routes, _sessions);
+        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IServer)) == true)
+            WarnOfMiddleware(services.GetRequiredService<ILoggerFactory>().CreateLogger(MiddlewareCategory));
     }
 
-    void IBusinessHandler.Start(IBusinessHost host) => _sessions.Start();
+    void IBusinessHandler.Start(IBusinessHost host)
+    {
+        _sessions.Start();
+        _ = _lifetime.StartAsync();
+    }
 
     ValueTask<ClientAdmission> IClientGate.AdmitAsync(ClientRequest request, CancellationToken cancellation) => _gate.AdmitAsync(request, cancellation);
 
@@ -49,7 +64,8 @@ public class HubHandler : IAsyncBusinessHandler, IClientGate, IHubRouter
 
     ValueTask IAsyncBusinessHandler.OnDisconnectedAsync(IClient client) => HubSession.Of(client).EndAsync();
 
-    ValueTask<ExchangeReply> IAsyncBusinessHandler.OnExchangeAsync(string from, ExchangeMessage message) => new(_results.ReceiveForwarded(message));
+    ValueTask<ExchangeReply> IAsyncBusinessHandler.OnExchangeAsync(string from, ExchangeMessage message) => new(
+        HubEnvelope.TryRead(message.Payload, out var envelope) && envelope.Kind == EnvelopeKind.Part ? _large.Receive(envelope) : _results.ReceiveForwarded(message));
 
     string IHubRouter.GroupOfAll(string hub) => Find(hub).Names.All;
 
@@ -62,6 +78,14 @@ public class HubHandler : IAsyncBusinessHandler, IClientGate, IHubRouter
 
     void IHubRouter.Disconnecting(IClient client, string reason) => (client.State as HubSession)?.ForbidReconnect(reason);
 
+    private string Paths => string.Join(", ", _routes.Keys.Order(StringComparer.Ordinal));
+
+    private void WarnOfMiddleware(ILogger log) => log.LogWarning(
+        "This application's middleware neither runs for nor protects the hubs {Hubs}, because they are served on the node's client port. "
+        + "Only authentication, authorization policies and hub filters apply. Move other checks there, and then set the log level of {Category} to Error",
+        Paths,
+        MiddlewareCategory);
+
     private FleetHub Find(string path) => _routes.GetValueOrDefault(HubMap.Normalize(path))?.Hub
-        ?? throw new ArgumentException($"There is no hub at {Wording.Quote(path)}. The hubs are {string.Join(", ", _routes.Keys.Order(StringComparer.Ordinal))}.");
+        ?? throw new ArgumentException($"There is no hub at {Wording.Quote(path)}. The hubs are {Paths}.");
 }

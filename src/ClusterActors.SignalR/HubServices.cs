@@ -41,6 +41,8 @@ public static class HubServices
         services.AddSignalR();
         services.TryAddSingleton(map);
         services.TryAddSingleton<HubSessions>();
+        services.TryAddSingleton<WorkerLifetime>();
+        services.TryAddSingleton<LargeMessages>();
         services.TryAddSingleton<ClientResults>();
         services.TryAddSingleton<HubHandler>();
         return services;

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.SignalR;
 namespace ClusterActors.SignalR;
 
 /// <summary>Lists and counts the members of a hub's groups on all workers. Inject it into the hub or any other service.</summary>
-/// <remarks>Each call queries the workers that have members, and waits up to 5 seconds for them.</remarks>
+/// <remarks>Each call queries the workers that have members, and waits up to 5 seconds for them. An early call waits for the node to start.</remarks>
 /// <typeparam name="THub">A hub that is mapped with <see cref="HubMap.MapHub{THub}(string)"/>.</typeparam>
 public interface IHubPresence<THub>
     where THub : Hub
@@ -33,14 +33,20 @@ public interface IHubPresence<THub>
 internal sealed class HubPresence<THub>(FleetHub hub) : IHubPresence<THub>
     where THub : Hub
 {
-    public Task<GroupMembers> GetMembersAsync(string groupName, CancellationToken cancellation = default) =>
-        hub.Groups.WhoIsInAsync(hub.Names.OfGroup(groupName)).WaitAsync(cancellation);
+    public async Task<GroupMembers> GetMembersAsync(string groupName, CancellationToken cancellation = default)
+    {
+        await hub.WhenStartedAsync(cancellation).ConfigureAwait(false);
+        return await hub.Groups.WhoIsInAsync(hub.Names.OfGroup(groupName)).WaitAsync(cancellation).ConfigureAwait(false);
+    }
 
     public Task<int> CountAsync(string groupName, CancellationToken cancellation = default) => CountInAsync(hub.Names.OfGroup(groupName), cancellation);
 
     public async Task<bool> IsOnlineAsync(string userId, CancellationToken cancellation = default) =>
         await CountInAsync(hub.Names.OfUser(userId), cancellation).ConfigureAwait(false) > 0;
 
-    private async Task<int> CountInAsync(string group, CancellationToken cancellation) =>
-        (await hub.Groups.CountAsync(group).WaitAsync(cancellation).ConfigureAwait(false)).Count;
+    private async Task<int> CountInAsync(string group, CancellationToken cancellation)
+    {
+        await hub.WhenStartedAsync(cancellation).ConfigureAwait(false);
+        return (await hub.Groups.CountAsync(group).WaitAsync(cancellation).ConfigureAwait(false)).Count;
+    }
 }

@@ -11,11 +11,10 @@ using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.SignalR;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -48,20 +47,21 @@ public sealed class HostingSpecs : IDisposable
 
     private readonly TemporaryFiles _files = new();
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseCookies = false });
-    private readonly int _port = FreePort.Next();
+    private readonly HubHost _hosts = new();
 
-    private string Url => $"http://127.0.0.1:{_port}";
+    private string Url => _hosts.Url;
 
     public void Dispose()
     {
         _http.Dispose();
         _files.Dispose();
+        _hosts.Dispose();
     }
 
     [Fact]
     public async Task A_standalone_node_applies_the_fallback_policy_and_a_custom_user_id()
     {
-        using var host = Build(
+        using var host = _hosts.Build(
             hubs =>
             {
                 hubs.MapHub<TestHub>("/test").AllowAnonymous();
@@ -70,7 +70,6 @@ public sealed class HostingSpecs : IDisposable
             services => services.AddSingleton<IUserIdProvider, UserFromQuery>()
                 .AddAuthorizationBuilder().SetFallbackPolicy(new AuthorizationPolicyBuilder().RequireAuthenticatedUser().Build()));
         var hub = host.Services.GetRequiredService<IHubContext<TestHub>>();
-        Assert.Contains("has not started", (await Assert.ThrowsAsync<InvalidOperationException>(() => hub.Clients.All.SendAsync("on", "early"))).Message, StringComparison.Ordinal);
         await host.StartAsync();
 
         var refused = await Assert.ThrowsAsync<HttpRequestException>(() => HubClient.ConnectAsync($"{Url}/typed"));
@@ -88,28 +87,87 @@ public sealed class HostingSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_is_manager_and_worker_serves_clients_before_its_election_and_allocates_them_after_it()
+    public async Task A_node_that_is_manager_and_worker_serves_clients_without_a_redirect_and_allocates_them_after_its_election()
     {
         var cluster = FreePort.Next();
-        using var host = Build(HubFleet.MapHubs, null, "clustersSwitch=1", "clustersRole=3", $"clustersPort={cluster}", $"clustersServer:0=127.0.0.1:{cluster}");
+        using var host = _hosts.Build(HubFleet.MapHubs, null, "clustersSwitch=1", "clustersRole=3", $"clustersPort={cluster}", $"clustersServer:0=127.0.0.1:{cluster}");
         await host.StartAsync();
-        await using var early = await HubClient.ConnectAsync($"{Url}/test");
 
-        JsonElement url;
+        // After the election the token carries a lease, without which a rebalance would not move the client.
         using var limit = new CancellationTokenSource(Eventually.Limit);
-        while (!(await NegotiateAsync("/test/negotiate?a=1&negotiateVersion=1")).TryGetProperty("url", out url))
-            await Task.Delay(20, limit.Token);
-        await using var client = await HubClient.ConnectAsync($"{Url}/test");
+        while (await ConnectAsync() is var token && !token.Contains('.', StringComparison.Ordinal))
+            await Task.Delay(50, limit.Token);
+        using var proxied = new HttpRequestMessage(HttpMethod.Post, $"{Url}/test/negotiate") { Headers = { { "X-Forwarded-For", "192.0.2.7" } } };
+        using var response = await _http.SendAsync(proxied);
 
-        Assert.Matches($@"^{Url}/test\?lease=[\w-]+&a=1$", url.GetString());
-        Assert.Equal(client.Id, await client.CallAsync<string>("Id"));
+        Assert.False((await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).TryGetProperty("url", out _));
+        await host.StopAsync();
+
+        async Task<string> ConnectAsync()
+        {
+            await using var client = await HubClient.ConnectAsync($"{Url}/test");
+            Assert.Equal(client.Id, await client.CallAsync<string>("Id"));
+            Assert.Null(await client.CallAsync<string?>("Query", "lease"));
+            return await client.CallAsync<string>("Query", "id");
+        }
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", "https 192.0.2.1")]
+    [InlineData("10.0.0.7", "http 127.0.0.1")]
+    public async Task The_request_of_a_hub_is_complete_and_believes_only_a_trusted_proxy(string trusted, string expected)
+    {
+        using var host = _hosts.Build(HubFleet.MapHubs, null, $"security:trustedProxies:0={trusted} x-forwarded-for");
+        await host.StartAsync();
+        using var client = await RawHubClient.ConnectAsync($"{Url}/test?a=1", ("X-Forwarded-For", "192.0.2.1"), ("X-Forwarded-Proto", "https"));
+        var id = await client.CallAsync("Id");
+
+        Assert.Equal($"{expected} 127.0.0.1:{_hosts.Port} True 101 True True", await client.CallAsync("Request"));
+        await client.SendAsync(new { type = 1, invocationId = "1", target = "SetCookie", arguments = Array.Empty<int>() });
+        Assert.True((await client.ReceiveAsync()).TryGetProperty("error", out _));
+        await client.SendAsync(new { type = 1, target = "AbortRequest", arguments = Array.Empty<int>() });
+        await _hosts.Events.WaitForAsync($"disconnected {id}");
+        await _hosts.Events.WaitForAsync("completed ?a=1");
+        await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_web_application_is_warned_that_its_middleware_does_not_protect_the_hubs(bool isWeb)
+    {
+        using var host = _hosts.Build(hubs => hubs.MapHub<SecureHub>("/secure"), isWeb ? services => services.AddSingleton<IServer>(_ => null!) : null);
+
+        await host.StartAsync();
+
+        Assert.Equal(isWeb ? 1 : 0, _hosts.Warnings.Count(line => line.Contains("middleware neither runs for nor protects the hubs /secure", StringComparison.Ordinal)));
         await host.StopAsync();
     }
 
     [Fact]
-    public async Task Cookies_count_only_for_listed_pages_and_an_expired_ticket_can_close_the_connection()
+    [Trait("Category", "Slow")]
+    public async Task SignalRs_timeout_spares_a_client_whose_pings_wait_behind_a_large_reply()
     {
-        using var host = Build(
+        var timeout = TimeSpan.FromSeconds(2);
+        using var host = _hosts.Build(HubFleet.MapHubs, services => services.PostConfigure<HubOptions>(options => options.ClientTimeoutInterval = timeout));
+        await host.StartAsync();
+        using var client = await RawHubClient.ConnectAsync($"{Url}/test");
+        await client.SendAsync(new { type = 6 }, new { type = 1, invocationId = "1", target = "Large", arguments = new List<int> { 24_000_000 } });
+        await client.WaitForMessageAsync();
+
+        // The pause is the behaviour under test.
+        await client.SendAsync(new { type = 6 });
+        await Task.Delay(2 * timeout);
+
+        Assert.Equal(24_000_000, (await client.ReceiveAsync()).GetProperty("result").GetString()!.Length);
+        Assert.Equal("still here", await client.CallAsync("Echo", "still here"));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Cookies_count_only_for_listed_pages_and_other_ports_of_the_host_and_an_expired_ticket_can_close_the_connection()
+    {
+        using var host = _hosts.Build(
             hubs => hubs.MapHub<SecureHub>("/secure", options => options.CloseOnAuthenticationExpiration = true),
             services => services.AddAuthentication("cookie").AddScheme<AuthenticationSchemeOptions, CookieScheme>("cookie", null),
             "security:allowedOrigins:0=*",
@@ -117,7 +175,7 @@ public sealed class HostingSpecs : IDisposable
         await host.StartAsync();
 
         await using var listed = await ConnectAsync("https://shop.example", "ann");
-        await using var own = await ConnectAsync(Url, "bo");
+        await using var own = await ConnectAsync("http://127.0.0.1:5000", "bo");
         var other = await Assert.ThrowsAsync<HttpRequestException>(() => ConnectAsync("https://other.example", "ann"));
 
         Assert.Equal(("ann", "bo"), (await listed.CallAsync<string>("User"), await own.CallAsync<string>("User")));
@@ -180,27 +238,5 @@ public sealed class HostingSpecs : IDisposable
         Assert.Throws<ArgumentException>(() => new ServiceCollection().AddHubHandler(_ => { }));
         Assert.Throws<ArgumentException>(
             () => new ServiceCollection().AddHubHandler(hubs => hubs.MapHub<SecureHub>("/", options => options.Transports = HttpTransportType.LongPolling)));
-    }
-
-    private async Task<JsonElement> NegotiateAsync(string target)
-    {
-        using var response = await _http.PostAsync(new Uri(Url + target), null);
-        return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
-    }
-
-    // The container validates its services, as it does in development.
-    private IHost Build(Action<HubMap> map, Action<IServiceCollection>? services, params string[] settings)
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.ConfigureContainer(new DefaultServiceProviderFactory(new ServiceProviderOptions { ValidateOnBuild = true, ValidateScopes = true }));
-        builder.Configuration.AddCommandLine(
-        [
-            .. new[] { "clustersSwitch=0", "host=127.0.0.1", $"port={_port}", "akkaMember=off", "akkaPort=0", $"dataDirectory={_files.Root}", "connection:handshakeTimeout=1m" }
-                .Concat(settings).Select(setting => $"ClusterActors:{setting}"),
-        ]);
-        HubFleet.AddServices(builder.Services, new HubEvents());
-        services?.Invoke(builder.Services);
-        builder.Services.AddClusterActorsHubs(builder.Configuration, map);
-        return builder.Build();
     }
 }

@@ -100,7 +100,7 @@ public class HubCallSpecs(HubFleet fleet)
     {
         await using var client = await fleet.ConnectAsync(0);
 
-        await client.Connection.SendAsync("Echo", new string('x', 200_000));
+        await client.Connection.SendAsync("Echo", new string('x', HubFleet.MaxReceiveBytes));
 
         Assert.IsType<HubException>(await client.Closed);
         await fleet.Events.WaitForAsync($"disconnected {client.Id}");

@@ -4,6 +4,7 @@ using System.Net.WebSockets;
 using System.Text.Json;
 using ClusterActors.SignalR.Tests.Harness;
 using Microsoft.AspNetCore.Http.Connections;
+using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.SignalR.Tests;
 
@@ -64,13 +65,41 @@ public sealed class NegotiateSpecs(HubFleet fleet) : IDisposable
         Assert.Contains("security.allowedOrigins", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_client_that_uses_https_is_not_sent_to_a_worker_without_TLS()
+    [Theory]
+    [InlineData("X-Forwarded-Proto", "https", "publicAddress")]
+    [InlineData("Forwarded", "proto=https", "publicAddress")]
+    [InlineData("X-Forwarded-For", "192.0.2.7", "X-Forwarded-Proto")]
+    public async Task A_client_that_may_use_https_is_not_sent_to_a_worker_without_TLS(string header, string value, string advice)
     {
-        using var response = await SendAsync(HttpMethod.Post, $"{fleet.Manager}/test/negotiate", ("X-Forwarded-Proto", "https"));
+        using var response = await SendAsync(HttpMethod.Post, $"{fleet.Manager}/test/negotiate", (header, value));
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
-        Assert.Contains("publicAddress", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains(advice, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("lease", "flat 7")]
+    [InlineData("lease", "7")]
+    [InlineData("heartbeat", "1")]
+    [InlineData("id", "5")]
+    public async Task The_query_may_use_the_names_of_the_transport(string name, string value)
+    {
+        var url = $"{fleet.Manager}/test?{name}={Uri.EscapeDataString(value)}";
+        await using var client = await HubClient.ConnectAsync(url);
+
+        Assert.Equal(value, (await client.CallAsync<string>("Query", name)).Split(',')[0]);
+        Assert.Equal(client.Id, await client.CallAsync<string>("Id"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_client_that_skips_negotiation_at_a_manager_learns_why_it_cannot(bool messagePack)
+    {
+        var failure = await Assert.ThrowsAsync<HubException>(() => HubClient.ConnectAsync(
+            $"{fleet.Manager}/test", messagePack: messagePack, configure: options => (options.SkipNegotiation, options.Transports) = (true, HttpTransportType.WebSockets)));
+
+        Assert.Contains("This is a manager, which serves no hubs. Turn off skipNegotiation", failure.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,7 +1,9 @@
+using ClusterActors.Actors.Worker;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests;
 
@@ -34,7 +36,8 @@ public class ReconnectSpecs
         await fleet.Fleet.Workers[1].RestartAsync();
 
         using var silent = await RawHubClient.ConnectAsync($"{fleet.Worker(0)}/test");
-        var call = fleet.ContextOf(1).Clients.Client(await silent.CallAsync("Id")).InvokeAsync<int>("any", default);
+        var lost = await silent.CallAsync("Id");
+        var call = fleet.ContextOf(1).Clients.Client(lost).InvokeAsync<int>("any", default);
         await silent.ReceiveAsync();
         await silent.CallAsync("Id");
         await fleet.Fleet.Workers[0].KillAsync();
@@ -42,6 +45,14 @@ public class ReconnectSpecs
         await IsOnAsync(client, "worker-2");
         await Assert.ThrowsAsync<HubException>(() => call.WaitAsync(Eventually.Limit));
         await unknown;
+
+        // The fleet knows that the connection is gone. It does not let the change time out.
+        Assert.False(await fleet.Fleet.Workers[1].Services.GetRequiredService<IBusinessHost>().Groups.AddAsync(lost, "red"));
+        var hub = fleet.ContextOf(1);
+        await hub.Groups.AddToGroupAsync(lost, "red");
+        await hub.Groups.RemoveFromGroupAsync(lost, "red");
+        await hub.Clients.Client(lost).SendAsync("on", new string('x', 2_000_000));
+        await Assert.ThrowsAsync<IOException>(() => hub.Clients.Client(lost).InvokeAsync<int>("any", default));
     }
 
     private static Task IsOnAsync(HubClient client, string node) => Eventually.HoldsAsync(

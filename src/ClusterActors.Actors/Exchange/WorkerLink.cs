@@ -62,6 +62,9 @@ internal sealed class WorkerLink(string to, QueueOptions options)
     /// <summary>Whether the worker is expected to answer: it has not left, and the leader has not stopped listing it.</summary>
     public bool IsExpected => !HasLeft && UnlistedSince is null;
 
+    /// <summary>Whether the worker has probably crashed: it does not answer, and the leader has lost it since the last contact.</summary>
+    public bool IsLost => Queue.IsStalled && UnlistedSince > ContactAt;
+
     /// <summary>Writes to the connection what the window allows.</summary>
     /// <param name="node">The node id of this worker.</param>
     /// <param name="now">The current time.</param>

@@ -169,6 +169,10 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
             Trim(link, now);
             link.CheckBarriers(now);
             Advance(link, now);
+
+            // The link to a machine that is gone stays open, so no dial asks the leader about that worker.
+            if (link is { Connection: not null, Queue.IsStalled: true, UnlistedSince: null })
+                Discovery.Refresh(now);
             if (link.Connection is not null && link.Queue.IsEmpty && now - link.UsedAt >= options.IdleTimeout)
                 CloseIdle(link);
         }

@@ -23,6 +23,12 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
 
     public string Node { get; init; } = "";
 
+    /// <summary>Whether the node has a worker. Without one, nothing can ever be sent.</summary>
+    public bool RunsWorker { get; init; }
+
+    /// <summary>The size of the largest message that fits into a request between workers.</summary>
+    public int MaxPayloadBytes { get; init; }
+
     public int ClientCount => clients.Taken;
 
     public ILoggingAdapter Log { get; init; } = NoLogger.Instance;

@@ -10,6 +10,7 @@ using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Loops;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -61,6 +62,8 @@ internal sealed class NodeParts : IExtension
         Host = new BusinessHost(Clients, Order)
         {
             Node = settings.Node,
+            RunsWorker = setup.Handler is not null,
+            MaxPayloadBytes = settings.Connection.MaxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, settings.Connection.MaxMessageBytes / 2),
             Log = PartLogger.Of(system, setup.Handler ?? typeof(BusinessHost)),
             Stopping = WhenLeaving(system),
             Drain = DrainSignal.Of(system),

@@ -131,7 +131,7 @@ internal sealed class WorkerStart
 
     private GroupService StartGroups(IActorRef exchange)
     {
-        var (limits, maxMessageBytes) = (Settings.Worker.Groups, Settings.Connection.MaxMessageBytes);
+        var limits = Settings.Worker.Groups;
         var options = new GroupsSettings
         {
             Node = Settings.Node,
@@ -141,7 +141,7 @@ internal sealed class WorkerStart
             IsAlone = !Settings.ClustersSwitch,
             Exchange = exchange,
             NotifiesOldHandlers = _handler is ChatHandler,
-            MaxBytes = maxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, maxMessageBytes / 2),
+            MaxBytes = Parts.Host.MaxPayloadBytes,
             KeptPerGroup = limits.KeepMessages,
             KeptBytes = limits.KeepMemory,
             ResendTimeout = limits.ResendTimeout,

@@ -16,7 +16,7 @@ namespace ClusterActors.SignalR.Delivery;
 /// Matches the results of clients to the invocations that wait for them. An invocation for a client of another worker travels
 /// in order with all other messages. That worker waits for the result and forwards it as an exchange. Thread-safe.
 /// </summary>
-internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver protocols, ILogger<HubHandler> log)
+internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver protocols, LargeMessages large, ILogger<HubHandler> log)
 {
     /// <summary>An invocation that waits. It also tells a protocol the type of the result.</summary>
     private sealed class Pending(string connectionId, Type resultType) : TaskCompletionSource<CompletionMessage?>(TaskCreationOptions.RunContinuationsAsynchronously), IInvocationBinder
@@ -35,7 +35,11 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
     /// <param name="Protocol">The protocol of the completion.</param>
     /// <param name="Completion">The client's completion message. Only the caller knows the type of its result.</param>
     /// <param name="Error">Why there is no completion.</param>
-    private sealed record Forwarded(string InvocationId, string? Protocol = null, byte[]? Completion = null, string? Error = null);
+    private sealed record Forwarded(string InvocationId, string? Protocol = null, byte[]? Completion = null, string? Error = null)
+    {
+        /// <summary>The id under which the whole outcome is stored at the caller, because it is too large for one request.</summary>
+        public string? Stored { get; init; }
+    }
 
     // No connection is ever in this group, so removing one from it only tells whether the connection exists.
     private const string EmptyGroup = "$hubs";
@@ -113,6 +117,8 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
     {
         if (TryRead(message) is not { InvocationId: not null } outcome)
             return ExchangeReply.Refuse("this worker serves SignalR hubs, and accepts only the results of their clients");
+        if (outcome.Stored is not null && large.Take(outcome.Stored) is { } stored)
+            return ReceiveForwarded(new ExchangeMessage(MessageKind.Text, stored));
         if (_ofWorkers.TryGetValue(outcome.InvocationId, out var pending))
             pending.TrySetResult(CompletionOf(outcome, pending));
         return "";
@@ -170,6 +176,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
         var (id, connectionId) = (invocation.InvocationId!, pending.ConnectionId);
         if (!ConnectionIds.TryGetNode(connectionId, out var node) || node == host.Node)
             return null;
+        await hub.WhenStartedAsync(cancellation).ConfigureAwait(false);
         _ofWorkers[id] = pending;
         try
         {
@@ -226,8 +233,14 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
         log.LogWarning("The result of a client could not be forwarded to {Node}: {Reason}", caller, reply.Reason);
         await SendAsync(new Forwarded(outcome.InvocationId, Error: $"The client's result could not be forwarded: {reply.Reason}")).ConfigureAwait(false);
 
-        Task<ExchangeReply> SendAsync(Forwarded message) =>
-            host.ExchangeAsync(caller, new ExchangeMessage(MessageKind.Text, JsonSerializer.SerializeToUtf8Bytes(message)));
+        async Task<ExchangeReply> SendAsync(Forwarded message)
+        {
+            var json = JsonSerializer.SerializeToUtf8Bytes(message);
+            if (json.Length <= large.MaxWholeBytes)
+                return await host.ExchangeAsync(caller, new ExchangeMessage(MessageKind.Text, json)).ConfigureAwait(false);
+            var (id, failure) = await large.StoreAsync(caller, recipient: "", json, CancellationToken.None).ConfigureAwait(false);
+            return failure ?? await SendAsync(new Forwarded(message.InvocationId, Error: "The client's result was lost.") { Stored = id }).ConfigureAwait(false);
+        }
     }
 
     private CompletionMessage? CompletionOf(Forwarded outcome, Pending pending)

@@ -1,9 +1,11 @@
 using System.Collections.Frozen;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.SignalR.Connections;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace ClusterActors.SignalR.Delivery;
@@ -13,6 +15,8 @@ internal sealed class FleetHub
 {
     private readonly IBusinessHost _host;
     private readonly HubSessions _sessions;
+    private readonly WorkerLifetime _lifetime;
+    private readonly LargeMessages _large;
     private readonly IHubProtocol[] _protocols;
     private readonly FrozenDictionary<string, HubEncoder> _encoders;
 
@@ -21,11 +25,13 @@ internal sealed class FleetHub
         var results = services.GetRequiredService<ClientResults>();
         _host = services.GetRequiredService<IBusinessHost>();
         _sessions = services.GetRequiredService<HubSessions>();
+        _lifetime = services.GetRequiredService<WorkerLifetime>();
+        _large = services.GetRequiredService<LargeMessages>();
         _protocols = protocols;
-        _encoders = protocols.ToFrozenDictionary(protocol => protocol.Name, protocol => new HubEncoder(path, protocol, results), StringComparer.OrdinalIgnoreCase);
+        _encoders = protocols.ToFrozenDictionary(protocol => protocol.Name, protocol => new HubEncoder(path, protocol, results, _large), StringComparer.OrdinalIgnoreCase);
         Path = path;
         Names = new HubGroupNames(path);
-        BeforeHandshake = new HubEncoder(path, protocol: null, results);
+        BeforeHandshake = new HubEncoder(path, protocol: null, results, _large);
     }
 
     /// <summary>The first path at which the hub is mapped. It identifies the hub in the fleet.</summary>
@@ -89,26 +95,85 @@ internal sealed class FleetHub
         HubEnvelope.Write(EnvelopeKind.Invocation, Path, _protocols, _ => invocation, invocation.InvocationId!, _host.Node);
 
     /// <summary>Serializes the notice that this worker no longer waits for a result.</summary>
-    public byte[] PackCancellation(string invocationId) => HubEnvelope.Write(EnvelopeKind.Cancellation, Path, [], _ => PingMessage.Instance, invocationId);
+    public byte[] PackCancellation(string invocationId) => HubEnvelope.WriteNotice(EnvelopeKind.Cancellation, Path, invocationId);
+
+    /// <summary>Waits until the worker has started.</summary>
+    public Task WhenStartedAsync(CancellationToken cancellation) => _lifetime.WhenStartedAsync(cancellation);
 
     /// <summary>Sends an envelope to a group of the fleet, and waits while other workers lag.</summary>
-    public Task SendToGroupAsync(string group, byte[] envelope, IReadOnlyList<string>? except, CancellationToken cancellation) => RequireSentAsync(
+    public Task SendToGroupAsync(string group, byte[] envelope, IReadOnlyList<string>? except, CancellationToken cancellation)
+    {
+        return _lifetime.HasStarted ? SendNowAsync(group, envelope, except, cancellation) : SendLaterAsync(this, group, envelope, except?.ToList(), cancellation);
+
+        static Task SendLaterAsync(FleetHub hub, string group, byte[] envelope, List<string>? except, CancellationToken cancellation) =>
+            hub._lifetime.RunAfterStartAsync(() => hub.SendNowAsync(group, envelope, except, CancellationToken.None), cancellation);
+    }
+
+    /// <summary>Sends an envelope of any size to a connection on any worker. An id that was never issued is not an error.</summary>
+    public Task SendToConnectionAsync(string connectionId, byte[] envelope, CancellationToken cancellation) =>
+        RunForConnectionAsync(connectionId, (node, token) => SendNowAsync(node, connectionId, envelope, token), cancellation);
+
+    /// <summary>Adds a connection on any worker to a group of the fleet.</summary>
+    public Task AddAsync(string connectionId, string group, CancellationToken cancellation) =>
+        RunForConnectionAsync(connectionId, (_, token) => ConfirmAsync(Groups.AddAsync(connectionId, group, token)), cancellation);
+
+    /// <summary>Removes a connection on any worker from a group of the fleet.</summary>
+    public Task RemoveAsync(string connectionId, string group, CancellationToken cancellation) =>
+        RunForConnectionAsync(connectionId, (_, token) => ConfirmAsync(Groups.RemoveAsync(connectionId, group, token)), cancellation);
+
+    private Task RunForConnectionAsync(string connectionId, Func<string, CancellationToken, Task> operation, CancellationToken cancellation)
+    {
+        if (!ConnectionIds.TryGetNode(connectionId, out var node))
+            return Task.CompletedTask;
+        return _lifetime.HasStarted ? operation(node, cancellation) : _lifetime.RunAfterStartAsync(() => operation(node, CancellationToken.None), cancellation);
+    }
+
+    // A silent worker has most likely crashed. If it returns, it applies the change, or closes the client because of the gap.
+    private async Task ConfirmAsync(Task change)
+    {
+        try
+        {
+            await change.ConfigureAwait(false);
+        }
+        catch (TimeoutException failure)
+        {
+            _sessions.Log.LogWarning("The connection counts as closed: {Reason}", failure.Message);
+        }
+    }
+
+    private Task SendNowAsync(string group, byte[] envelope, IReadOnlyList<string>? except, CancellationToken cancellation) => CheckSentAsync(
         except is { Count: > 0 }
             ? _host.SendToGroupExceptAsync(group, except, MessageKind.Binary, envelope, cancellation)
             : _host.SendToGroupAsync(group, MessageKind.Binary, envelope, cancellation: cancellation));
 
-    /// <summary>Sends an envelope to a connection on any worker. An id that was never issued is not an error.</summary>
-    public Task SendToConnectionAsync(string connectionId, byte[] envelope, CancellationToken cancellation) => ConnectionIds.TryGetNode(connectionId, out _)
-        ? RequireSentAsync(_host.SendToConnectionAsync(connectionId, MessageKind.Binary, envelope, cancellation))
-        : Task.CompletedTask;
+    private Task SendNowAsync(string node, string connectionId, byte[] envelope, CancellationToken cancellation)
+    {
+        if (envelope.Length <= _large.MaxWholeBytes)
+            return CheckSentAsync(_host.SendToConnectionAsync(connectionId, MessageKind.Binary, envelope, cancellation));
+        if (node != _host.Node)
+            return SendInPartsAsync(node, connectionId, envelope, cancellation);
+        if (_sessions.Find(connectionId)?.Client is { } client && client.Encoder?.Encode(new(MessageKind.Binary, envelope), group: null, client) is { } message)
+            client.Send(message.Kind, message.Payload.Span);
+        return Task.CompletedTask;
+    }
 
-    private async Task RequireSentAsync(ValueTask<bool> send)
+    private async Task SendInPartsAsync(string node, string connectionId, byte[] envelope, CancellationToken cancellation)
+    {
+        var (id, failure) = await _large.StoreAsync(node, connectionId, envelope, cancellation).ConfigureAwait(false);
+        if (failure is { Code: FailureCode.Refused or FailureCode.NoCapacity or FailureCode.OutOfRange })
+        {
+            throw new ArgumentException(
+                $"The message has {envelope.Length} bytes, and {node} does not take it: {failure.Reason}. Workers before version 0.8 take {_large.MaxWholeBytes} bytes "
+                + "(connection.maxMessageBytes less the header).");
+        }
+
+        // After a failed transfer the notice names no message. If the connection still exists, its worker then reports the loss.
+        await SendNowAsync(node, connectionId, HubEnvelope.WriteNotice(EnvelopeKind.Stored, Path, id ?? ""), CancellationToken.None).ConfigureAwait(false);
+    }
+
+    private async Task CheckSentAsync(ValueTask<bool> send)
     {
         if (!await send.ConfigureAwait(false))
-        {
-            throw new InvalidOperationException(
-                $"The message for the hub {Path} was not sent, because this node has not started, has stopped or has no worker. "
-                + "Register a hosted service that sends after the call of AddClusterActorsHubs.");
-        }
+            _lifetime.ReportLateSend(Path);
     }
 }

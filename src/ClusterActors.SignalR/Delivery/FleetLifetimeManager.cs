@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using ClusterActors.Actors.Worker;
 using ClusterActors.SignalR.Connections;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
@@ -62,15 +61,13 @@ internal sealed class FleetLifetimeManager<THub>(FleetHub hub, ClientResults res
     public override Task AddToGroupAsync(string connectionId, string groupName, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(connectionId);
-        var group = hub.Names.OfGroup(groupName);
-        return ConnectionIds.TryGetNode(connectionId, out _) ? hub.Groups.AddAsync(connectionId, group, cancellationToken) : Task.CompletedTask;
+        return hub.AddAsync(connectionId, hub.Names.OfGroup(groupName), cancellationToken);
     }
 
     public override Task RemoveFromGroupAsync(string connectionId, string groupName, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(connectionId);
-        var group = hub.Names.OfGroup(groupName);
-        return ConnectionIds.TryGetNode(connectionId, out _) ? hub.Groups.RemoveAsync(connectionId, group, cancellationToken) : Task.CompletedTask;
+        return hub.RemoveAsync(connectionId, hub.Names.OfGroup(groupName), cancellationToken);
     }
 
     public override Task<T> InvokeConnectionAsync<T>(string connectionId, string methodName, object?[] args, CancellationToken cancellationToken) =>

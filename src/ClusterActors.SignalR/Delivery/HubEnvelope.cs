@@ -9,7 +9,7 @@ namespace ClusterActors.SignalR.Delivery;
 /// <summary>What an envelope asks of the worker that holds the recipient.</summary>
 internal enum EnvelopeKind : byte
 {
-    /// <summary>Send the message. UTF-8 never contains this byte or the next two, so no text is mistaken for an envelope.</summary>
+    /// <summary>Send the message. UTF-8 never contains this byte or the next ones, so no text is mistaken for an envelope.</summary>
     Message = 0xF8,
 
     /// <summary>Send the invocation, and forward the client's result.</summary>
@@ -17,6 +17,12 @@ internal enum EnvelopeKind : byte
 
     /// <summary>Forget an invocation whose caller no longer waits.</summary>
     Cancellation,
+
+    /// <summary>Store a part of a large message. The invocation id names the message, and the rest of the envelope is the part.</summary>
+    Part,
+
+    /// <summary>Handle the large envelope that was stored under the invocation id.</summary>
+    Stored,
 }
 
 /// <summary>
@@ -58,11 +64,19 @@ internal readonly record struct HubEnvelope(
         return envelope.Pending.ToArray();
     }
 
+    /// <summary>Writes an envelope that has no messages for protocols.</summary>
+    /// <param name="kind">The kind.</param>
+    /// <param name="hub">The hub's path, or the recipient of a part.</param>
+    /// <param name="id">The id of an invocation or of a large message.</param>
+    /// <param name="part">The content of a part.</param>
+    public static byte[] WriteNotice(EnvelopeKind kind, string hub, string id, ReadOnlySpan<byte> part = default) =>
+        [.. Write(kind, hub, [], _ => PingMessage.Instance, id), .. part];
+
     /// <summary>Reads an envelope without copying it. Returns false for any other message.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> bytes, out HubEnvelope envelope)
     {
         envelope = default;
-        if (bytes.Span is not [>= (byte)EnvelopeKind.Message and <= (byte)EnvelopeKind.Cancellation and var kind, ..])
+        if (bytes.Span is not [>= (byte)EnvelopeKind.Message and <= (byte)EnvelopeKind.Stored and var kind, ..])
             return false;
         var rest = bytes[1..];
         if (!TryReadField(ref rest, out var hub) || !TryReadField(ref rest, out var id) || !TryReadField(ref rest, out var caller))

@@ -15,6 +15,9 @@ namespace ClusterActors.SignalR.Tests.Harness;
 /// <summary>A manager and two workers with the test hubs, JSON, MessagePack and JWT authentication.</summary>
 public sealed class HubFleet : IAsyncLifetime, IAsyncDisposable
 {
+    /// <summary>SignalR's limit for a message from a client. It exceeds the limit of the transport.</summary>
+    public const int MaxReceiveBytes = 2 << 20;
+
     private static readonly SymmetricSecurityKey Key = new(RandomNumberGenerator.GetBytes(32));
 
     public TestFleet Fleet { get; private set; } = null!;
@@ -48,6 +51,7 @@ public sealed class HubFleet : IAsyncLifetime, IAsyncDisposable
         services.AddSignalR(options =>
         {
             options.AddFilter<MarkingFilter>();
+            options.MaximumReceiveMessageSize = MaxReceiveBytes;
             options.HandshakeTimeout = options.ClientTimeoutInterval = options.KeepAliveInterval = TimeSpan.FromMinutes(10);
         }).AddMessagePackProtocol();
 
@@ -90,7 +94,8 @@ public sealed class HubFleet : IAsyncLifetime, IAsyncDisposable
     }
 
     public async Task InitializeAsync() => Fleet = await TestFleet.StartAsync<HubHandler>(
-        2, services => AddServices(services.AddHubHandler(MapHubs), Events), "akkaMember=off", "connection.handshakeTimeout=1m", "authority.lease=10s");
+        2, services => AddServices(services.AddHubHandler(MapHubs), Events),
+        "akkaMember=off", "connection.handshakeTimeout=1m", "connection.slowConsumerTimeout=1h", "authority.lease=10s");
 
     public Task DisposeAsync() => Fleet.DisposeAsync().AsTask();
 

@@ -10,19 +10,25 @@ public sealed class RawHubClient : IDisposable
 {
     private readonly ClientWebSocket _socket = new();
     private readonly CancellationTokenSource _limit = new(Eventually.Limit);
-    private readonly byte[] _buffer = new byte[256 * 1024];
+    private byte[] _buffer = new byte[256 * 1024];
 
-    public static async Task<RawHubClient> ConnectAsync(string url)
+    public static async Task<RawHubClient> ConnectAsync(string url, params (string Name, string Value)[] headers)
     {
         var client = new RawHubClient();
+        foreach (var (name, value) in headers)
+            client._socket.Options.SetRequestHeader(name, value);
         await client._socket.ConnectAsync(new Uri($"ws{url["http".Length..]}"), client._limit.Token);
         await client.SendAsync(new { protocol = "json", version = 1 });
         Assert.Equal("{}", (await client.ReceiveAsync()).GetRawText());
         return client;
     }
 
-    public Task SendAsync(object message) =>
-        _socket.SendAsync(Encoding.UTF8.GetBytes($"{JsonSerializer.Serialize(message)}\u001e"), WebSocketMessageType.Text, endOfMessage: true, _limit.Token);
+    /// <summary>Sends hub messages in one WebSocket message.</summary>
+    public Task SendAsync(params object[] messages) => _socket.SendAsync(
+        Encoding.UTF8.GetBytes(string.Concat(messages.Select(message => $"{JsonSerializer.Serialize(message)}\u001e"))), WebSocketMessageType.Text, endOfMessage: true, _limit.Token);
+
+    /// <summary>Waits until the next message begins to arrive, and leaves it unread.</summary>
+    public async Task WaitForMessageAsync() => await _socket.ReceiveAsync(Memory<byte>.Empty, _limit.Token);
 
     /// <summary>Reads one WebSocket message, which must hold one hub message.</summary>
     public async Task<JsonElement> ReceiveAsync()
@@ -31,6 +37,8 @@ public sealed class RawHubClient : IDisposable
         ValueWebSocketReceiveResult part;
         do
         {
+            if (length == _buffer.Length)
+                Array.Resize(ref _buffer, 2 * length);
             part = await _socket.ReceiveAsync(_buffer.AsMemory(length), _limit.Token);
             length += part.Count;
         }

@@ -19,6 +19,26 @@ public class TestHub(IBusinessHost host, HubEvents events, CallScope scope, IHub
 
     public string? Query(string name) => Context.GetHttpContext()!.Request.Query[name];
 
+    public string Large(int length) => new('x', length);
+
+    public string Request()
+    {
+        var http = Context.GetHttpContext()!;
+        http.Response.OnCompleted(() =>
+        {
+            events.Add($"completed {http.Request.QueryString}");
+            return Task.CompletedTask;
+        });
+        return $"{http.Request.Scheme} {http.Connection.RemoteIpAddress} {http.Connection.LocalIpAddress}:{http.Connection.LocalPort} "
+            + $"{http.WebSockets.IsWebSocketRequest} {http.Response.StatusCode} {http.Response.HasStarted} {http.Connection.Id.Length > 0}";
+    }
+
+    public void SetCookie() => Context.GetHttpContext()!.Response.Cookies.Append("too", "late");
+
+    public void AbortRequest() => Context.GetHttpContext()!.Abort();
+
+    public string Register() => (events.Contexts[Context.ConnectionId] = Context).ConnectionId;
+
     public string Scope() => scope.Id;
 
     public void Note(string text) => events.Add(text);
@@ -147,6 +167,9 @@ public sealed class HubEvents
 
     /// <summary>The number of stream items produced, by connection.</summary>
     public ConcurrentDictionary<string, int> Produced { get; } = new();
+
+    /// <summary>The connections that have called <c>Register</c>.</summary>
+    public ConcurrentDictionary<string, HubCallerContext> Contexts { get; } = new();
 
     public IEnumerable<string> All => _events.Keys;
 

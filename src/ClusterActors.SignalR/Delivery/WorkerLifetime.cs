@@ -1,0 +1,92 @@
+using System.Threading.Channels;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Worker;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterActors.SignalR.Delivery;
+
+/// <summary>
+/// Lets the application's services use hubs before the worker has started and after it has stopped, as they can on Kestrel.
+/// Thread-safe.
+/// </summary>
+/// <remarks>
+/// An early send is queued, and does not wait. A hosted service may await it during its own start, and the node starts after that.
+/// </remarks>
+internal sealed class WorkerLifetime(IBusinessHost host, ILogger<HubHandler> log) : IDisposable
+{
+    /// <summary>The number of operations that are queued. Further ones wait for the start.</summary>
+    public const int MaxQueued = 1000;
+
+    private readonly Channel<Func<Task>> _early = Channel.CreateBounded<Func<Task>>(MaxQueued);
+    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _hasLoggedWait;
+    private int _hasLoggedStop;
+
+    /// <summary>Whether the worker has started, and the queued operations are done.</summary>
+    public bool HasStarted => _started.Task.IsCompletedSuccessfully;
+
+    /// <summary>Runs the queued operations in order, and then releases the callers that wait.</summary>
+    public async Task StartAsync()
+    {
+        _early.Writer.TryComplete();
+        while (_early.Reader.TryRead(out var operation))
+        {
+            try
+            {
+                await operation().ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                log.LogError(failure, "A hub operation from before the start of the node has failed");
+            }
+        }
+
+        _started.TrySetResult();
+    }
+
+    /// <summary>Runs an operation after the start. The task waits for that only if the queue is full.</summary>
+    public async Task RunAfterStartAsync(Func<Task> operation, CancellationToken cancellation)
+    {
+        RequireWorker();
+        cancellation.ThrowIfCancellationRequested();
+        if (_early.Writer.TryWrite(operation))
+            return;
+        await WhenStartedAsync(cancellation).ConfigureAwait(false);
+        await operation().ConfigureAwait(false);
+    }
+
+    /// <summary>Waits for the start.</summary>
+    /// <exception cref="InvalidOperationException">The node has no worker.</exception>
+    /// <exception cref="OperationCanceledException">The application has ended before the node started.</exception>
+    public Task WhenStartedAsync(CancellationToken cancellation)
+    {
+        RequireWorker();
+        if (host is BusinessHost { GroupService: null } && Interlocked.Exchange(ref _hasLoggedWait, 1) == 0)
+        {
+            log.LogWarning(
+                "A call of a hub's context waits for the node to start. If a hosted service awaits it in StartAsync, register that service after AddClusterActorsHubs");
+        }
+
+        return _started.Task.WaitAsync(cancellation);
+    }
+
+    /// <summary>Notes a send that the stopped worker has refused and counted.</summary>
+    public void ReportLateSend(string hub)
+    {
+        if (Interlocked.Exchange(ref _hasLoggedStop, 1) == 0)
+            log.LogWarning("A message for the hub {Hub} was not sent, because the node has stopped. Further ones are not logged", hub);
+    }
+
+    public void Dispose()
+    {
+        _early.Writer.TryComplete();
+        if (_started.TrySetCanceled() && _early.Reader.Count is > 0 and var count)
+            log.LogWarning("Dropped {Count} hub operations, because the node has not started", count);
+    }
+
+    private void RequireWorker()
+    {
+        if (host is BusinessHost { RunsWorker: false })
+            throw new InvalidOperationException("This node has no worker, so it cannot use hubs. Set clustersRole to 1 or 3, or use the push API.");
+    }
+}
