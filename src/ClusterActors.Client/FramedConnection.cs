@@ -102,7 +102,7 @@ internal sealed class FramedConnection : IAsyncDisposable
     {
         var options = Options("");
         options.RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null;
-        var certificate = await EncryptAsync(options, _ => "does not use TLS: it has no secret, or is a CshBBrain (Java) server", cancellation);
+        var certificate = await EncryptAsync(options, _ => new LinkException("does not use TLS: it has no secret, or is a CshBBrain (Java) server"), cancellation);
         Binding = Convert.ToBase64String(SHA256.HashData(certificate.GetRawCertData()));
     }
 
@@ -114,8 +114,10 @@ internal sealed class FramedConnection : IAsyncDisposable
     {
         var options = Options(host);
         configure?.Invoke(options);
-        return EncryptAsync(
-            options, failure => failure is AuthenticationException ? $"is not trusted: {failure.Message.TrimEnd('.')}" : "does not speak TLS", cancellation);
+        return EncryptAsync(options, Explain, cancellation);
+
+        static LinkException Explain(Exception failure) =>
+            failure is AuthenticationException ? new($"is not trusted: {failure.Message.TrimEnd('.')}") { IsAnswer = true } : new("does not speak TLS");
     }
 
     /// <summary>Sends a handshake request in one write (PROTOCOL.md section 5).</summary>
@@ -254,7 +256,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         CertificateChainPolicy = new X509ChainPolicy { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck },
     };
 
-    private async Task<X509Certificate> EncryptAsync(SslClientAuthenticationOptions options, Func<Exception, string> explain, CancellationToken cancellation)
+    private async Task<X509Certificate> EncryptAsync(SslClientAuthenticationOptions options, Func<Exception, LinkException> explain, CancellationToken cancellation)
     {
         var encrypted = new SslStream(_stream);
         _stream = encrypted;
@@ -266,7 +268,7 @@ internal sealed class FramedConnection : IAsyncDisposable
         catch (Exception failure) when (failure is AuthenticationException or IOException)
         {
             _ended = true;
-            throw new LinkException(explain(failure));
+            throw explain(failure);
         }
     }
 

@@ -46,6 +46,9 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
     // Long enough for a healthy manager to complete an encrypted handshake.
     private static readonly TimeSpan ManagerAttemptDelay = TimeSpan.FromSeconds(1);
 
+    // A server closes a connection whose handshake is late. An attempt that fails sooner than this has failed for another reason.
+    private static readonly TimeSpan SlowHandshake = TimeSpan.FromMilliseconds(500);
+
     private readonly FrameRules _rules = FrameRules.Link with { MaxMessageBytes = maxMessageBytes };
     private ImmutableHashSet<ServerAddress> _webSocketsOnly = [];
 
@@ -178,33 +181,56 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         }
     }
 
+    /// <summary>
+    /// Dials with one handshake, and repeats it if the server may have given up waiting for it. On a busy machine the first
+    /// handshake of a process can take longer than the server's <c>connection.handshakeTimeout</c>.
+    /// </summary>
     private async Task<FramedConnection?> TryDialAsync(
         ServerAddress address, Uri? url, Form form, Claim claim, Progress progress, CancellationToken cancellation)
     {
-        var connection = await FramedConnection.ConnectAsync(address, _rules, settings.CloseTimeout, time, cancellation);
-        var isOpen = false;
-        try
+        while (true)
         {
-            if (url is { Scheme: "wss" })
+            var connection = await FramedConnection.ConnectAsync(address, _rules, settings.CloseTimeout, time, cancellation);
+            var (start, isOpen) = (time.GetTimestamp(), false);
+            try
             {
-                progress.Missing = "accepted the connection but did not complete the TLS handshake";
-                await connection.EncryptAsync(address.Host, settings.ConfigureTls, cancellation);
+                isOpen = await OpenAsync(connection, address, url, form, claim, progress, cancellation);
+                if (isOpen || key is null || !IsSlow())
+                    return isOpen ? connection : null;
+            }
+            catch (LinkException failure) when (IsSlow() && MayBeLate(failure))
+            {
+                // The caller's limit ends the attempts.
+            }
+            finally
+            {
+                if (!isOpen)
+                    connection.Abort();
             }
 
-            progress.Missing = "accepted the connection but did not answer the handshake";
-            if (form == Form.WebSocket)
-                isOpen = await UpgradeAsync(connection, WebSocketTo(address, url, claim), cancellation);
-            else if (key is null)
-                isOpen = await HandshakeAsync(connection, Request(connection, form, claim), cancellation) is not null;
-            else
-                isOpen = await ProveAsync(connection, key, key.Ask(Request(connection, form, claim)), progress, cancellation);
-            return isOpen ? connection : null;
+            bool IsSlow() => time.GetElapsedTime(start) >= SlowHandshake;
         }
-        finally
+    }
+
+    // TLS hides the text of a refusal that arrives in place of the server's hello.
+    private static bool MayBeLate(LinkException failure) =>
+        !failure.IsAnswer || failure.Status == (int)HttpStatusCode.RequestTimeout || failure.Message.Contains("handshake was not complete", StringComparison.Ordinal);
+
+    private async Task<bool> OpenAsync(
+        FramedConnection connection, ServerAddress address, Uri? url, Form form, Claim claim, Progress progress, CancellationToken cancellation)
+    {
+        if (url is { Scheme: "wss" })
         {
-            if (!isOpen)
-                connection.Abort();
+            progress.Missing = "accepted the connection but did not complete the TLS handshake";
+            await connection.EncryptAsync(address.Host, settings.ConfigureTls, cancellation);
         }
+
+        progress.Missing = "accepted the connection but did not answer the handshake";
+        if (form == Form.WebSocket)
+            return await UpgradeAsync(connection, WebSocketTo(address, url, claim), cancellation);
+        return key is null
+            ? await HandshakeAsync(connection, Request(connection, form, claim), cancellation) is not null
+            : await ProveAsync(connection, key, key.Ask(Request(connection, form, claim)), progress, cancellation);
     }
 
     private static async Task<HandshakeResponse?> HandshakeAsync(
@@ -262,9 +288,9 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         if (await HandshakeAsync(connection, sent, cancellation) is not { } response)
             return false;
         if (response.Challenge is not { } challenge)
-            throw new LinkException("cannot prove that it belongs to the fleet: it has no secret");
+            throw new LinkException("cannot prove that it belongs to the fleet: it has no secret") { IsAnswer = true };
         if (key.Answer(sent, challenge, connection.Binding, out var proof) is not { } proofs)
-            throw new LinkException($"does not know the given {key.Scope.ToWord()} secret");
+            throw new LinkException($"does not know the given {key.Scope.ToWord()} secret") { IsAnswer = true };
         var payload = new ArrayBufferWriter<byte>();
         MessageWriter.Write(payload, proof!);
         progress.Missing = "answered the handshake but not the authentication request";
@@ -273,7 +299,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         if (!MessageReader.TryRead(received.Payload.Span, out var message, out _) || message is not Reply { Seq: AccessKey.Seq } reply)
             throw new LinkException("did not answer the authentication request");
         if (!reply.IsDone)
-            throw new LinkException($"refused ({reply.Code}): {reply.Msg?.TrimEnd('.')}");
+            throw new LinkException($"refused ({reply.Code}): {reply.Msg?.TrimEnd('.')}") { IsAnswer = true };
         if (key.Secrets is { Count: > 1 } secrets)
             await connection.SendAsync(Opcode.Ping, proofs.Announce(secrets), cancellation);
         return true;
