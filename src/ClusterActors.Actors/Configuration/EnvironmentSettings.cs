@@ -32,7 +32,7 @@ internal static class EnvironmentSettings
         if (names.Count == 0)
             return written;
         var configuration = new ConfigurationBuilder()
-            .AddInMemoryCollection(names.Select(each => KeyValuePair.Create(each.Key, (string?)variables[each.Value])))
+            .AddInMemoryCollection(names.Select(each => KeyValuePair.Create(each.Key, (string?)EnvironmentValue.Read(variables[each.Value]))))
             .Build();
         return written.With([KnownKeys.Root], HostSettings.ToSection(
             configuration.GetSection(KnownKeys.Root),

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ClusterActors.Actors.Configuration.Hocon;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Configuration.EnvironmentVariables;
 
 namespace ClusterActors.Actors.Configuration;
 
@@ -14,7 +15,8 @@ internal static class HostSettings
     public static HoconSection ToSection(IConfiguration configuration, string key, HoconSection reference)
     {
         var locate = AppSettingsFile.LocatorOf(configuration);
-        return ToSection(configuration.GetSection(key), reference, section => locate(section.Path) ?? new($"IConfiguration {section.Path}", 0));
+        var settings = configuration is IConfigurationRoot root ? Merge(root, key) : configuration;
+        return ToSection(settings.GetSection(key), reference, section => locate(section.Path) ?? new($"IConfiguration {section.Path}", 0));
     }
 
     public static HoconSection ToSection(IConfigurationSection from, HoconSection? reference, Func<IConfigurationSection, HoconOrigin> originOf)
@@ -27,6 +29,26 @@ internal static class HostSettings
         }
 
         return section;
+    }
+
+    /// <summary>Copies one section, and reads the values that come from environment variables.</summary>
+    private static IConfiguration Merge(IConfigurationRoot root, string key)
+    {
+        var values = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+        Copy(root.GetSection(key));
+        return new ConfigurationBuilder().AddInMemoryCollection(values).Build();
+
+        void Copy(IConfigurationSection section)
+        {
+            var last = root.Providers.LastOrDefault(provider => provider.TryGet(section.Path, out _) || provider.GetChildKeys([], section.Path).Any());
+            var value = values[section.Path] = last is EnvironmentVariablesConfigurationProvider && section.Value is { } text ? EnvironmentValue.Read(text) : section.Value;
+
+            // .NET keeps the elements of a list in appsettings.json beside a later value such as ClusterActors__port=9101,9102.
+            if (section.Path != key && !string.IsNullOrEmpty(value) && last?.GetChildKeys([], section.Path).Any() == false)
+                return;
+            foreach (var child in section.GetChildren())
+                Copy(child);
+        }
     }
 
     private static HoconNode ToNode(IConfigurationSection from, HoconNode? reference, Func<IConfigurationSection, HoconOrigin> originOf)

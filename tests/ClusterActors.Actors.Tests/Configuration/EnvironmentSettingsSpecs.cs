@@ -1,5 +1,6 @@
 using ClusterActors.Actors.Configuration;
 using ClusterActors.TestSupport;
+using Microsoft.Extensions.Configuration;
 
 namespace ClusterActors.Actors.Tests.Configuration;
 
@@ -24,6 +25,33 @@ public class EnvironmentSettingsSpecs
     [InlineData("ClusterActors__port__1=7002 ClusterActors__port__0=7001")]
     public void A_list_has_commas_or_indexes(string variables) => Assert.Equal([7001, 7002], Load(variables).Ports);
 
+    [Theory]
+    [InlineData("\"/var/shop data\"", "/var/shop data")]
+    [InlineData("'/var/shop'", "/var/shop")]
+    [InlineData(" /var/shop \r", "/var/shop")]
+    [InlineData("\"/var/shop\"\r", "/var/shop")]
+    [InlineData("/var/shop  # the volume", "/var/shop")]
+    [InlineData("\"/var/shop #1\"\t# it's the \"first\"", "/var/shop #1")]
+    [InlineData("/var/c#/ann's", "/var/c#/ann's")]
+    public void A_line_of_an_env_file_is_read_alike_with_the_option_in_a_host_and_in_a_substitution(string value, string expected)
+    {
+        using var files = new TemporaryFiles();
+        var file = files.Write("node.hocon", "clusterActors.dataDirectory = ${DATA}");
+
+        Assert.Equal(expected, ConfigurationLoader.Load(null, [], _ => null, "box", new Dictionary<string, string> { ["ClusterActors__dataDirectory"] = value }).Settings.DataDirectory);
+        Assert.Equal(expected, ConfigurationLoader.Load(file, [], _ => value, "box").Settings.DataDirectory);
+        Assert.Equal(expected, LoadInHost([], ("dataDirectory", value)).DataDirectory);
+    }
+
+    [Fact]
+    public void In_a_host_a_variable_replaces_a_list_and_other_sources_stay_literal()
+    {
+        var settings = LoadInHost(["ClusterActors:port:0=9090", "ClusterActors:dataDirectory=/var/shop #1"], ("port", "\"7001,7002\""));
+
+        Assert.Equal([7001, 7002], settings.Ports);
+        Assert.Equal("/var/shop #1", settings.DataDirectory);
+    }
+
     [Fact]
     public void Other_variables_are_ignored() =>
         Assert.Empty(Load("CLUSTERACTORS_PORT=tcp://10.0.0.1:9090 CLUSTERACTORS_SECRET_FILE=/missing port=1 ClusterActors=1").Changed);
@@ -37,4 +65,20 @@ public class EnvironmentSettingsSpecs
     [InlineData("ClusterActors__port=1 ClusterActors__port__0=2", "ClusterActors__port also sets this setting")]
     public void An_error_names_the_variable(string variables, string text) =>
         Assert.Contains(text, Assert.Single(Loading.Errors(() => Load(variables))).Sentence, StringComparison.Ordinal);
+
+    // The prefix keeps the variable from other tests.
+    private static NodeSettings LoadInHost(string[] earlier, (string Name, string Value) variable)
+    {
+        var prefix = $"T{Guid.NewGuid():N}_";
+        var name = $"{prefix}ClusterActors__{variable.Name}";
+        Environment.SetEnvironmentVariable(name, variable.Value);
+        try
+        {
+            return ConfigurationLoader.Load(new ConfigurationBuilder().AddCommandLine(earlier).AddEnvironmentVariables(prefix).Build()).Settings;
+        }
+        finally
+        {
+            Environment.SetEnvironmentVariable(name, null);
+        }
+    }
 }

@@ -111,10 +111,7 @@ internal sealed class HoconResolver
                 return found is HoconSection ? found : found with { Origin = reference.Origin };
         }
 
-        // An env file saved on Windows leaves a trailing CR in each value, and Docker keeps the quotes.
-        var value = _environment(reference.Name)?.Trim();
-        value = value is ['"', .. var quoted, '"'] ? quoted : value;
-        if (value is { Length: > 0 })
+        if (EnvironmentValue.Read(_environment(reference.Name) ?? "") is { Length: > 0 } value)
             return new HoconScalar(value, reference.Origin);
         return reference.IsOptional ? null : throw new HoconSyntaxException(
             reference.Origin, isCircular ? $"{reference.Name} refers to itself" : $"{reference.Name} is neither configured nor an environment variable");
