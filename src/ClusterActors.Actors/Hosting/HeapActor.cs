@@ -1,3 +1,4 @@
+using System.Runtime;
 using Akka.Actor;
 using Akka.Event;
 
@@ -76,13 +77,25 @@ internal sealed class HeapActor : UntypedActor, IWithTimers
         public static Sample Instance { get; } = new();
     }
 
+    // The runtime option that turns the collections on.
+    private const string Switch = "ClusterActors.ReturnMemory";
+
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(5);
 
     private Pace _pace;
 
+    /// <summary>Whether this process allows the collections.</summary>
+    public static bool IsAllowed => Allows(AppContext.TryGetSwitch(Switch, out var isOn) && isOn, GCSettings.LatencyMode);
+
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props() => Akka.Actor.Props.Create<HeapActor>();
+
+    /// <summary>
+    /// The heap belongs to the application, so it has to ask for the collections, as the program <c>clusteractors</c> does. In
+    /// batch mode, each one would block all threads.
+    /// </summary>
+    public static bool Allows(bool isAsked, GCLatencyMode mode) => isAsked && mode != GCLatencyMode.Batch;
 
     protected override void PreStart()
     {

@@ -123,7 +123,8 @@ internal sealed class NodeStart
         var loops = NodeParts.Of(system).Loops;
         var engine = SettingsMapping.ToEngine(settings.Connection.Engine);
         var io = system.ActorOf(IoActor.Props(loops, SettingsMapping.ReaderWriters(settings), engine, time, reserves: usesData), "io");
-        system.ActorOf(HeapActor.Props(), "heap");
+        if (HeapActor.IsAllowed)
+            system.ActorOf(HeapActor.Props(), "heap");
         if (gateway.BusinessTls is { All.Count: > 0 } tls)
             system.ActorOf(CertificateActor.Props(tls.All, time), "certificates");
         NodeInstruments.RegisterNode(metrics.Meter, SettingsMapping.ToFigures(loops, gateway.BusinessTls, time));

@@ -1,10 +1,29 @@
+using System.Runtime;
+using Akka.Actor;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Hosting;
 
 public sealed class HeapActorSpecs
 {
     private const long MiB = 1024 * 1024;
+
+    [Fact]
+    public async Task A_node_in_the_host_of_an_application_leaves_its_heap_alone()
+    {
+        await using var node = await TestNode.StartAsync("clustersSwitch = 0");
+
+        await Assert.ThrowsAsync<ActorNotFoundException>(() => node.System.ActorSelection("/user/heap").ResolveOne(Eventually.Limit));
+    }
+
+    [Theory]
+    [InlineData(true, GCLatencyMode.Interactive, true)]
+    [InlineData(true, GCLatencyMode.Batch, false)] // concurrent collection is off
+    [InlineData(false, GCLatencyMode.Interactive, false)]
+    public void Collections_need_the_applications_consent_and_must_not_block(bool isAsked, GCLatencyMode mode, bool isAllowed) =>
+        Assert.Equal(isAllowed, HeapActor.Allows(isAsked, mode));
 
     [Fact]
     public void A_heap_that_grows_little_is_left_alone()
