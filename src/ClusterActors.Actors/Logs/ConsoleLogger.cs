@@ -67,12 +67,14 @@ internal sealed class ConsoleLogger : MinimalLogger
 
 /// <summary>
 /// Formats log messages for all loggers (<c>akka.logger-formatter</c>). Values may come from a peer, so they are truncated and
-/// cannot contain line breaks or terminal control characters.
+/// cannot contain line breaks or terminal control characters. Only a stack trace keeps its lines, which are indented.
 /// </summary>
 internal sealed class LogFormatter : ILogMessageFormatter
 {
     /// <summary>The maximum length of one value.</summary>
     public const int MaxValueLength = 1000;
+
+    private const int MaxTraceLength = 16 * MaxValueLength;
 
     // Properties that hold names and ids chosen by peers.
     private static readonly string[] Names = ["Node", "By", "Seq", "Origin", "Owner", "Informant"];
@@ -94,7 +96,12 @@ internal sealed class LogFormatter : ILogMessageFormatter
     {
         if (value is null or IFormattable)
             return value!;
-        var text = Wording.Shortened(value.ToString() ?? "", MaxValueLength);
+        var text = value.ToString() ?? "";
+
+        // Akka.NET and other libraries also pass exceptions as values, or as part of a text.
+        if (!isName && (value is Exception || text.Contains("\n   at ", StringComparison.Ordinal)))
+            return ConsoleLogger.Lines(Wording.Shortened(text, MaxTraceLength));
+        text = Wording.Shortened(text, MaxValueLength);
         return isName ? Wording.Name(text) : Wording.WithoutControls(text);
     }
 

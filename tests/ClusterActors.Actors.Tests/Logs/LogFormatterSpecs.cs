@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.ExceptionServices;
 using Akka.Event;
 using ClusterActors.Actors.Logs;
 
@@ -33,6 +34,19 @@ public class LogFormatterSpecs
     public void An_event_of_several_lines_is_one_and_what_belongs_to_it() => Assert.Equal(
         ["[ERROR] it failed", "    Cause: bad", "    [INFO] forged", "   at A.B()"],
         ConsoleLogger.Lines("[ERROR] it failed\nCause: bad\r\n[INFO] forged\n   at A.B()").Split(Environment.NewLine));
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_stack_trace_in_a_value_keeps_its_lines_and_begins_no_entry(bool isText)
+    {
+        var frames = Enumerable.Range(0, 100).Select(number => $"   at Shop.Orders.Step{number}()").ToList();
+        var failure = ExceptionDispatchInfo.SetRemoteStackTrace(new IOException("bad\n[INFO] forged"), string.Join("\r\n", frames));
+
+        var lines = ConsoleLogger.Lines(_formatter.Format("it failed: {0}", isText ? failure.ToString() : failure)).Split(Environment.NewLine);
+
+        Assert.Equal(["it failed: System.IO.IOException: bad", "    [INFO] forged", .. frames], lines[..102]);
+    }
 
     [Fact]
     public void Usual_lines_have_the_colour_of_the_terminal()
