@@ -110,9 +110,9 @@ internal sealed class GroupFleet
             GroupBatch.Append(undiscovered, message, null, _batchBytes, now, mayMix: false);
     }
 
-    /// <summary>Whether a worker is known to have no connections with ids: it has left, is not listed, or runs version 0.5.</summary>
+    /// <summary>Whether a worker is known to have no connections with ids: it has left, is lost, is not listed, or runs version 0.5.</summary>
     public bool IsGone(string node) =>
-        Find(node) is { } peer ? peer.Link.HasLeft || peer.KnowsGroups == false : _roster.Discovery is { WasComplete: true, IsRefreshing: false };
+        Find(node) is { } peer ? peer.Link.HasLeft || peer.Link.IsLost || peer.KnowsGroups == false : _roster.Discovery is { WasComplete: true, IsRefreshing: false };
 
     /// <summary>Handles <see cref="GroupCommands.Confirm"/>.</summary>
     public void Confirm(GroupMessage message, Action<IReadOnlyList<string>> completed)

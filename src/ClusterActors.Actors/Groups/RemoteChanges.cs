@@ -32,6 +32,10 @@ internal sealed class RemoteChanges(GroupFleet fleet)
         _pending[ticket] = new Pending(change, node, _ticks + (long)(TimeSpan.FromSeconds(TimeoutSeconds) / WorkerLinks.TickInterval), pinned);
         fleet.SendTo(node, message with { Ticket = ticket }, change.Delivery, now);
         change.Delivery.Release();
+
+        // A caller that cleans up after a crash has many such connections, and must not wait a tick for each.
+        if (fleet.Find(node) is { Link.IsLost: true })
+            Remove(ticket)!.TrySetResult(false);
     }
 
     /// <summary>Completes a change with the reply of its worker.</summary>
