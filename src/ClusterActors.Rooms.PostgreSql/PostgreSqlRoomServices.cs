@@ -9,28 +9,44 @@ namespace ClusterActors.Rooms;
 /// <summary>Stores rooms in PostgreSQL instead of the fleet store. Use the same database on every worker of the fleet.</summary>
 public static class PostgreSqlRoomServices
 {
-    private const int PreparedStatements = 20;
+    /// <summary>The SQL that creates the tables in the current schema, for your migrations. The package has it as <c>schema.sql</c> too.</summary>
+    public static string SchemaSql => RoomTables.Script;
 
     /// <summary>Stores rooms in a PostgreSQL database. The tables are created on first use, in the first schema of the search path.</summary>
     /// <param name="services">The host's services.</param>
-    /// <param name="connectionString">An Npgsql connection string. <c>Max Auto Prepare</c> is 20 unless you set it.</param>
+    /// <param name="connectionString">An Npgsql connection string. It may lead to PgBouncer in transaction mode.</param>
     /// <exception cref="ArgumentException">The connection string is invalid or has no host.</exception>
-    public static IServiceCollection AddPostgreSqlRoomStore(this IServiceCollection services, string connectionString)
+    public static IServiceCollection AddPostgreSqlRoomStore(this IServiceCollection services, string connectionString) => Add(services, connectionString, schema: null);
+
+    /// <summary>Stores rooms in one schema of a PostgreSQL database, whatever the search path is. The tables are created on first use.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="connectionString">An Npgsql connection string. It may lead to PgBouncer in transaction mode.</param>
+    /// <param name="schema">The name of an existing schema, without quotes. It is case-sensitive.</param>
+    /// <exception cref="ArgumentException">The connection string is invalid or has no host, or the schema is empty.</exception>
+    public static IServiceCollection AddPostgreSqlRoomStore(this IServiceCollection services, string connectionString, string schema)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(schema);
+        return Add(services, connectionString, schema);
+    }
+
+    /// <summary>Stores rooms in the database of the <see cref="NpgsqlDataSource"/> that you have registered.</summary>
+    /// <param name="services">The host's services.</param>
+    public static IServiceCollection AddPostgreSqlRoomStore(this IServiceCollection services) =>
+        services.AddSingleton<IRoomStore>(provider => new PostgreSqlRoomStore(provider.GetRequiredService<NpgsqlDataSource>(), ownsSource: false, schema: null, LoggerOf(provider)));
+
+    private static IServiceCollection Add(IServiceCollection services, string connectionString, string? schema)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
         var settings = new NpgsqlConnectionStringBuilder(connectionString);
         if (string.IsNullOrWhiteSpace(settings.Host))
             throw new ArgumentException("The connection string has no Host. Use the form Host=db;Database=shop;Username=shop.", nameof(connectionString));
-        if (!settings.ShouldSerialize("Max Auto Prepare"))
-            settings.MaxAutoPrepare = PreparedStatements;
-        return services.AddSingleton<IRoomStore>(provider => new PostgreSqlRoomStore(NpgsqlDataSource.Create(settings), ownsSource: true, LoggerOf(provider)));
-    }
 
-    /// <summary>Stores rooms in the database of the <see cref="NpgsqlDataSource"/> that you have registered.</summary>
-    /// <param name="services">The host's services.</param>
-    public static IServiceCollection AddPostgreSqlRoomStore(this IServiceCollection services) =>
-        services.AddSingleton<IRoomStore>(provider => new PostgreSqlRoomStore(provider.GetRequiredService<NpgsqlDataSource>(), ownsSource: false, LoggerOf(provider)));
+        // The store changes nothing in a session, so a reset would only cost a statement for each transaction.
+        if (!settings.ShouldSerialize("No Reset On Close"))
+            settings.NoResetOnClose = true;
+        return services.AddSingleton<IRoomStore>(provider => new PostgreSqlRoomStore(NpgsqlDataSource.Create(settings), ownsSource: true, schema, LoggerOf(provider)));
+    }
 
     private static ILogger LoggerOf(IServiceProvider services) => services.GetService<ILogger<PostgreSqlRoomStore>>() ?? NullLogger<PostgreSqlRoomStore>.Instance;
 }

@@ -26,9 +26,10 @@ public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStor
         var name = new NpgsqlConnectionStringBuilder(schema).SearchPath;
         await PostgreSqlServer.ExecuteAsync(schema, $"CREATE ROLE {name} LOGIN; GRANT USAGE ON SCHEMA {name} TO {name}");
         var store = Open(services => services.AddSingleton(_ => NpgsqlDataSource.Create($"{schema};Username={name}")).AddPostgreSqlRoomStore());
-        await Assert.ThrowsAsync<PostgresException>(() => WriteAsync(store, "a", "{}"u8.ToArray()));
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => WriteAsync(store, "a", "{}"u8.ToArray()));
+        Assert.Contains($"the role {name} may not create them. Run schema.sql", failure.Message, StringComparison.Ordinal);
 
-        await Open(schema).ReadAsync(RoomHarness.Key, default);
+        await PostgreSqlServer.ExecuteAsync(schema, PostgreSqlRoomServices.SchemaSql);
         await PostgreSqlServer.ExecuteAsync(schema, $"GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {name} TO {name}");
 
         Assert.NotNull(await WriteAsync(store, "a", "{}"u8.ToArray()));
@@ -44,6 +45,83 @@ public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStor
 
         await Assert.ThrowsAsync<PostgresException>(() => writes[50]);
         Assert.All(await Task.WhenAll(writes.Where(write => write != writes[50])), Assert.NotNull);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Tables_in_a_later_schema_of_the_search_path_are_used_only_if_the_previous_version_made_them(bool isPrevious)
+    {
+        var (first, later) = (await server.CreateSchemaAsync(), await server.CreateSchemaAsync());
+        await WriteAsync(Open(later), "a", "{}"u8.ToArray());
+        if (isPrevious)
+            await PostgreSqlServer.ExecuteAsync(later, "COMMENT ON TABLE clusteractors_rooms IS NULL");
+
+        var store = Open($"{first},{NameOf(later)}");
+
+        Assert.Equal(isPrevious, await store.ReadAsync(new RoomKey("test", "a"), default) is not null);
+    }
+
+    [Fact]
+    public async Task A_named_schema_overrides_the_search_path_and_must_exist()
+    {
+        const string Name = "Rooms of \"B\"";
+        var path = await server.CreateSchemaAsync();
+        await WriteAsync(Open(path), "a", "{}"u8.ToArray());
+        var store = Open(services => services.AddPostgreSqlRoomStore(path, Name));
+        Assert.Contains("does not exist", (await Assert.ThrowsAsync<InvalidOperationException>(() => WriteAsync(store, "a", "{}"u8.ToArray()))).Message, StringComparison.Ordinal);
+
+        await PostgreSqlServer.ExecuteAsync(path, "CREATE SCHEMA \"Rooms of \"\"B\"\"\"");
+
+        Assert.NotNull(await WriteAsync(store, "a", "{}"u8.ToArray()));
+    }
+
+    [Fact]
+    public async Task A_locked_row_holds_up_only_its_own_room()
+    {
+        var schema = await server.CreateSchemaAsync();
+        await using var rooms = new RoomHarness(Open(schema));
+        await Task.WhenAll(Enumerable.Range(0, 10).Select(id => rooms[$"locked-{id}"].CallAsync(new Increment())));
+        await using var administrator = new NpgsqlConnection($"{schema};Pooling=false");
+        await administrator.OpenAsync();
+        await using var transaction = await administrator.BeginTransactionAsync();
+        await using var edit = new NpgsqlCommand("SELECT 1 FROM clusteractors_rooms FOR UPDATE", administrator, transaction);
+        await edit.ExecuteNonQueryAsync();
+
+        var waiting = Enumerable.Range(0, 10).Select(id => rooms[$"locked-{id}"].CallAsync(new Increment())).ToList();
+        for (var round = 1; round <= 3; round++)
+            Assert.All(await Task.WhenAll(Enumerable.Range(0, 50).Select(id => rooms[$"{id}"].CallAsync(new Increment()))), count => Assert.Equal(round, count));
+
+        Assert.DoesNotContain(waiting, call => call.IsCompleted);
+        await transaction.CommitAsync();
+        Assert.All(await Task.WhenAll(waiting), count => Assert.Equal(2, count));
+        Assert.Empty(rooms.Failures);
+    }
+
+    [Fact]
+    public async Task Many_rooms_that_start_together_use_five_connections_at_most()
+    {
+        var schema = await server.CreateSchemaAsync();
+        await using var rooms = new RoomHarness(Open($"{schema};Maximum Pool Size=100;Application Name=burst"));
+
+        await Task.WhenAll(Enumerable.Range(0, 500).Select(id => rooms[$"{id}"].CallAsync(new Increment())));
+
+        Assert.InRange((long)(await PostgreSqlServer.ExecuteAsync(schema, "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'burst'"))!, 1, 5);
+    }
+
+    [Fact]
+    public async Task Rooms_work_behind_PgBouncer_in_transaction_mode()
+    {
+        var schema = await server.CreateSchemaAsync();
+        await using var bouncer = await PgBouncerServer.StartAsync(new NpgsqlConnectionStringBuilder(schema));
+        await using var rooms = new RoomHarness(Open(services => services.AddPostgreSqlRoomStore(bouncer.ConnectionString, NameOf(schema))));
+        await rooms.Room.CallAsync(new Count());
+        rooms.Failures.Clear();
+
+        for (var round = 1; round <= 20; round++)
+            Assert.All(await Task.WhenAll(Enumerable.Range(0, 50).Select(id => rooms[$"{id}"].CallAsync(new Increment()))), count => Assert.Equal(round, count));
+
+        Assert.Empty(rooms.Failures);
     }
 
     [Fact]
@@ -93,6 +171,8 @@ public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStor
     public void Dispose() => _containers.ForEach(container => container.Dispose());
 
     protected override async Task<IRoomStore> CreateAsync() => Open(await server.CreateSchemaAsync());
+
+    private static string NameOf(string schema) => new NpgsqlConnectionStringBuilder(schema).SearchPath!;
 
     private static Task<string?> WriteAsync(IRoomStore store, string id, byte[] json) => store.TryWriteAsync(new RoomKey("test", id), json, null, null, default);
 

@@ -1,0 +1,44 @@
+using System.Diagnostics;
+using ClusterActors.TestSupport;
+using Npgsql;
+
+namespace ClusterActors.Rooms.Tests;
+
+/// <summary>PgBouncer in transaction mode with two connections to a server, on a free loopback port.</summary>
+internal sealed class PgBouncerServer(Process process, string folder, string connectionString) : IAsyncDisposable
+{
+    private const string Program = "/usr/sbin/pgbouncer";
+
+    public string ConnectionString => connectionString;
+
+    /// <summary>Starts it. Skips the test if it is not installed.</summary>
+    public static async Task<PgBouncerServer> StartAsync(NpgsqlConnectionStringBuilder server)
+    {
+        Skip.IfNot(File.Exists(Program), $"needs the Debian package pgbouncer, as {Program}");
+        var (folder, port) = (Directory.CreateDirectory(Path.Combine(Path.GetTempPath(), $"clusteractors-pgbouncer-{Guid.NewGuid():N}")).FullName, FreePort.Next());
+        await File.WriteAllTextAsync(Path.Combine(folder, "pgbouncer.ini"), $"""
+            [databases]
+            postgres = host=127.0.0.1 port={server.Port} user=postgres
+            [pgbouncer]
+            listen_addr = 127.0.0.1
+            listen_port = {port}
+            unix_socket_dir =
+            auth_type = any
+            pool_mode = transaction
+            default_pool_size = 2
+            """);
+
+        // PgBouncer refuses to run as root.
+        string[] user = Environment.IsPrivilegedProcess ? ["--user", "postgres"] : [];
+        var process = Process.Start(new ProcessStartInfo(Program, [.. user, "--quiet", Path.Combine(folder, "pgbouncer.ini")]) { WorkingDirectory = "/" })!;
+        return new PgBouncerServer(process, folder, $"Host=127.0.0.1;Port={port};Username=postgres;Database=postgres;GSS Encryption Mode=Disable");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        process.Kill();
+        await process.WaitForExitAsync();
+        process.Dispose();
+        Directory.Delete(folder, recursive: true);
+    }
+}
