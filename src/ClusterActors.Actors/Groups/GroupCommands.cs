@@ -9,6 +9,9 @@ namespace ClusterActors.Actors.Groups;
 /// <summary>Commands for the <see cref="GroupsActor"/>.</summary>
 internal static class GroupCommands
 {
+    /// <summary>Lists the groups with a prefix that have members on this worker.</summary>
+    public sealed record ListLocal(string Prefix, Action<IReadOnlyList<string>> Completed) : INoSerializationVerificationNeeded;
+
     /// <summary>Add a client.</summary>
     /// <param name="Group">The <see cref="GroupName"/>.</param>
     /// <param name="Client">The client.</param>

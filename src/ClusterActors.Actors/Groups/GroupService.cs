@@ -116,6 +116,28 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
     public void SendHere(string name, string text, string id, string from) => groups.Tell(
         new GroupCommands.Send(new GroupMessage(name, true, Encoding.UTF8.GetBytes(text)) { Id = id }, static () => { }) { Origin = from }, ActorRefs.NoSender);
 
+    /// <summary>Reports a gap to a group on all workers, after the messages sent before.</summary>
+    /// <param name="name">Its <see cref="GroupName"/>.</param>
+    /// <param name="age">The age of the newest message that may be lost. A worker whose first member joined later is not affected.</param>
+    /// <remarks>It travels as a close with a ticket, so that version 0.7 disconnects the members too (PROTOCOL.md section 4.13).</remarks>
+    public async Task ReportGapAsync(string name, TimeSpan age)
+    {
+        var message = new GroupMessage(name, true, "Messages were lost. Reconnect and catch up."u8.ToArray())
+        {
+            Operation = GroupOperation.Close,
+            Ticket = Math.Max(WireAge.Of(age), 1),
+        };
+        await Budget.SendAsync(() => Post(message, null), CancellationToken.None).ConfigureAwait(false);
+    }
+
+    /// <summary>Lists the groups with a prefix that have members on this worker. The task never fails.</summary>
+    public async Task<IReadOnlyList<string>> ListLocalAsync(string prefix)
+    {
+        var answer = new TaskCompletionSource<IReadOnlyList<string>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        groups.Tell(new GroupCommands.ListLocal(prefix, answer.SetResult), ActorRefs.NoSender);
+        return await Task.WhenAny(answer.Task, Budget.Closed).ConfigureAwait(false) == answer.Task ? await answer.Task.ConfigureAwait(false) : [];
+    }
+
     /// <summary>Throws if a message does not fit into a request between workers.</summary>
     public void CheckSize(ReadOnlySpan<byte> payload)
     {

@@ -120,6 +120,9 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
                 _publisher.TurnOn();
                 _publisher.WhenPublished(_groups.GetValueOrDefault(count.Group), () => Count(count));
                 break;
+            case GroupCommands.ListLocal list:
+                list.Completed([.. _groups.Keys.Where(name => name.StartsWith(list.Prefix, StringComparison.Ordinal))]);
+                break;
             case ExchangeEvents.GroupGap gap:
                 HandleGap(gap.From, gap.Gap);
                 break;
@@ -181,7 +184,10 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         }
         else
         {
-            _settings.Clients.Close(LanesOf(message.Group), Goodbye(message));
+            if (message.Ticket == 0)
+                _settings.Clients.Close(LanesOf(message.Group), Goodbye(message));
+            else if (_groups.GetValueOrDefault(message.Group) is { } group && group.CreatedAt <= now - TimeSpan.FromMilliseconds(message.Ticket))
+                ReportGap(send.Origin ?? _settings.Node, [group], []);
             send.Done();
         }
 
@@ -262,7 +268,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         if (!_groups.TryGetValue(name, out var group))
         {
             _interest.Add(name);
-            _groups[name] = group = new LocalGroup(name, _interest.Version);
+            _groups[name] = group = new LocalGroup(name, _interest.Version, Now);
         }
 
         _publisher.TurnOn();
@@ -425,8 +431,14 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         _history.ReportDelay(TimeSpan.FromMilliseconds(gap.Age), now);
         var affected = _groups.Values.Where(group => IsAffected(group.Name)).ToList();
         var connections = _settings.Connections.All.Where(each => IsAffected(GroupName.OfConnection(each.Key))).ToList();
-        if (affected.Count + connections.Count == 0)
-            return;
+        if (affected.Count + connections.Count > 0)
+            ReportGap(from, affected, connections);
+
+        bool IsAffected(string group) => gap.IsAll || hashes.Contains(GroupCodec.Hash(group));
+    }
+
+    private void ReportGap(string from, List<LocalGroup> affected, List<KeyValuePair<string, ClientHandle>> connections)
+    {
         _settings.Counters.Add(DeliveryCount.Gaps);
         _throttle.Log(
             _log,
@@ -448,8 +460,6 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             Users = [.. names.Select(GroupName.ToUser).OfType<string>()],
             Connections = [.. connections.Select(each => each.Key).Order(StringComparer.Ordinal)],
         }));
-
-        bool IsAffected(string group) => gap.IsAll || hashes.Contains(GroupCodec.Hash(group));
     }
 
     private IEnumerable<string> Fitting(IEnumerable<string> users)

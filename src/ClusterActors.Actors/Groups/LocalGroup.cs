@@ -6,7 +6,8 @@ namespace ClusterActors.Actors.Groups;
 /// <summary>A group with current or pending members on this worker. Used by one actor.</summary>
 /// <param name="name">Its <see cref="GroupName"/>.</param>
 /// <param name="wantedSince">The version of the <see cref="Interest"/> that first included it.</param>
-internal sealed class LocalGroup(string name, long wantedSince)
+/// <param name="createdAt">When its first member joined.</param>
+internal sealed class LocalGroup(string name, long wantedSince, TimeSpan createdAt)
 {
     private readonly List<(LaneMembers Members, int Count)> _lanes = new(1);
 
@@ -15,6 +16,9 @@ internal sealed class LocalGroup(string name, long wantedSince)
 
     /// <summary>The version of the <see cref="Interest"/> that first included it.</summary>
     public long WantedSince => wantedSince;
+
+    /// <summary>When its first member joined.</summary>
+    public TimeSpan CreatedAt => createdAt;
 
     /// <summary>Where its members are.</summary>
     public ImmutableArray<LaneMembers> Lanes { get; private set; } = [];

@@ -1,11 +1,11 @@
 namespace ClusterActors.Actors.Worker;
 
 /// <summary>
-/// Describes messages from another worker that may never arrive at this one. See <see cref="IBusinessHandler.OnMessageGap"/>.
+/// Describes messages from another worker, or from a room, that may never arrive at this one. See <see cref="IBusinessHandler.OnMessageGap"/>.
 /// </summary>
 public sealed record MessageGap
 {
-    /// <summary>The node id of the worker that sent the messages.</summary>
+    /// <summary>The node id of the worker that sent the messages. For a room, it is the worker that has noticed the loss, possibly this one.</summary>
     public required string From { get; init; }
 
     /// <summary>The affected groups that have members at this worker, in ordinal order.</summary>
