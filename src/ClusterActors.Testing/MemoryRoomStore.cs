@@ -30,6 +30,14 @@ internal sealed class MemoryRoomStore : IRoomStore
         return Task.FromResult(isWritten ? version : null);
     }
 
+    public Task<IReadOnlyList<string>> ListRoomsAsync(string type, string? after, int limit, CancellationToken cancellation) => Task.FromResult<IReadOnlyList<string>>(
+    [
+        .. _rooms.Where(room => room.Key.Type == type && room.Value.Current is not null && string.CompareOrdinal(room.Key.Id, after) > 0)
+            .Select(room => room.Key.Id)
+            .Order(StringComparer.Ordinal)
+            .Take(limit),
+    ]);
+
     public Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation) => Task.FromResult(_alarms.TryAdd(entry, true));
 
     public Task RemoveAlarmAsync(AlarmEntry entry, CancellationToken cancellation) => Task.FromResult(_alarms.TryRemove(entry, out _));

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Akka.Actor;
 using ClusterActors.Actors.Rooms;
+using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Rooms;
@@ -44,6 +45,10 @@ public sealed class TestRoom : IAsyncDisposable
         public Task SubscribeAsync(RoomKey room, IClient client) => throw new NotSupportedException(NoClients);
 
         public void Unsubscribe(RoomKey room, IClient client) => throw new NotSupportedException(NoClients);
+
+        public Task<IReadOnlyList<RoomKey>> ListSubscribedAsync() => Task.FromResult<IReadOnlyList<RoomKey>>([]);
+
+        public Task ReportGapAsync(RoomKey room, TimeSpan age) => Task.CompletedTask;
     }
 
     private readonly FakeTimeProvider _clock;
@@ -107,8 +112,23 @@ public sealed class TestRoom : IAsyncDisposable
     /// <returns>The state, or the default of <typeparamref name="TState"/> if the room has never saved or was deleted.</returns>
     public async Task<TState?> GetStateAsync<TState>() =>
         await _runtime.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false) is { State: { } json }
-            ? JsonSerializer.Deserialize<TState>(json, _runtime.Options.Json)
+            ? JsonSerializer.Deserialize<TState>(json, _runtime.Json.Options)
             : default;
+
+    /// <summary>Stops all rooms, and stores a state as another release of your code would have. Use it to test a migration.</summary>
+    /// <param name="json">The state as JSON.</param>
+    /// <param name="stateVersion">The <see cref="IMigrateState.StateVersion"/> of that release.</param>
+    /// <exception cref="JsonException">The text is not JSON.</exception>
+    public async Task SetStateAsync(string json, int stateVersion = 1)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(stateVersion, 1);
+        var state = Encoding.UTF8.GetBytes(JsonElement.Parse(json).GetRawText());
+        await RestartAsync().ConfigureAwait(false);
+        var stored = await _store.ReadAsync(_key, CancellationToken.None).ConfigureAwait(false);
+        var record = (stored is null ? RoomRecord.Empty : RoomRecordJson.Read(stored.Json, out _)) with { State = state, StateVersion = stateVersion };
+        if (await _store.TryWriteAsync(_key, RoomRecordJson.Write(record, new CallReceipts()), stored?.Version, null, CancellationToken.None).ConfigureAwait(false) is null)
+            throw new InvalidOperationException("The room has saved meanwhile. Await its calls before you set its state.");
+    }
 
     /// <summary>Advances the clock. Each alarm and timer runs at its time, and has saved and published when the task completes.</summary>
     /// <exception cref="InvalidOperationException">An alarm or a timer has thrown. The clock has advanced all the same.</exception>

@@ -173,12 +173,14 @@ public class AlarmSpecs
     [Fact]
     public async Task The_alarm_of_a_room_that_cannot_start_stays_and_is_counted_as_overdue()
     {
+        await _store.TryWriteAsync(new RoomKey("removed", "a"), """{"format":1,"alarms":{"close":[1,0]}}"""u8.ToArray(), null, null, default);
         await _store.AddAlarmAsync(new AlarmEntry(0, Due: 1, Token: 1, new RoomKey("removed", "a")), default);
+        await _store.AddAlarmAsync(new AlarmEntry(0, Due: 1, Token: 2, new RoomKey("removed", "deleted")), default);
 
         await using var rooms = Harness().WithKeeper();
 
-        await Eventually.EqualsAsync(1, () => rooms.Runtime.OverdueAlarms, "overdue alarms");
-        Assert.Single(_store.Alarms);
+        await Eventually.EqualsAsync((1, 1), () => (rooms.Runtime.OverdueAlarms, _store.Alarms.Count), "overdue alarms and index entries");
+        Assert.Equal("a", _store.Alarms.Single().Room.Id);
     }
 
     private TestRoom Start() => TestRoom.Start<ScriptRoom>(services: services => services.AddSingleton(_script));

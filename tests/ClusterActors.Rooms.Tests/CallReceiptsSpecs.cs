@@ -49,6 +49,36 @@ public class CallReceiptsSpecs
     }
 
     [Fact]
+    public void Large_replies_do_not_make_a_room_refuse_other_calls_also_after_a_move()
+    {
+        for (var slot = 0; slot < 100; slot++)
+            Record(Request(slot, sequence: 1, sentAt: 200 - slot, isResend: true), bytes: 60_000);
+        _receipts.Trim(sentBefore: 0);
+
+        var json = RoomRecordJson.Write(RoomRecord.Empty, _receipts);
+        RoomRecordJson.Read(json, out var loaded);
+
+        Assert.Null(loaded.Find(Request(slot: 500, sequence: 1, sentAt: 100, isResend: true)));
+        Assert.Equal(RoomStatus.Done, loaded.Find(Request(slot: 99, sequence: 1, sentAt: 101, isResend: true))!.Status);
+        Assert.True(loaded.Find(Request(slot: 0, sequence: 1, sentAt: 200, isResend: true)) is { Status: RoomStatus.Forgotten, IsRecorded: false });
+
+        // This is all that version 0.7 reads about the dropped replies.
+        Assert.Equal("[200,200]", System.Text.Json.JsonElement.Parse(json.Span).GetProperty("forgotten").GetRawText());
+    }
+
+    [Fact]
+    public void The_ids_of_dropped_replies_are_bounded()
+    {
+        for (var slot = 0; slot < 2 * CallReceipts.MaxIds; slot++)
+            Record(Request(slot, sequence: 1, sentAt: 100 + slot), bytes: 1000);
+
+        _receipts.Trim(sentBefore: 0);
+
+        Assert.Equal(CallReceipts.MaxIds, _receipts.All.Count(receipt => !receipt.HasReply));
+        Assert.Equal(RoomStatus.Forgotten, _receipts.Find(Request(slot: 0, sequence: 1, sentAt: 100, isResend: true))!.Status);
+    }
+
+    [Fact]
     public void A_first_attempt_is_refused_if_its_resend_may_have_been_dropped()
     {
         Record(Request(slot: 0, sequence: 1, sentAt: 100, isResend: true));

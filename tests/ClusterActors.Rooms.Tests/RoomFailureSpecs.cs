@@ -53,6 +53,21 @@ public class RoomFailureSpecs
     }
 
     [Fact]
+    public async Task A_caller_waits_for_a_reply_that_the_next_instance_has_dropped()
+    {
+        RoomRequest? first = null;
+        await using var caller = new RoomHarness(route: _ => new Relay(request =>
+        {
+            if ((first ??= request) == request)
+                return;
+            request.ReplyTo!.OnReply(RoomReply.Of(request, RoomStatus.Forgotten, "The room no longer has its reply."));
+            request.ReplyTo.OnReply(new RoomReply(request.Id, RoomStatus.Done, "7"u8.ToArray()) { IsRecorded = true });
+        }));
+
+        Assert.Equal(7, await caller.Room.CallAsync(new Increment()));
+    }
+
+    [Fact]
     public async Task A_new_instance_fences_off_a_save_that_is_still_in_flight()
     {
         var store = new MemoryRoomStore();
@@ -240,7 +255,7 @@ public class RoomFailureSpecs
     [Theory]
     [InlineData("""{"format":1,"state":{"count":"many"}}""", "count")]
     [InlineData("""{"format":1,"state":null}""", "null")]
-    [InlineData("""{"format":2,"state":{}}""", "format 2")]
+    [InlineData("""{"format":3,"state":{}}""", "format 3")]
     [InlineData("""{"state":{}}""", "\"format\"")]
     [InlineData("""{"format":1,"alarms":{"a":[-1,0]}}""", "\"alarms\"")]
     [InlineData("""{"format":1,"indexed":[1]}""", "\"indexed\"")]
@@ -253,13 +268,10 @@ public class RoomFailureSpecs
         await using var rooms = new RoomHarness();
         await rooms.Store.Inner.TryWriteAsync(RoomHarness.Key, Encoding.UTF8.GetBytes(json), null, null, default);
 
-        foreach (var call in new[] { () => rooms.Room.CallAsync(new Increment()), () => rooms.Room.DeleteAsync() })
-        {
-            var failure = await Assert.ThrowsAsync<RoomException>(call);
-            Assert.Equal(RoomError.UnreadableState, failure.Error);
-            Assert.Contains(hint, failure.Message, StringComparison.Ordinal);
-        }
+        var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallAsync(new Increment()));
 
+        Assert.Equal(RoomError.UnreadableState, failure.Error);
+        Assert.Contains(hint, failure.Message, StringComparison.Ordinal);
         Assert.Equal(0, rooms.Store.Writes);
         Assert.Contains("read", rooms.Failures);
         Assert.Contains(hint, (await rooms.Runtime.InspectAsync(RoomHarness.Key, default))!.Problem, StringComparison.Ordinal);

@@ -13,7 +13,10 @@ internal sealed class FaultyStore(IRoomStore inner) : IRoomStore
 {
     private int _writes;
 
-    public IRoomStore Inner => inner;
+    public IRoomStore Inner { get; set; } = inner;
+
+    /// <summary>Thrown by every operation.</summary>
+    public Exception? Outage { get; set; }
 
     public int Writes => _writes;
 
@@ -21,6 +24,8 @@ internal sealed class FaultyStore(IRoomStore inner) : IRoomStore
     public Func<Func<Task<string?>>, Task<string?>> OnWrite { get; set; } = write => write();
 
     public Func<Task> BeforeAddAlarm { get; set; } = () => Task.CompletedTask;
+
+    private IRoomStore Reachable => Outage is null ? Inner : throw Outage;
 
     /// <summary>Makes only the next write go through a wrapper.</summary>
     public void OnNextWrite(Func<Func<Task<string?>>, Task<string?>> wrapper) => OnWrite = write =>
@@ -41,30 +46,36 @@ internal sealed class FaultyStore(IRoomStore inner) : IRoomStore
         return gate;
     }
 
-    public Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation) => inner.ReadAsync(room, cancellation);
+    public Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation) => Reachable.ReadAsync(room, cancellation);
 
     public Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation)
     {
-        var written = OnWrite(() => inner.TryWriteAsync(room, json, expected, lifetime, CancellationToken.None));
+        var written = OnWrite(() => Reachable.TryWriteAsync(room, json, expected, lifetime, CancellationToken.None));
         Interlocked.Increment(ref _writes);
         return written;
     }
 
+    public Task<IReadOnlyList<string>> ListRoomsAsync(string type, string? after, int limit, CancellationToken cancellation) =>
+        Reachable.ListRoomsAsync(type, after, limit, cancellation);
+
     public async Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation)
     {
         await BeforeAddAlarm();
-        await inner.AddAlarmAsync(entry, cancellation);
+        await Reachable.AddAlarmAsync(entry, cancellation);
     }
 
-    public Task RemoveAlarmAsync(AlarmEntry entry, CancellationToken cancellation) => inner.RemoveAlarmAsync(entry, cancellation);
+    public Task RemoveAlarmAsync(AlarmEntry entry, CancellationToken cancellation) => Reachable.RemoveAlarmAsync(entry, cancellation);
 
     public Task<IReadOnlyList<AlarmEntry>> ListAlarmsAsync(int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation) =>
-        inner.ListAlarmsAsync(shard, after, until, limit, cancellation);
+        Reachable.ListAlarmsAsync(shard, after, until, limit, cancellation);
 }
 
 /// <summary>The rooms of one worker without its node. Two of them on one store are two instances that overlap.</summary>
 internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
 {
+    /// <summary>Stands for a reported gap in <see cref="Published"/>.</summary>
+    public const string Gap = "(gap)";
+
     private readonly ServiceProvider _services;
     private readonly IActorRef _parent;
 
@@ -141,6 +152,14 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
         Published.Enqueue(global::System.Text.Encoding.UTF8.GetString(payload));
         return new(true);
     }
+
+    Task IRoomAudience.ReportGapAsync(RoomKey room, TimeSpan age)
+    {
+        Published.Enqueue(Gap);
+        return Task.CompletedTask;
+    }
+
+    Task<IReadOnlyList<RoomKey>> IRoomAudience.ListSubscribedAsync() => throw new NotSupportedException();
 
     Task IRoomAudience.SubscribeAsync(RoomKey room, IClient client) => throw new NotSupportedException();
 

@@ -59,6 +59,20 @@ public abstract class RoomStoreContract
     }
 
     [Fact]
+    public async Task The_rooms_of_one_type_are_listed_page_by_page()
+    {
+        var store = await CreateAsync();
+        string[] ids = ["a", "a/b", "{a}", "%7Ba}", "é", "😀", "z"];
+        await Task.WhenAll(ids.Select(id => new RoomKey("a", id)).Append(new RoomKey("ab", "other")).Select(key => WriteAsync(store, key, "{}", expected: null)));
+
+        var listed = new List<string>();
+        while (await store.ListRoomsAsync("a", listed.LastOrDefault(), 2, default) is { Count: > 0 and <= 2 } page)
+            listed.AddRange(page);
+
+        Assert.Equal(ids.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
     public async Task A_record_can_have_a_mebibyte()
     {
         var store = await CreateAsync();

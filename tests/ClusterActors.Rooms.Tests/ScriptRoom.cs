@@ -28,6 +28,10 @@ public sealed class Script
 
     public Action<ScriptRoom, string> OnDue { get; set; } = (room, _) => room.Add();
 
+    public Func<string, CancellationToken, Task> BeforeDue { get; set; } = (_, _) => Task.CompletedTask;
+
+    public Action OnDispose { get; set; } = () => { };
+
     public int CountOf(string what) => Events.Count(each => each == what);
 
     public Run Step(Func<ScriptRoom, CancellationToken, Task<string>> step)
@@ -82,7 +86,11 @@ public sealed class ScriptRoom(Script script, IRooms rooms) : Room<Tally>, IHand
 
     public ValueTask<string> HandleAsync(Run call, CancellationToken cancel) => new(script.RunAsync(call.Step, this, cancel));
 
-    public void Dispose() => script.Events.Enqueue("dispose");
+    public void Dispose()
+    {
+        script.Events.Enqueue("dispose");
+        script.OnDispose();
+    }
 
     protected override Tally Initial() => new();
 
@@ -92,14 +100,14 @@ public sealed class ScriptRoom(Script script, IRooms rooms) : Room<Tally>, IHand
         return new(script.OnStart(this));
     }
 
-    protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel) => OnDue($"alarm {name}");
+    protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel) => OnDueAsync($"alarm {name}", cancel);
 
-    protected override ValueTask OnTimerAsync(string name, CancellationToken cancel) => OnDue($"timer {name}");
+    protected override ValueTask OnTimerAsync(string name, CancellationToken cancel) => OnDueAsync($"timer {name}", cancel);
 
-    private ValueTask OnDue(string what)
+    private async ValueTask OnDueAsync(string what, CancellationToken cancel)
     {
         script.Events.Enqueue(what);
+        await script.BeforeDue(what, cancel);
         script.OnDue(this, what);
-        return default;
     }
 }

@@ -1,5 +1,6 @@
 using Akka;
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Event;
 using ClusterActors.Actors.FleetActors;
 using ClusterActors.Actors.Gateway;
@@ -18,6 +19,8 @@ internal sealed class MemberStart(StartContext node, MembershipSystem member)
     private readonly TaskCompletionSource<Done> _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private MemberWorkload? _workload = FleetActorsOf(node.System)?.Workload;
     private IActorRef _membership = ActorRefs.Nobody;
+    private RoomRuntime? _rooms;
+    private int _hasJoined;
     private int _isLeaving;
 
     /// <summary>Fails the start of a node that has users' actors but will not be a member.</summary>
@@ -35,6 +38,7 @@ internal sealed class MemberStart(StartContext node, MembershipSystem member)
     public IRoomRouter HostRooms(RoomRuntime runtime)
     {
         var rooms = new ShardedRooms(runtime, node.Settings.Node);
+        _rooms = runtime;
         _workload = _workload?.And(rooms.Workload) ?? rooms.Workload;
         CoordinatedShutdown.Get(node.System).AddTask(FleetStoreStart.HandOverPhase, "hand-over-rooms", async () =>
         {
@@ -57,13 +61,17 @@ internal sealed class MemberStart(StartContext node, MembershipSystem member)
     {
         var readiness = Readiness.Of(node.System);
         if (_workload is not null)
+        {
             readiness.MemberProblem = "this server is waiting to join the leader's Akka.Cluster, in which its rooms and actors run";
+            _workload = _workload with { Defaults = _workload.Defaults.WithFallback(VersionOfLoadedHandler()) };
+        }
+
         return _membership = node.System.ActorOf(MembershipSystemActor.Props(node.Startup, CreateAsync, node.Time), "membership");
 
         async Task<ActorSystem> CreateAsync()
         {
             var system = await member.CreateAsync(lease => MembershipActor.Props(gateway, manager, cluster, Leader, lease, node.Time), Leader, _workload).ConfigureAwait(false);
-            if (readiness.MemberProblem is not null)
+            if (_workload is not null && Volatile.Read(ref _hasJoined) == 0)
                 Akka.Cluster.Cluster.Get(system).RegisterOnMemberUp(() => _ = BecomeReadyAsync(MemberLease.Of(system)));
 
             cluster.RoomSurveys = system.ActorOf(RoomSurveysActor.Props(), "room-surveys");
@@ -82,7 +90,12 @@ internal sealed class MemberStart(StartContext node, MembershipSystem member)
         async Task BecomeReadyAsync(MemberLease lease)
         {
             await lease.AcquireAsync(this, lost: null).ConfigureAwait(false);
-            readiness.MemberProblem = null;
+            if (Interlocked.Exchange(ref _hasJoined, 1) != 0)
+                return;
+            if (_rooms is null)
+                readiness.MemberProblem = null;
+            else
+                RoomsStart.ReportReadiness(node.System, _rooms);
         }
 
         LeaderView Leader() => LeaderView.Of(node.Gate);
@@ -116,6 +129,14 @@ internal sealed class MemberStart(StartContext node, MembershipSystem member)
         using var scope = HandlerServices.ScopesOf(system)?.CreateScope();
         return scope?.ServiceProvider.GetService<FleetActorHost>();
     }
+
+    /// <summary>Sharding prefers the members with the newest version. Akka takes the program's, which says nothing about a handler that it loads.</summary>
+    private Config VersionOfLoadedHandler() =>
+        node.System.Settings.Setup.Get<NodeSetup>().Value.Handler is { FullName: { } name } handler
+        && node.Settings.Worker.Handler.StartsWith(name, StringComparison.Ordinal)
+        && handler.Assembly.GetName().Version is { } version
+            ? ConfigurationFactory.ParseString($"akka.cluster.app-version = \"{version.ToString(3)}\"")
+            : Config.Empty;
 
     private async Task HandOffAsync()
     {

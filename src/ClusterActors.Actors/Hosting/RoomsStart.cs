@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Protocol.Messages;
@@ -56,6 +57,37 @@ internal static class RoomsStart
         runtime.Start(cluster is null ? StartLocalParent(node.System, runtime) : cluster(runtime));
         var keeper = node.System.ActorOf(RoomKeeperActor.Props(runtime), "room-keeper");
         node.Parts.Host.Stopping.Register(() => node.System.Stop(keeper));
+        WatchStore(node, runtime, isAlone: cluster is null);
+        if (cluster is null)
+            ReportReadiness(node.System, runtime);
+        new ThreadPoolGuard(runtime).Start(node.System.WhenTerminated);
+    }
+
+    /// <summary>Keeps the node unready while its store is not accepted. In a fleet, call it once the node has joined.</summary>
+    public static void ReportReadiness(ActorSystem system, RoomRuntime runtime)
+    {
+        var (readiness, reporting) = (Readiness.Of(system), new Lock());
+        runtime.Hosting.Changed += (_, _) => Report();
+        Report();
+
+        void Report()
+        {
+            lock (reporting)
+                readiness.MemberProblem = runtime.Hosting.State.WhyNotReady;
+        }
+    }
+
+    private static void WatchStore(StartContext node, RoomRuntime runtime, bool isAlone)
+    {
+        var isFleetStore = runtime.Node.Store is FleetRoomStore;
+        if (isFleetStore)
+            runtime.Hosting.Change(state => state.Reached(StoreProbeActor.FleetStore, isAlone));
+
+        // That store is then a part of this very node.
+        if (isFleetStore && isAlone)
+            return;
+        var probe = node.System.ActorOf(StoreProbeActor.Props(runtime, isAlone), "room-store-probe");
+        node.Parts.Host.Stopping.Register(() => node.System.Stop(probe));
     }
 
     private static IRoomStore StoreOf(RoomRuntime runtime, ActorSystem system) =>

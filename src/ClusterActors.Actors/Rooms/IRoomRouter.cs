@@ -26,6 +26,9 @@ internal interface IRoomParent
     /// </summary>
     bool MayAct { get; }
 
+    /// <summary>Why <see cref="MayAct"/> is false, as a sentence.</summary>
+    string WhyNot => "The room's worker may have been removed from the cluster.";
+
     /// <summary>
     /// The message that an idle room sends to its parent. The parent answers with <see cref="StopRoom"/>, and holds later
     /// requests back for the next actor of that room.

@@ -26,6 +26,9 @@ internal abstract class PendingCall : IRoomReplyTarget
     private const int FirstResendMilliseconds = 400;
     private const int FirstRetryMilliseconds = 10;
 
+    // A room's next instance may have dropped a reply that is still on its way from the previous one.
+    private const int LateReplyMilliseconds = 5000;
+
     private readonly string _name;
     private readonly long _started = Environment.TickCount64;
     private readonly long _timeout;
@@ -33,6 +36,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     private volatile string? _lastProblem;
     private CancellationTokenRegistration _cancellation;
     private long _nextAttempt = long.MaxValue;
+    private long _forgottenAt;
     private int _unaccounted;
     private int _attempts;
 
@@ -88,7 +92,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     /// <inheritdoc/>
     public void OnReply(RoomReply reply)
     {
-        if (reply.Status is RoomStatus.Retry or RoomStatus.InProgress or RoomStatus.Interrupted)
+        if (reply.Status is RoomStatus.Retry or RoomStatus.InProgress or RoomStatus.Interrupted || MayBeOvertaking(reply))
         {
             KeepTrying(reply);
         }
@@ -133,6 +137,15 @@ internal abstract class PendingCall : IRoomReplyTarget
         RoomStatus.TooLarge => RoomError.TooLarge,
         _ => RoomError.Unavailable,
     };
+
+    private bool MayBeOvertaking(RoomReply reply)
+    {
+        if (reply.Status != RoomStatus.Forgotten || Volatile.Read(ref _unaccounted) <= 1)
+            return false;
+        var now = Environment.TickCount64;
+        Interlocked.CompareExchange(ref _forgottenAt, now, 0);
+        return now - Volatile.Read(ref _forgottenAt) < LateReplyMilliseconds;
+    }
 
     private void Attempt(long now)
     {
@@ -237,7 +250,7 @@ internal sealed class PendingCall<TReply>(RoomRuntime runtime, in OutgoingCall c
     protected override void SetResult(byte[] json)
     {
         if (typeof(TReply) != typeof(NoReply))
-            _reply = JsonSerializer.Deserialize<TReply>(json, Runtime.Options.Json)!;
+            _reply = JsonSerializer.Deserialize<TReply>(json, Runtime.Json.Options)!;
         Continue();
     }
 

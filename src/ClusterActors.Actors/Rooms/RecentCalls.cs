@@ -45,6 +45,16 @@ internal sealed class RecentCalls
             _bySlot.Remove(SlotOf(request));
     }
 
+    /// <summary>Replies to a request that has not run, and forgets its call.</summary>
+    public void Refuse(RoomRequest request, RoomStatus status, string problem) => Refuse(request, RoomReply.Of(request, status, problem));
+
+    /// <inheritdoc cref="Refuse(RoomRequest, RoomStatus, string)"/>
+    public void Refuse(RoomRequest request, RoomReply reply)
+    {
+        Remove(request);
+        request.ReplyTo!.OnReply(reply with { Id = request.Id });
+    }
+
     private static (long Caller, int Slot) SlotOf(RoomRequest request) => (request.Id.Caller, request.Id.Slot);
 
     private bool Has(RoomRequest request) => _bySlot.TryGetValue(SlotOf(request), out var entry) && entry.Sequence == request.Id.Sequence;

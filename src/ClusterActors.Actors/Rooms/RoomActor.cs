@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Rooms;
 
@@ -25,13 +26,11 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
 
     private sealed record LoadEnded(RoomActor Owner, LoadedRoom? Room, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record TurnIsLate(RoomTurn Turn, bool WasCancelled) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
     private sealed record Signal : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         public static Signal Due { get; } = new();
 
-        public static Signal StopIsLate { get; } = new();
+        public static Signal Check { get; } = new();
     }
 
     private sealed class ActorReplyTarget(IActorRef actor) : IRoomReplyTarget
@@ -39,38 +38,45 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         public void OnReply(RoomReply reply) => actor.Tell(reply, ActorRefs.NoSender);
     }
 
-    private const int MaxErrorLength = 2000;
+    /// <summary>How many milliseconds the clocks of workers may differ. A request still runs this long after its deadline.</summary>
+    public const long ClockTolerance = 2000;
 
-    // A request still runs this long after its deadline, because the caller's clock may be behind.
-    private const long ClockTolerance = 2000;
+    // In milliseconds: how long a stopping room waits for its turn and its writes, and how long a cancelled turn may take to end.
+    private const long GracePeriod = 5000;
 
-    // How long a stopping room waits for its turn and its writes, and how long a cancelled turn may take to end.
-    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(5);
+    // A scanner wakes only a few rooms at a time, so it waits no longer than this for a room's code.
+    private const long WakeTimeout = 250;
+
+    private const long Never = long.MaxValue;
+    private const string NotRegistered = "The room type is not registered on the room's worker. Call AddRoom for it on every worker.";
 
     // Timers follow a monotonic clock, and alarms the time of day, which may be corrected meanwhile.
     private static readonly TimeSpan MaxSleep = TimeSpan.FromHours(1);
 
     private readonly Queue<RoomRequest> _queue = new(1);
     private readonly RecentCalls _recent = new();
+    private readonly CheckTimer _checks = new(Context.Self, Signal.Check);
     private CancellationTokenSource _cancel = new();
     private RoomType? _type;
     private string _id = "";
     private LiveRoom? _live;
     private RoomInstance? _instance;
     private RoomTurn? _turn;
-    private RoomBatch? _open;
-    private RoomBatch? _writing;
+    private RoomOutbox? _outbox;
     private RoomReply? _closed;
     private ITimer? _dueTimer;
-    private ITimer? _turnTimer;
+    private long _abandonAt = Never;
+    private long _answerWakesAt = Never;
+    private long _stopAt = Never;
     private bool _isDue;
     private bool _lastTurnWasDue;
     private bool _isDiscarded;
-    private bool _isStopping;
 
     private RoomMonitor Monitor => runtime.Monitor!;
 
-    private Task EarlierSaves => (_open ?? _writing)?.Durable ?? Task.CompletedTask;
+    private bool IsStopping => _stopAt != Never;
+
+    private bool IsQuiet => _turn is null && _outbox?.IsEmpty != false;
 
     public static Props Props(RoomRuntime runtime, IRoomParent parent) => Akka.Actor.Props.CreateBy(new Producer(runtime, parent));
 
@@ -80,7 +86,9 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     public void Dispose()
     {
         _dueTimer?.Dispose();
-        _turnTimer?.Dispose();
+        _checks.Dispose();
+        if (_turn is not null)
+            _instance?.Abandon(_turn);
         _instance?.Dispose();
         _instance = null;
     }
@@ -93,31 +101,27 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
                 Accept(request.ReplyTo is null ? request with { ReplyTo = new ActorReplyTarget(Sender) } : request);
                 break;
             case RoomTurn turn when turn == _turn:
-                EndTurn(turn);
+                EndTurn(turn, isAbandoned: false);
                 break;
-            case RoomBatch batch when batch == _writing:
-                EndWrite(batch);
+            case RoomBatch batch when batch == _outbox?.Writing:
+                EndWrite();
                 break;
             case LoadEnded load when load.Owner == this:
                 EndLoad(load);
-                break;
-            case TurnIsLate late when late.Turn == _turn:
-                OnTurnIsLate(late);
                 break;
             case Signal when ReferenceEquals(message, Signal.Due):
                 WatchNextDue(force: true);
                 break;
             case Signal:
-                Context.Stop(Self);
-                return;
+                Check(RoomRuntime.RealNow);
+                break;
             case StopIfIdle when IsQuiet && _queue.Count == 0 && _live?.IdleFor >= runtime.Options.IdleTimeout:
                 Close(RoomStatus.Retry, "The room is stopping because it was idle.");
                 break;
-            case StopRoom when !_isStopping:
-                _isStopping = true;
+            case StopRoom when !IsStopping:
+                // All rooms of a shard wait for this one, and a write to a store that cannot be reached does not end.
+                _stopAt = RoomRuntime.RealNow + (runtime.Hosting.State.Outage is null ? GracePeriod : 0);
                 Close(RoomStatus.Retry, "The room is stopping or moving to another worker.");
-                _dueTimer?.Dispose();
-                _dueTimer = IsQuiet ? null : TellLater(Signal.StopIsLate, GracePeriod);
                 break;
         }
 
@@ -126,28 +130,27 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
 
     protected override void PostStop()
     {
-        _isStopping = true;
-        Discard(RoomStatus.Retry, "The room has stopped.");
+        _stopAt = 0;
+        Discard("The room has stopped.");
         if (_turn?.Request is { } request)
-            Refuse(request, _closed!);
-        if (_writing is { } batch)
-            Refuse(batch, RoomStatus.Interrupted, "The room stopped while it was saving.");
+            _recent.Refuse(request, _closed!);
+        _outbox?.Interrupt();
         Dispose();
     }
-
-    private bool IsQuiet => _turn is null && _open is null && _writing is null;
 
     private void Accept(RoomRequest request)
     {
         if (_type is null && _closed is null)
-            Load(request.Room);
+            Load(request);
         _live?.NoteUse();
         if (_recent.TryBegin(request) is { } known)
             AnswerAgain(request, known);
         else if (_closed is not null)
-            Refuse(request, _closed);
+            RefuseAsClosed(request);
         else if (request.Kind > RoomRequestKind.Wake || (request.Kind == RoomRequestKind.Call && !_type!.MethodsByName.ContainsKey(request.Call)))
-            Refuse(request, RoomStatus.Unknown, $"The room's worker has a version of {_type!.Class.Name} that does not handle this call.");
+            _recent.Refuse(request, RoomStatus.Unknown, _type!.State is null ? NotRegistered : $"The room's worker has a version of {_type.Class.Name} that does not handle this call.");
+        else if (request is { Kind: RoomRequestKind.Delete, Json.Length: > 0 } && _instance is not null && MayAct())
+            TryAnswerWithoutTurn(_instance, request);
         else if (_queue.Count < runtime.Options.MailboxSize)
             _queue.Enqueue(request);
         else
@@ -155,14 +158,17 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
 
         // An alarm that is due runs before the request that the scanner has sent for it.
         if (request.Kind == RoomRequestKind.Wake)
+        {
+            _answerWakesAt = Math.Min(_answerWakesAt, RoomRuntime.RealNow + WakeTimeout);
             WatchNextDue(force: true);
+        }
     }
 
     private void RefuseAsOverloaded(RoomRequest request)
     {
         var problem = $"{_queue.Count} calls are waiting for the room, which is RoomOptions.MailboxSize.";
         Monitor.Failed(_type!, _id, "enqueue", problem);
-        Refuse(request, RoomStatus.Overloaded, problem);
+        _recent.Refuse(request, RoomStatus.Overloaded, problem);
     }
 
     private void AnswerAgain(RoomRequest request, RoomReply known)
@@ -178,22 +184,22 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         else
         {
             _recent.Set(request, null);
-            Answer(request, known, changesRecord: false);
+            _outbox!.Answer(request, known, changesRecord: false);
         }
     }
 
-    private void Load(RoomKey key)
+    private void Load(RoomRequest first)
     {
-        _id = key.Id;
-        _type = runtime.FindType(key.Type);
+        _id = first.Room.Id;
+        _type = runtime.FindType(first.Room.Type) ?? (first.Kind == RoomRequestKind.Call ? null : new RoomType(first.Room.Type));
         if (_type is null)
         {
-            Close(RoomStatus.Unknown, "The room type is not registered on the room's worker. Call AddRoom for it on every worker.");
+            Close(RoomStatus.Unknown, NotRegistered);
         }
         else if (MayAct())
         {
             _type.Live[_id] = _live = new LiveRoom(Self);
-            LoadAsync(_type, key).PipeTo(Self);
+            LoadAsync(_type, first.Room).PipeTo(Self);
         }
     }
 
@@ -202,7 +208,12 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         try
         {
             using var timeout = new CancellationTokenSource(runtime.Options.CallTimeout);
-            return new LoadEnded(this, await RoomStorage.LoadAsync(runtime.Node.Store, key, type.ReadState, MayFence, timeout.Token).ConfigureAwait(false), null);
+            var room = await RoomStorage.LoadAsync(runtime.Node.Store, key, type.State, MayFence, timeout.Token).ConfigureAwait(false);
+            if (room is { Problem: null, Record.PublishedAt: not 0 })
+                await LostMessages.ReportAsync(runtime, key, room.Record.PublishedAt).ConfigureAwait(false);
+            if (room.State?.Unknown is { } member)
+                Monitor.KeepsUnknown(key, member);
+            return new LoadEnded(this, room, null);
         }
         catch (Exception failure)
         {
@@ -219,13 +230,9 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         if (load.Room is { } room)
         {
             _instance = new RoomInstance(runtime, _type!, new RoomKey(_type!.Name, _id), room);
+            _outbox = new RoomOutbox(runtime, _type, _instance, _recent);
+            _answerWakesAt = _answerWakesAt == Never ? Never : RoomRuntime.RealNow + WakeTimeout;
             WatchNextDue(force: true);
-        }
-        else if (load.Failure is UnreadableRoomException)
-        {
-            var problem = $"The stored state cannot be read, and is left unchanged: {load.Failure.Message}";
-            Monitor.Failed(_type!, _id, "read", problem);
-            Close(RoomStatus.Unreadable, problem);
         }
         else
         {
@@ -237,21 +244,66 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     /// <summary>Runs turns and starts writes until the room has to wait.</summary>
     private void Continue()
     {
+        if (_instance is not null && _closed is null && (_instance.Problem is not null || _type!.State is null))
+            ServeWithoutCode(_instance);
         do
         {
-            while (_instance is not null && _turn is null && _closed is null && _open?.IsFull != true && (_isDue || _queue.Count > 0) && MayAct())
+            while (_instance is not null && _turn is null && _closed is null && !_outbox!.IsFull && (_isDue || _queue.Count > 0) && MayAct())
                 RunNext(_instance);
+            if (_closed is not null && IsQuiet)
+                ConfirmMessages();
         }
         while (TryWriteAtOnce());
 
-        if (_isStopping && IsQuiet)
+        if (IsStopping && IsQuiet && TryEndObject())
             Context.Stop(Self);
+        else
+            _checks.NoLaterThan(NextCheck());
+    }
+
+    /// <summary>Ends the user's object before the actor, so that the next one does not overlap with it.</summary>
+    /// <returns>Whether it has ended. Otherwise the actor gets a message when it has.</returns>
+    private bool TryEndObject()
+    {
+        _instance?.Dispose();
+        if (_instance?.ObjectEnded is not { IsCompleted: false } ended)
+            return true;
+        ended.PipeTo(Self, success: () => Signal.Check);
+        return false;
+    }
+
+    /// <summary>Answers what needs neither the state nor the room's code, because one of them is missing. It refuses the rest.</summary>
+    private void ServeWithoutCode(RoomInstance instance)
+    {
+        AnswerAhead(instance, request => request.Kind == RoomRequestKind.Delete);
+        if (instance.Problem is { } cause)
+        {
+            var problem = $"The stored state cannot be read, and is left unchanged: {cause}";
+            Monitor.Failed(_type!, _id, "read", problem);
+            Close(RoomStatus.Unreadable, problem);
+        }
+        else if (_type!.State is null)
+        {
+            AnswerAhead(instance, request => request.Kind == RoomRequestKind.Wake && !instance.HasAlarms);
+            Close(RoomStatus.Unknown, NotRegistered);
+        }
+    }
+
+    /// <summary>Takes some requests out of the queue, and answers them. They must need no turn.</summary>
+    private void AnswerAhead(RoomInstance instance, Func<RoomRequest, bool> isUrgent)
+    {
+        for (var count = _queue.Count; count > 0; count--)
+        {
+            var request = _queue.Dequeue();
+            if (!isUrgent(request) || !TryAnswerWithoutTurn(instance, request))
+                _queue.Enqueue(request);
+        }
     }
 
     private void RunNext(RoomInstance instance)
     {
-        // Alarms and timers take turns with calls, so that neither can starve the other.
-        var runsDue = _isDue && (_queue.Count == 0 || !_lastTurnWasDue);
+        // Alarms and timers take turns with calls, so that neither can starve the other. A deletion makes them pointless.
+        var runsDue = _isDue && (_queue.Count == 0 || (!_lastTurnWasDue && _queue.Peek().Kind != RoomRequestKind.Delete));
         if (!runsDue && _queue.Peek() is var request && TryAnswerWithoutTurn(instance, request))
         {
             _queue.Dequeue();
@@ -259,18 +311,18 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         }
         else if (!instance.IsStarted)
         {
-            Run(instance, instance.NewTurn(null, _queue.TryPeek(out var first) ? first.Callers : [], EarlierSaves));
+            Run(instance.NewTurn(null, _queue.TryPeek(out var first) ? first.Callers : [], _outbox!.Durable));
         }
         else if (runsDue)
         {
             (_isDue, _lastTurnWasDue) = (false, true);
-            Run(instance, instance.NewDueTurn(EarlierSaves));
+            Run(instance.NewDueTurn(_outbox!.Durable));
         }
         else
         {
             _lastTurnWasDue = false;
             var call = _queue.Dequeue();
-            Run(instance, instance.NewTurn(call, call.Callers, EarlierSaves));
+            Run(instance.NewTurn(call, call.Callers, _outbox!.Durable));
         }
     }
 
@@ -279,23 +331,24 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         if (request.Kind == RoomRequestKind.Wake)
         {
             // The write proves that this is the current instance, so the scanner may remove the entry afterwards.
-            instance.ForgetIndexEntry(Utf8Parser.TryParse(request.Json, out long token, out _) ? token : 0);
-            (_open ??= new()).NeedsWrite = true;
-            _open.Add(new HeldReply(request, RoomReply.Of(request, RoomStatus.Done) with { IsRecorded = true }));
+            instance.ForgetIndexEntry(TokenOf(request), isBusy: _turn is not null || _isDue);
+            _outbox!.RequestWrite();
+            _outbox.Hold(new HeldReply(request, RoomReply.Of(request, RoomStatus.Done) with { IsRecorded = true }));
         }
         else if (instance.Receipts.Find(request) is { } known)
         {
-            Hold(new HeldReply(request, known));
+            _outbox!.Hold(new HeldReply(request, known));
         }
         else if (HasExpired(request.Deadline, RoomRuntime.RealNow))
         {
-            Refuse(request, RoomStatus.Retry, "The deadline had passed on the clock of the room's worker. If this repeats, check the clocks.");
+            _recent.Refuse(request, RoomStatus.Retry, "The deadline had passed on the clock of the room's worker. If this repeats, check the clocks.");
         }
         else if (request.Kind == RoomRequestKind.Delete)
         {
+            AbandonForDeletion();
             instance.Delete();
             WatchNextDue(force: false);
-            Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
+            _outbox!.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
         }
         else
         {
@@ -305,167 +358,138 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         return true;
     }
 
-    private void Run(RoomInstance instance, RoomTurn turn)
+    private void Run(RoomTurn turn)
     {
         _turn = turn;
-        var running = turn.RunAsync(instance, _cancel.Token);
-        if (running.IsCompleted)
+        turn.Start(Self, _cancel.Token);
+    }
+
+    private long NextCheck()
+    {
+        var turn = _turn is null ? Never : _abandonAt == Never ? _turn.Deadline : _abandonAt;
+        var chores = _instance is null || _closed is not null ? Never : Math.Min(_answerWakesAt, _instance.ConfirmMessagesAt);
+        return Math.Min(Math.Min(turn, chores), _stopAt);
+    }
+
+    /// <summary>Does what was waiting for a time.</summary>
+    private void Check(long now)
+    {
+        _checks.Reset();
+        if (now >= _stopAt)
+            Context.Stop(Self);
+        if (_turn is not null && now >= _abandonAt)
         {
-            EndTurn(turn);
-            return;
+            EndTurn(_turn, isAbandoned: true);
         }
-
-        running.AsTask().PipeTo(Self, success: () => turn);
-        WatchTurn(TimeSpan.FromMilliseconds(Math.Clamp(turn.Deadline - RoomRuntime.RealNow, 0, int.MaxValue)), new TurnIsLate(turn, WasCancelled: false));
-    }
-
-    private void WatchTurn(TimeSpan delay, TurnIsLate message)
-    {
-        _turnTimer?.Dispose();
-        _turnTimer = TellLater(message, delay);
-    }
-
-    private ITimer TellLater(object message, TimeSpan delay)
-    {
-        var self = Self;
-        return TimeProvider.System.CreateTimer(late => self.Tell(late, ActorRefs.NoSender), message, delay, Timeout.InfiniteTimeSpan);
-    }
-
-    private void OnTurnIsLate(TurnIsLate late)
-    {
-        if (!late.WasCancelled)
+        else if (_turn is not null && _abandonAt == Never && now >= _turn.Deadline)
         {
+            Monitor.Stuck(_type!, _id, OperationOf(_turn), $"{_turn} is still running at its deadline, and is cancelled.");
+            _abandonAt = now + GracePeriod;
             _ = _cancel.CancelAsync();
-            WatchTurn(GracePeriod, late with { WasCancelled = true });
-            return;
         }
 
-        var problem = $"{late.Turn.Kind} {late.Turn.Name} ignores its cancellation, so the instance is discarded.";
-        Monitor.Failed(_type!, _id, OperationOf(late.Turn), problem);
-        Discard(RoomStatus.Retry, problem);
-        EndTurn(late.Turn);
+        if (_instance is null || _closed is not null || !MayAct())
+            return;
+        if (now >= _answerWakesAt)
+        {
+            _answerWakesAt = Never;
+            AnswerAhead(_instance, request => request.Kind == RoomRequestKind.Wake && TokenOf(request) != 0);
+        }
+
+        if (now >= _instance.ConfirmMessagesAt)
+            ConfirmMessages();
     }
 
-    private void EndTurn(RoomTurn turn)
+    private void ConfirmMessages()
     {
-        _turnTimer?.Dispose();
-        (_turn, _turnTimer) = (null, null);
-        var wasCancelled = _cancel.IsCancellationRequested;
-        if (wasCancelled)
+        if (_instance is not { ConfirmMessagesAt: not Never } || _isDiscarded || !parent.MayAct)
+            return;
+        _instance.ConfirmMessages();
+        _outbox!.RequestWrite();
+    }
+
+    private void AbandonForDeletion()
+    {
+        if (_turn is not { } turn)
+            return;
+        _ = _cancel.CancelAsync();
+        ReleaseTurn();
+        _instance!.Abandon(turn);
+        if (turn.Request is { } request)
+            _recent.Refuse(request, RoomStatus.Retry, "The room was deleted while the call was running.");
+    }
+
+    private void ReleaseTurn()
+    {
+        (_turn, _abandonAt) = (null, Never);
+        if (_cancel.IsCancellationRequested)
             _cancel = new CancellationTokenSource();
+    }
+
+    private void EndTurn(RoomTurn turn, bool isAbandoned)
+    {
+        var wasLate = _abandonAt != Never;
+        ReleaseTurn();
+        if (isAbandoned)
+            _instance!.Abandon(turn);
         if (_isDiscarded)
         {
             if (turn.Request is { } request)
-                Refuse(request, _closed!);
+                _recent.Refuse(request, _closed!);
             return;
         }
 
         if (turn.Kind != TurnKind.Timer)
             _live!.NoteUse();
-        if (turn.Failure is { } failure)
-            EndFailedTurn(turn, failure, wasCancelled);
+        if (isAbandoned)
+            EndFailedTurn(turn, new RefusedException(RoomStatus.Retry, $"{turn} ignores its cancellation, so it is abandoned together with the room's object."), wasLate);
+        else if (turn.Failure is { } failure)
+            EndFailedTurn(turn, failure, wasLate);
         else
-            EndCompletedTurn(turn);
+            _outbox!.Add(turn, changesRecord: _instance!.Apply(turn));
         WatchNextDue(force: turn.Kind is TurnKind.Alarm or TurnKind.Timer);
     }
 
-    private void EndCompletedTurn(RoomTurn turn)
+    private void EndFailedTurn(RoomTurn turn, Exception failure, bool wasLate)
     {
-        var changesRecord = _instance!.Apply(turn);
-        if (changesRecord && turn.Activity is { } activity)
-            ((_open ??= new()).Traces ??= []).Add(activity.Context);
-        if (turn.Publications is { } publications)
-            (_open ??= new()).Add(publications);
-        if (turn.Request is { } request)
-            Answer(request, new RoomReply(request.Id, RoomStatus.Done, turn.Result), changesRecord, turn.Started);
-        else if (changesRecord)
-            (_open ??= new()).NeedsWrite = true;
-    }
-
-    private void EndFailedTurn(RoomTurn turn, Exception failure, bool wasCancelled)
-    {
-        Monitor.Failed(_type!, _id, OperationOf(turn), failure);
-        var status = failure is SizeLimitException ? RoomStatus.TooLarge : RoomStatus.Failed;
-        var type = failure is SizeLimitException ? null : failure.GetType().FullName;
-        var problem = type is null ? failure.Message : $"The room threw {failure.GetType().Name}: {failure.Message}";
+        // The cancellation has been reported already.
+        var isCancelled = wasLate && failure is OperationCanceledException;
+        if (failure is RefusedException { Status: RoomStatus.Retry })
+            Monitor.Stuck(_type!, _id, OperationOf(turn), failure.Message);
+        else if (!isCancelled)
+            Monitor.Failed(_type!, _id, OperationOf(turn), failure);
+        var (status, type, problem) = failure is RefusedException refusal
+            ? (refusal.Status, null, failure.Message)
+            : (RoomStatus.Failed, failure.GetType().FullName, $"The room threw {failure.GetType().Name}: {failure.Message}");
         if (turn.Kind == TurnKind.Start)
         {
             Close(status, $"The room cannot start. {problem}", type);
             return;
         }
 
-        if (_instance!.Revert(turn))
-            (_open ??= new()).NeedsWrite = true;
+        if (_instance!.Revert(turn, wasLate))
+            _outbox!.RequestWrite();
         if (turn.Request is not { } request)
             return;
-        if (wasCancelled && failure is OperationCanceledException)
-            Refuse(request, RoomStatus.Retry, "The room was still running the call at its deadline.");
+        if (isCancelled || status == RoomStatus.Retry)
+            _recent.Refuse(request, RoomStatus.Retry, "The room was still running the call at its deadline.");
         else
-            Answer(request, RoomReply.Of(request, status, Shorten(problem)) with { ErrorType = type }, changesRecord: false, turn.Started);
+            _outbox!.Answer(request, RoomReply.Of(request, status, problem) with { ErrorType = type }, changesRecord: false, turn.Started);
     }
 
-    /// <summary>Replies with the outcome of a call. The outcome of a resend is always stored; see <see cref="PendingCall"/>.</summary>
-    private void Answer(RoomRequest request, RoomReply reply, bool changesRecord, long started = 0)
-    {
-        if (changesRecord || request.IsResend)
-        {
-            reply = _instance!.Receipts.Record(request, reply);
-            (_open ??= new()).NeedsWrite = true;
-        }
-
-        Hold(new HeldReply(request, reply, started));
-    }
-
-    private void Hold(HeldReply reply)
-    {
-        if (_open is null && _writing is null)
-            Release(reply);
-        else
-            (_open ??= new()).Add(reply);
-    }
-
-    private void Release(HeldReply held)
-    {
-        if (held.Started != 0)
-            Monitor.CallEnded(_type!, held.Started);
-        if (held.Reply.Status == RoomStatus.Forgotten)
-            _recent.Remove(held.Request);
-        else
-            _recent.Set(held.Request, held.Reply);
-        held.Request.ReplyTo!.OnReply(held.Reply);
-    }
-
-    /// <summary>Starts the next write if there is one and none is in flight.</summary>
-    /// <returns>Whether it has already ended.</returns>
     private bool TryWriteAtOnce()
     {
-        if (_writing is not null || _open is not { } batch)
+        if (_outbox?.TryWriteAtOnce(Self) != true)
             return false;
-        (_writing, _open) = (batch, null);
-        var commit = _instance!.CommitAsync(batch);
-        if (!commit.IsCompleted)
-        {
-            commit.AsTask().PipeTo(Self, success: () => batch, failure: _ => batch);
-            return false;
-        }
-
-        EndWrite(batch);
+        EndWrite();
         return true;
     }
 
-    private void EndWrite(RoomBatch batch)
+    private void EndWrite()
     {
-        _writing = null;
-        if (batch.Outcome == BatchOutcome.Committed)
-        {
-            foreach (var reply in batch.Replies)
-                Release(reply);
-            return;
-        }
-
-        var problem = batch.Problem ?? "The room cannot save.";
-        Discard(RoomStatus.Retry, problem);
-        Refuse(batch, batch.Outcome == BatchOutcome.Rejected ? RoomStatus.Retry : RoomStatus.Interrupted, problem);
+        if (_outbox!.Writing is { Outcome: not BatchOutcome.Committed } or { HasLostMessages: true })
+            Discard(_outbox.Writing.Problem ?? "The room cannot save or publish.");
+        _outbox.EndWrite();
     }
 
     /// <summary>Notes that an alarm or timer is due, or sets the timer for the next one.</summary>
@@ -491,7 +515,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     {
         if (parent.MayAct)
             return true;
-        Close(RoomStatus.Retry, "The room's worker may have been removed from the cluster.");
+        Close(RoomStatus.Retry, parent.WhyNot);
         return false;
     }
 
@@ -500,45 +524,31 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     {
         if (_closed is not null)
             return;
-        _closed = new RoomReply(default, status, []) { Error = Shorten(problem), ErrorType = errorType };
+        _closed = RoomReply.Of(default(RoomCallId), status, problem) with { ErrorType = errorType };
         if (_live is not null)
             _type!.Live.TryRemove(KeyValuePair.Create(_id, _live));
-        if (!_isStopping)
+        if (!IsStopping)
             Context.Parent.Tell(parent.Passivate);
         while (_queue.TryDequeue(out var request))
-            Refuse(request, _closed);
+            RefuseAsClosed(request);
     }
 
     /// <summary>Closes, and drops the running turn and all changes whose write has not begun.</summary>
-    private void Discard(RoomStatus status, string problem)
+    private void Discard(string problem)
     {
-        Close(status, problem);
+        Close(RoomStatus.Retry, problem);
         _isDiscarded = true;
         _ = _cancel.CancelAsync();
-        if (_open is { } batch)
-            Refuse(batch, status, problem);
-        _open = null;
+        _outbox?.DropOpen(problem);
     }
 
-    private void Refuse(RoomBatch batch, RoomStatus status, string problem)
-    {
-        batch.Abandon();
-        foreach (var held in batch.Replies)
-            Refuse(held.Request, status, Shorten(problem));
-    }
+    // The next actor can delete a room, whatever keeps this one from running it.
+    private void RefuseAsClosed(RoomRequest request) =>
+        _recent.Refuse(request, request.Kind == RoomRequestKind.Delete ? _closed! with { Status = RoomStatus.Retry } : _closed!);
 
-    private void Refuse(RoomRequest request, RoomStatus status, string problem) => Refuse(request, RoomReply.Of(request, status, problem));
-
-    private void Refuse(RoomRequest request, RoomReply reply)
-    {
-        _recent.Remove(request);
-        request.ReplyTo!.OnReply(reply with { Id = request.Id });
-    }
+    private static long TokenOf(RoomRequest wake) => Utf8Parser.TryParse(wake.Json, out long token, out _) ? token : 0;
 
     private static string OperationOf(RoomTurn turn) => turn.Kind.ToString().ToLowerInvariant();
-
-    /// <summary>Limits an error text, and replaces halves of surrogate pairs, which JSON and UTF-8 cannot hold.</summary>
-    private static string Shorten(string text) => string.Concat(text[..Math.Min(text.Length, MaxErrorLength)].EnumerateRunes());
 
     private sealed class Producer(RoomRuntime runtime, IRoomParent parent) : IIndirectActorProducer
     {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Rooms;
@@ -20,18 +21,26 @@ internal interface IRoomAudience
     Task SubscribeAsync(RoomKey room, IClient client);
 
     void Unsubscribe(RoomKey room, IClient client);
+
+    /// <summary>Lists the rooms that have subscribers on this worker, except for those whose group has a hashed name.</summary>
+    Task<IReadOnlyList<RoomKey>> ListSubscribedAsync();
+
+    /// <summary>Notifies the subscribers on all workers that they may have missed a message of a certain age.</summary>
+    Task ReportGapAsync(RoomKey room, TimeSpan age);
 }
 
 /// <summary>Keeps the subscribers of each room in a group.</summary>
-internal sealed class RoomAudience(IBusinessHost host, int maxBytes) : IRoomAudience
+internal sealed class RoomAudience(BusinessHost host, int maxBytes) : IRoomAudience
 {
+    private const string Prefix = "$rooms/";
+
     public int MaxBytes => maxBytes;
 
     /// <summary>Returns the name of a room's group. An address that is too long for a group name is hashed.</summary>
     public static string GroupOf(RoomKey room)
     {
-        var name = $"$rooms/{room.Type}/{room.Id}";
-        return CommandRequest.IsName(name) ? name : $"$rooms/#{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))}";
+        var name = $"{Prefix}{room.Type}/{room.Id}";
+        return CommandRequest.IsName(name) ? name : $"{Prefix}#{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))}";
     }
 
     public ValueTask<bool> PublishAsync(RoomKey room, MessageKind kind, byte[] payload) => host.SendToGroupAsync(GroupOf(room), kind, payload);
@@ -39,4 +48,14 @@ internal sealed class RoomAudience(IBusinessHost host, int maxBytes) : IRoomAudi
     public Task SubscribeAsync(RoomKey room, IClient client) => host.Groups.AddAsync(client, GroupOf(room), most: 0);
 
     public void Unsubscribe(RoomKey room, IClient client) => host.Groups.Remove(client, GroupOf(room));
+
+    public async Task<IReadOnlyList<RoomKey>> ListSubscribedAsync() =>
+    [
+        .. (await host.GroupService!.ListLocalAsync(Prefix).ConfigureAwait(false))
+            .Select(group => group[Prefix.Length..].Split('/', 2))
+            .Where(parts => parts.Length == 2)
+            .Select(parts => new RoomKey(parts[0], parts[1])),
+    ];
+
+    public Task ReportGapAsync(RoomKey room, TimeSpan age) => host.GroupService!.ReportGapAsync(GroupOf(room), age);
 }

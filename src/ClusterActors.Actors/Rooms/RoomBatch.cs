@@ -53,6 +53,9 @@ internal sealed class RoomBatch : INoSerializationVerificationNeeded, IDeadLette
 
     public BatchOutcome Outcome { get; private set; }
 
+    /// <summary>Whether the write was committed and not all messages could be sent.</summary>
+    public bool HasLostMessages { get; set; }
+
     /// <summary>Why the write was not committed.</summary>
     public string? Problem { get; private set; }
 

@@ -1,6 +1,6 @@
 using System.Reflection;
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
+using System.Text.Json.Nodes;
+using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms;
 
@@ -14,6 +14,12 @@ namespace ClusterActors.Actors.Rooms;
 internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDictionary<string, Type> Calls)
 {
     private const int MaxNameLength = 64;
+
+    /// <inheritdoc cref="IMigrateState.StateVersion"/>
+    public int StateVersion { get; private init; } = StateFormat.FirstVersion;
+
+    /// <inheritdoc cref="IMigrateState.Migrate"/>
+    public Func<JsonNode, int, JsonNode>? Migrate { get; private init; }
 
     /// <exception cref="ArgumentException">The class is not a valid room.</exception>
     public static RoomClass Of(Type type)
@@ -31,8 +37,17 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
         var room = type;
         while (room.BaseType != typeof(Room))
             room = room.BaseType!;
-        return new RoomClass(name, type, room.GenericTypeArguments[0], CallsOf(type));
+        var found = new RoomClass(name, type, room.GenericTypeArguments[0], CallsOf(type));
+        return type.IsAssignableTo(typeof(IMigrateState))
+            ? typeof(RoomClass).GetMethod(nameof(WithMigrations))!.MakeGenericMethod(type).CreateDelegate<Func<RoomClass>>(found)()
+            : found;
     }
+
+    /// <exception cref="ArgumentException">The version is invalid.</exception>
+    public RoomClass WithMigrations<TRoom>()
+        where TRoom : IMigrateState => TRoom.StateVersion >= StateFormat.FirstVersion
+        ? this with { StateVersion = TRoom.StateVersion, Migrate = TRoom.Migrate }
+        : throw new ArgumentException($"The room {Type.FullName} has StateVersion {TRoom.StateVersion}. Versions begin with {StateFormat.FirstVersion}.");
 
     private static Dictionary<string, Type> CallsOf(Type room)
     {
@@ -57,45 +72,4 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
 
     private static bool IsHandle(Type type) =>
         type.IsGenericType && type.GetGenericTypeDefinition() is var open && (open == typeof(IHandle<>) || open == typeof(IHandle<,>));
-}
-
-/// <summary>Serializes one type of call and runs its handler.</summary>
-internal abstract class RoomMethod(string name, JsonTypeInfo call)
-{
-    private sealed class WithReply<TCall, TReply>(string name, JsonSerializerOptions options) : RoomMethod(name, options.GetTypeInfo(typeof(TCall)))
-        where TCall : IRoomCall<TReply>
-    {
-        private readonly JsonTypeInfo<TReply> _reply = (JsonTypeInfo<TReply>)options.GetTypeInfo(typeof(TReply));
-
-        public override async ValueTask<byte[]> InvokeAsync(Room room, byte[] json, CancellationToken cancel) => JsonSerializer.SerializeToUtf8Bytes(
-            await ((IHandle<TCall, TReply>)room).HandleAsync(Parse<TCall>(json), cancel).ConfigureAwait(false), _reply);
-    }
-
-    private sealed class WithoutReply<TCall>(string name, JsonSerializerOptions options) : RoomMethod(name, options.GetTypeInfo(typeof(TCall)))
-        where TCall : IRoomCall
-    {
-        public override async ValueTask<byte[]> InvokeAsync(Room room, byte[] json, CancellationToken cancel)
-        {
-            await ((IHandle<TCall>)room).HandleAsync(Parse<TCall>(json), cancel).ConfigureAwait(false);
-            return [];
-        }
-    }
-
-    public string Name => name;
-
-    public JsonTypeInfo Call => call;
-
-    /// <summary>Creates the method for an <c>IHandle</c> interface.</summary>
-    public static RoomMethod Create(string name, Type handle, JsonSerializerOptions options)
-    {
-        var types = handle.GenericTypeArguments;
-        var method = (types.Length == 1 ? typeof(WithoutReply<>) : typeof(WithReply<,>)).MakeGenericType(types);
-        return (RoomMethod)Activator.CreateInstance(method, BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions, null, [name, options], null)!;
-    }
-
-    /// <summary>Runs the handler and returns its reply as JSON.</summary>
-    public abstract ValueTask<byte[]> InvokeAsync(Room room, byte[] json, CancellationToken cancel);
-
-    private TCall Parse<TCall>(byte[] json) =>
-        JsonSerializer.Deserialize(json, (JsonTypeInfo<TCall>)call) ?? throw new JsonException($"The call {name} is null.");
 }

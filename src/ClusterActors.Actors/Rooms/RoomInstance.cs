@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Rooms;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Actors.Rooms;
 
@@ -18,16 +17,31 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     // Receipts outlive their calls by this much, which allows for clocks that differ.
     private const long ReceiptMargin = 10_000;
 
+    // How long the index waits for a room that is busy with an alarm. After a crash, that alarm is late by up to this much.
+    private const long RecheckDelay = 15_000;
+
     private static readonly ImmutableDictionary<string, RoomTimer> NoTimers = ImmutableDictionary.Create<string, RoomTimer>(StringComparer.Ordinal);
 
     private readonly RoomStorage _storage = loaded.Storage;
     private RoomRecord _record = loaded.Record;
-    private object? _loadedState = loaded.State;
+    private object? _loadedState = loaded.State?.Value;
+    private byte[]? _keptJson = loaded.State is { Unknown: not null } state ? state.Json : null;
     private ImmutableDictionary<string, RoomTimer> _timers = NoTimers;
-    private Room? _room;
-    private AsyncServiceScope? _scope;
+    private RoomObject? _object;
+    private long _recheckAt;
 
-    public RoomType Type => type;
+    public RoomKey Key => key;
+
+    /// <summary>Why the stored room cannot be read. Until it is deleted, nothing else may run or be written.</summary>
+    public string? Problem { get; private set; } = loaded.Problem;
+
+    /// <summary>Completes when the user's last object has been disposed of. It never fails.</summary>
+    public Task ObjectEnded { get; private set; } = Task.CompletedTask;
+
+    public bool HasAlarms => !_record.Alarms.IsEmpty;
+
+    /// <summary>When <see cref="ConfirmMessages"/> is due, in real time; <see cref="long.MaxValue"/> if it is not needed.</summary>
+    public long ConfirmMessagesAt => _record.PublishedAt == 0 || Problem is not null ? long.MaxValue : _record.PublishedAt + LostMessages.Quiet;
 
     public CallReceipts Receipts { get; } = loaded.Receipts;
 
@@ -63,16 +77,6 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         static string FirstOf<T>(IEnumerable<KeyValuePair<string, T>> items) => items.Select(item => item.Key).Min(StringComparer.Ordinal)!;
     }
 
-    /// <summary>Creates the user's object. Called by the turn that starts it.</summary>
-    public Room CreateRoom(RoomTurn turn)
-    {
-        _scope = type.NeedsServices ? runtime.Services.CreateAsyncScope() : null;
-        turn.Room = _room = type.Create(_scope?.ServiceProvider ?? runtime.Services);
-        _room.Restore(_loadedState ?? type.ReadState(_record.State));
-        _loadedState = null;
-        return _room;
-    }
-
     /// <summary>Applies the changes of a turn that has completed.</summary>
     /// <returns>Whether the record has changed.</returns>
     public bool Apply(RoomTurn turn)
@@ -87,7 +91,11 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         var changesAlarms = turn.Alarms != _record.Alarms;
         var changesRecord = changesAlarms || turn.State is not null;
         if (changesRecord)
-            _record = _record with { State = turn.State ?? _record.State, Alarms = turn.Alarms };
+            _record = _record with { State = turn.State ?? _record.State, StateVersion = turn.State is null ? _record.StateVersion : type.State!.Version, Alarms = turn.Alarms };
+        if (_keptJson is not null)
+            _keptJson = turn.State ?? _keptJson;
+        if (turn.Kind == TurnKind.Alarm)
+            _recheckAt = 0;
         if (changesAlarms || turn.Timers != _timers || turn.Kind == TurnKind.Timer)
         {
             _timers = turn.Timers;
@@ -98,15 +106,12 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     }
 
     /// <summary>Drops the changes of a turn that has thrown. Its alarm, if it has one, is set again.</summary>
+    /// <param name="turn">The turn.</param>
+    /// <param name="wasLate">Whether it was still running at its deadline.</param>
     /// <returns>Whether the record has changed.</returns>
-    public bool Revert(RoomTurn turn)
+    public bool Revert(RoomTurn turn, bool wasLate)
     {
-        try
-        {
-            // The turn may have changed a mutable state in place, so the object from before the turn will not do.
-            _room!.Restore(type.ReadState(_record.State));
-        }
-        catch (Exception failure)
+        if (turn.RestoreFailure is { } failure)
         {
             Monitor.Failed(type, key.Id, "read", failure);
             Dispose();
@@ -119,25 +124,43 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             _record = _record with { Alarms = _record.Alarms.SetItem(turn.Name, retry) };
         }
 
+        // A periodic timer that hangs would leave no time for calls.
+        if (wasLate && turn.Kind == TurnKind.Timer && _timers.TryGetValue(turn.Name, out var timer))
+            _timers = _timers.SetItem(turn.Name, timer with { Due = Math.Max(timer.Due, runtime.DeadlineAfter(runtime.Node.Now)) });
         FindNextDue();
         return turn.Kind == TurnKind.Alarm;
+    }
+
+    /// <summary>Leaves the user's object to a turn that does not end. The next turn starts a new one.</summary>
+    public void Abandon(RoomTurn turn)
+    {
+        turn.Abandon();
+        _object = null;
+        Dispose();
     }
 
     /// <summary>Removes the state, the alarms and the user's object. The receipts remain.</summary>
     public void Delete()
     {
-        _record = RoomRecord.Empty with { Indexed = _record.Indexed };
-        _loadedState = null;
+        _record = RoomRecord.Empty with { Indexed = _record.Indexed, PublishedAt = _record.PublishedAt };
+        (_loadedState, _keptJson, Problem) = (null, null, null);
         Dispose();
         FindNextDue();
     }
 
     /// <summary>Stops relying on an index entry that a scanner is about to remove.</summary>
-    public void ForgetIndexEntry(long token)
+    /// <param name="token">The entry.</param>
+    /// <param name="isBusy">Whether alarms that are due have to wait. The next entry then lets the room finish first.</param>
+    public void ForgetIndexEntry(long token, bool isBusy)
     {
+        if (isBusy)
+            _recheckAt = runtime.Node.Now + RecheckDelay;
         if (_record.Indexed?.Token == token)
             _record = _record with { Indexed = null };
     }
+
+    /// <summary>Makes the next write show that the messages of all earlier writes have been sent.</summary>
+    public void ConfirmMessages() => _record = _record with { PublishedAt = 0 };
 
     /// <summary>Writes the record as it is now, and then publishes the batch's messages. It never throws.</summary>
     /// <remarks>Further turns may run meanwhile, so no field that they change is used after the first await.</remarks>
@@ -146,7 +169,9 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         if (batch.NeedsWrite)
         {
             var before = _record.Indexed;
-            _record = _record.Reindexed(runtime.Node.Now);
+            _record = _record.Reindexed(runtime.Node.Now, _recheckAt);
+            if (batch.Publications.Count > 0)
+                _record = _record with { PublishedAt = RoomRuntime.RealNow };
             Receipts.Trim(RoomRuntime.RealNow - (long)runtime.Options.CallTimeout.TotalMilliseconds - ReceiptMargin);
             var started = Stopwatch.GetTimestamp();
             var isWritten = await TryWriteAsync(batch, _record, RoomRecordJson.Write(_record, Receipts), before).ConfigureAwait(false);
@@ -162,26 +187,31 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             foreach (var (kind, payload) in batch.Publications)
             {
                 if (!await runtime.Node.Audience.PublishAsync(key, kind, payload).ConfigureAwait(false))
-                    Monitor.Failed(type, key.Id, "publish", "The node has stopped.");
+                    throw new InvalidOperationException("The node has stopped.");
             }
         }
         catch (Exception failure)
         {
-            Monitor.Failed(type, key.Id, "publish", failure);
+            batch.HasLostMessages = true;
+            Monitor.Failed(type, key.Id, "publish", failure.Message);
         }
     }
 
-    /// <summary>Ends the user's object with its timers and services.</summary>
+    /// <summary>Ends the user's object with its timers and services. That runs outside the actor, because it may block.</summary>
     public void Dispose()
     {
-        if (_room is IDisposable or IAsyncDisposable || _scope is not null)
-            _ = DisposeAsync(_room, _scope);
-        (_room, _scope, _timers, IsStarted) = (null, null, NoTimers, false);
+        if (_object is { NeedsEnd: true })
+            ObjectEnded = Task.Run(_object.EndAsync);
+        (_object, _timers, IsStarted) = (null, NoTimers, false);
     }
 
-    private RoomTurn NewTurn(TurnKind kind, string name, RoomRequest? request, RoomKey[] callers, Task earlierSaves) => new(runtime, key, kind, name)
+    private RoomTurn NewTurn(TurnKind kind, string name, RoomRequest? request, RoomKey[] callers, Task earlierSaves) => new(runtime, type, key, kind, name)
     {
-        Room = _room,
+        Object = _object ??= new RoomObject(runtime, type, key.Id),
+        Record = _record,
+        LoadedState = TakeLoadedState(),
+        PreviousEnded = ObjectEnded,
+        KeptJson = _keptJson,
         Request = request,
         Callers = callers,
         Deadline = request?.Deadline ?? runtime.DeadlineAfter(RoomRuntime.RealNow),
@@ -189,6 +219,14 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         Alarms = _record.Alarms,
         Timers = _timers,
     };
+
+    // Only the first object gets it, because that object may change it in place.
+    private object? TakeLoadedState()
+    {
+        var state = _loadedState;
+        _loadedState = null;
+        return state;
+    }
 
     private void FindNextDue() => NextDue = Math.Min(_record.FirstDue, _timers.IsEmpty ? long.MaxValue : _timers.Min(timer => timer.Value.Due));
 
@@ -233,24 +271,6 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         {
             // The scanner removes the entry when it is due.
             Monitor.IndexFailed("remove an entry from the alarm index", failure);
-        }
-    }
-
-    private async Task DisposeAsync(Room? room, AsyncServiceScope? scope)
-    {
-        try
-        {
-            await using (scope)
-            {
-                if (room is IAsyncDisposable later)
-                    await later.DisposeAsync().ConfigureAwait(false);
-                else
-                    (room as IDisposable)?.Dispose();
-            }
-        }
-        catch (Exception failure)
-        {
-            Monitor.Failed(type, key.Id, "dispose", failure);
         }
     }
 }

@@ -2,12 +2,15 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Event;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Rooms.Json;
+using ClusterActors.Protocol;
+using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms;
 
 namespace ClusterActors.Actors.Rooms;
 
 /// <summary>The metrics, traces and log of a worker's rooms. Thread-safe.</summary>
-internal sealed class RoomMonitor
+internal sealed class RoomMonitor : IDisposable
 {
     private const string TypeTag = "clusteractors.room.type";
 
@@ -16,6 +19,9 @@ internal sealed class RoomMonitor
 
     private readonly ILoggingAdapter _log;
     private readonly LogThrottle _throttle;
+
+    // It has a kind for each room, and many of those would push the node's other lines out of the shared throttle.
+    private readonly LogThrottle _byRoom = new(TimeProvider.System);
     private readonly Counter<long> _failures;
     private readonly Counter<long> _callErrors;
     private readonly Histogram<double> _duration;
@@ -26,6 +32,12 @@ internal sealed class RoomMonitor
         meter.CreateObservableUpDownCounter("clusteractors.rooms.live", () => ByType(counts => counts.Live), "{room}", "Rooms in this worker's memory.");
         meter.CreateObservableCounter("clusteractors.rooms.calls", () => ByType(counts => counts.Calls), "{call}", "Calls that rooms on this worker have run.");
         meter.CreateObservableGauge("clusteractors.rooms.alarms.overdue", () => runtime.OverdueAlarms, "{alarm}", "Rooms whose alarm is more than 2 s late.");
+        meter.CreateObservableGauge(
+            "clusteractors.rooms.store.unusable",
+            () => runtime.Hosting.State.Problem is null ? 0 : 1,
+            unit: null,
+            "1 while this worker cannot use the store of its rooms, or has another one than the fleet.");
+        runtime.Hosting.Changed += LogHosting;
         _failures = meter.CreateCounter<long>("clusteractors.rooms.failures", "{failure}", "Failures in the rooms on this worker, by what failed.");
         _callErrors = meter.CreateCounter<long>("clusteractors.rooms.call.errors", "{call}", "Calls from this worker that ended with an exception, by error.");
         _duration = meter.CreateHistogram(
@@ -82,22 +94,53 @@ internal sealed class RoomMonitor
     /// <param name="id">The room's id.</param>
     /// <param name="operation">What failed: one of a few constant words, which become a tag of the metric.</param>
     /// <param name="problem">A description or an exception.</param>
-    public void Failed(RoomType type, string id, string operation, object problem)
-    {
-        type.CountFailure();
-        OnFailure?.Invoke(new RoomKey(type.Name, id), operation, problem);
-        _failures.Add(1, Tag(TypeTag, type.Name), Tag("clusteractors.room.operation", operation));
-        _throttle.Log(
-            _log,
-            operation == "read" ? LogLevel.ErrorLevel : LogLevel.WarningLevel,
-            $"room {type.Name} {operation} {problem.GetType().Name}",
-            "Room {RoomType}/{RoomId}: {Operation} failed: {Problem}",
-            type.Name, id, operation, problem);
-    }
+    public void Failed(RoomType type, string id, string operation, object problem) =>
+        Report(type, id, operation, problem, _throttle, $"room {type.Name} {operation} {problem.GetType().Name}");
+
+    /// <summary>Like <see cref="Failed"/>, for code that does not end. Each room gets a line of its own.</summary>
+    public void Stuck(RoomType type, string id, string operation, string problem) => Report(type, id, operation, problem, _byRoom, $"{type.Name}/{id} {problem}");
+
+    /// <summary>Logs that a state has a member that this code does not know. After a rename, it explains the missing value.</summary>
+    public void KeepsUnknown(RoomKey room, string member) => _throttle.Log(
+        _log,
+        LogLevel.InfoLevel,
+        $"room {room.Type} unknown member",
+        "Room {RoomType}/{RoomId}: its state has the member {Member}, which this release does not know. The member is kept",
+        room.Type, room.Id, Wording.WithoutControls(member));
+
+    public void ThreadsBlocked(int threads) => _throttle.Log(
+        _log, LogLevel.WarningLevel, "rooms block threads", "All {Threads} threads of the pool are blocked, so more are added. In rooms, await instead of blocking", threads);
+
+    /// <summary>Writes the audit line of an operator's deletion.</summary>
+    public void Deleted(RoomsRequest request, int count) => _log.Info(
+        "audit: rooms delete {RoomType} {RoomId} by {By}: {Count} deleted", request.Type, request.Id ?? "--all", Wording.Name(request.By ?? "unknown"), count);
 
     /// <summary>Logs a failure of the alarm index, which is tried again later.</summary>
     public void IndexFailed(string operation, Exception failure) => _throttle.Log(
         _log, LogLevel.WarningLevel, $"room alarms {operation}", "Cannot {Operation}, so alarms may be late: {Problem}", operation, failure.Message);
+
+    public void Dispose() => _byRoom.Dispose();
+
+    private void Report(RoomType type, string id, string operation, object problem, LogThrottle throttle, string kind)
+    {
+        type.CountFailure();
+        OnFailure?.Invoke(new RoomKey(type.Name, id), operation, problem);
+        _failures.Add(1, Tag(TypeTag, type.Name), Tag("clusteractors.room.operation", operation));
+        throttle.Log(
+            _log,
+            operation == "read" ? LogLevel.ErrorLevel : LogLevel.WarningLevel,
+            kind,
+            "Room {RoomType}/{RoomId}: {Operation} failed: {Problem}",
+            type.Name, id, operation, (problem as RefusedException)?.Message ?? problem);
+    }
+
+    private void LogHosting(HostingState before, HostingState after)
+    {
+        if (after.Problem is { } problem && (before.Problem is null || (before.Outage is null) != (after.Outage is null)))
+            _log.Error("Rooms cannot run here, and move to any worker where they can: {Problem}", problem);
+        else if (after.Problem is null && before.Problem is not null)
+            _log.Info("This worker can use the store of its rooms again");
+    }
 
     private static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
 }

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.Text;
-using System.Text.Json;
+using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms;
@@ -64,7 +64,16 @@ internal sealed class RoomRef : IRoomRef
         ArgumentNullException.ThrowIfNull(call);
         if (!_type.MethodsByCall.TryGetValue(call.GetType(), out var method))
             return Refuse<TReply>(RoomError.Unknown, $"The room {_type.Class.Name} does not handle {call.GetType().Name}. Implement IHandle for that call.");
-        var json = JsonSerializer.SerializeToUtf8Bytes(call, method.Call);
+        byte[] json;
+        try
+        {
+            json = method.Call.Write(call);
+        }
+        catch (RefusedException refusal)
+        {
+            return Refuse<TReply>(RoomError.Failed, $"The call {method.Name} to {Key} was not sent. {refusal.Message}");
+        }
+
         return json.Length > _runtime.Options.MaxCallBytes
             ? Refuse<TReply>(RoomError.TooLarge, $"The call {method.Name} to {Key} has {json.Length} bytes; RoomOptions.MaxCallBytes is {_runtime.Options.MaxCallBytes}.")
             : Send<TReply>(RoomRequestKind.Call, method.Name, json, cancellation);

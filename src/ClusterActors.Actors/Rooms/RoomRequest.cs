@@ -18,7 +18,7 @@ internal enum RoomRequestKind : byte
     /// <summary>Runs the handler of a call.</summary>
     Call = 0,
 
-    /// <summary>Deletes the room.</summary>
+    /// <summary>Deletes the room. With any JSON, it does so ahead of the running and the queued calls.</summary>
     Delete = 1,
 
     /// <summary>Runs the alarms that are due. The JSON is the token of the index entry that is about to be removed.</summary>
@@ -75,7 +75,7 @@ internal enum RoomStatus : byte
     /// <summary>The room's mailbox is full.</summary>
     Overloaded = 6,
 
-    /// <summary>The room's worker does not know the room type or the call.</summary>
+    /// <summary>The room's worker does not know the room type, the call or one of its arguments.</summary>
     Unknown = 7,
 
     /// <summary>The stored state cannot be read.</summary>
@@ -94,6 +94,8 @@ internal enum RoomStatus : byte
 /// <param name="Json">The result as JSON; empty if there is none.</param>
 internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
 {
+    private const int MaxErrorLength = 2000;
+
     /// <summary>Whether the outcome is stored with the room's state, so that no other attempt can have another.</summary>
     public bool IsRecorded { get; init; }
 
@@ -104,7 +106,12 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     public string? ErrorType { get; init; }
 
     /// <summary>Creates a reply without a result.</summary>
-    public static RoomReply Of(RoomRequest request, RoomStatus status, string? error = null) => new(request.Id, status, []) { Error = error };
+    public static RoomReply Of(RoomRequest request, RoomStatus status, string? error = null) => Of(request.Id, status, error);
+
+    /// <inheritdoc cref="Of(RoomRequest, RoomStatus, string?)"/>
+    /// <remarks>It limits the error text, and replaces halves of surrogate pairs, which JSON and UTF-8 cannot hold.</remarks>
+    public static RoomReply Of(RoomCallId id, RoomStatus status, string? error) =>
+        new(id, status, []) { Error = error is null ? null : string.Concat(error[..Math.Min(error.Length, MaxErrorLength)].EnumerateRunes()) };
 }
 
 /// <summary>Receives replies.</summary>

@@ -6,6 +6,7 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Rooms;
 using Microsoft.Extensions.Options;
@@ -48,7 +49,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         if (string.Join(' ', Options.Problems()) is { Length: > 0 } problems)
             throw new InvalidOperationException(problems);
         Options.Json.MakeReadOnly(populateMissingResolver: true);
-        _byName = classes.ToFrozenDictionary(room => room.Name, room => new RoomType(room, Options.Json), StringComparer.Ordinal);
+        Json = new RoomJson(Options.Json, classes);
+        _byName = classes.ToFrozenDictionary(room => room.Name, room => new RoomType(room, Json), StringComparer.Ordinal);
         _byClass = _byName.Values.ToFrozenDictionary(type => type.Class);
         Caller = new RoomCaller(this);
     }
@@ -60,7 +62,11 @@ internal sealed class RoomRuntime : IRooms, IDisposable
 
     public RoomOptions Options { get; }
 
+    public RoomJson Json { get; }
+
     public RoomCaller Caller { get; }
+
+    public RoomHosting Hosting { get; } = new();
 
     /// <summary>Takes the replies that arrive from other workers.</summary>
     public IRoomReplyTarget Replies => Caller;
@@ -135,6 +141,13 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         return Caller.Start<NoReply>(new OutgoingCall(room, RoomRequestKind.Wake, "", json, now, DeadlineAfter(now)), CancellationToken.None);
     }
 
+    /// <summary>Deletes a room of any type, ahead of its running and queued calls.</summary>
+    public Task DeleteNowAsync(RoomKey room, CancellationToken cancellation)
+    {
+        var now = RealNow;
+        return Caller.Start<NoReply>(new OutgoingCall(room, RoomRequestKind.Delete, "", "true"u8.ToArray(), now, DeadlineAfter(now)), cancellation);
+    }
+
     /// <summary>Returns the deadline of work that begins at a time, both in Unix milliseconds.</summary>
     public long DeadlineAfter(long start) => start + (long)Options.CallTimeout.TotalMilliseconds;
 
@@ -155,7 +168,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
         try
         {
             record = RoomRecordJson.Read(stored.Json, out _);
-            FindType(room.Type)?.ReadState(record.State);
+            FindType(room.Type)?.State!.Read(record);
         }
         catch (Exception failure)
         {
@@ -167,7 +180,11 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     }
 
     /// <summary>Fails the calls in flight and all later ones.</summary>
-    public void Dispose() => Caller.Dispose();
+    public void Dispose()
+    {
+        Caller.Dispose();
+        Monitor?.Dispose();
+    }
 
     private LiveRoom? FindLive(RoomKey room) => _byName.TryGetValue(room.Type, out var type) && type.Live.TryGetValue(room.Id, out var live) ? live : null;
 }

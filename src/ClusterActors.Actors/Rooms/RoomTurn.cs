@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Actors.Rooms.Storage;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
@@ -29,8 +30,9 @@ internal readonly record struct Publication(MessageKind Kind, byte[] Payload);
 /// One run of a room's code. It collects what that code changes. The room's actor applies the changes when the run has
 /// completed, or drops them if it has thrown. The turn is also the message that tells the actor of the completion.
 /// </summary>
-internal sealed class RoomTurn(RoomRuntime runtime, RoomKey key, TurnKind kind, string name)
-    : IRoomAlarms, IRoomTimers, INoSerializationVerificationNeeded, IDeadLetterSuppression
+/// <remarks>It runs outside the actor, so that the actor can cancel and abandon code that blocks its thread.</remarks>
+internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, TurnKind kind, string name)
+    : IRoomAlarms, IRoomTimers, IThreadPoolWorkItem, INoSerializationVerificationNeeded, IDeadLetterSuppression
 {
     private const int MaxNameLength = 64;
     private const int MaxNames = 100;
@@ -38,7 +40,10 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomKey key, TurnKind kind, 
     private static readonly AsyncLocal<RoomTurn?> Running = new();
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
+    private IActorRef? _actor;
+    private CancellationToken _cancel;
     private volatile bool _isOver;
+    private volatile bool _isAbandoned;
 
     /// <summary>The turn that the calling code belongs to.</summary>
     public static RoomTurn? Current => Running.Value;
@@ -65,7 +70,24 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomKey key, TurnKind kind, 
     /// <summary>The <see cref="Stopwatch"/> timestamp of the start.</summary>
     public long Started { get; } = Stopwatch.GetTimestamp();
 
-    public Room? Room { get; set; }
+    public required RoomObject Object { get; init; }
+
+    /// <summary>The record as it is before the turn.</summary>
+    public required RoomRecord Record { get; init; }
+
+    /// <summary>The state of that record for the object that this turn creates, if it has been read already.</summary>
+    public object? LoadedState { get; init; }
+
+    /// <summary>Completes when the room's previous object has been disposed of.</summary>
+    public required Task PreviousEnded { get; init; }
+
+    /// <summary>Why the object of a failed turn could not return to the state of <see cref="Record"/>.</summary>
+    public Exception? RestoreFailure { get; private set; }
+
+    /// <summary>The JSON of the current state, if it has unknown members that a save must keep.</summary>
+    public byte[]? KeptJson { get; init; }
+
+    public Room? Room { get; private set; }
 
     public required ImmutableDictionary<string, Alarm> Alarms { get; set; }
 
@@ -92,35 +114,24 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomKey key, TurnKind kind, 
 
     public DateTimeOffset Now => runtime.Node.Clock.GetUtcNow();
 
-    /// <summary>Runs the room's code. It never throws.</summary>
-    /// <remarks>As an async method, it also keeps the <see cref="AsyncLocal{T}"/> values of that code off the actor's thread.</remarks>
-    public async ValueTask RunAsync(RoomInstance instance, CancellationToken cancel)
-    {
-        Running.Value = this;
-        using var activity = Request is null ? null : RoomMonitor.StartActivity(Request);
-        Activity = activity;
-        try
-        {
-            if (kind == TurnKind.Call)
-                Result = await instance.Type.MethodsByName[name].InvokeAsync(Room!, Request!.Json, cancel).ConfigureAwait(false);
-            else if (kind == TurnKind.Start)
-                await instance.CreateRoom(this).RunStartAsync(cancel).ConfigureAwait(false);
-            else if (kind == TurnKind.Alarm)
-                await Room!.RunAlarmAsync(name, cancel).ConfigureAwait(false);
-            else
-                await Room!.RunTimerAsync(name, cancel).ConfigureAwait(false);
-            if (Saves && !Deletes)
-                State = instance.Type.WriteState(Room!.BoxedState);
-            CheckSizes();
-        }
-        catch (Exception failure)
-        {
-            Failure = failure;
-            activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
-        }
+    /// <summary>Names the turn in the log and in errors.</summary>
+    public override string ToString() => kind == TurnKind.Start ? "The start" : $"The {kind.ToString().ToLowerInvariant()} {name}";
 
-        _isOver = true;
+    /// <summary>Begins to run the room's code, and sends the turn to an actor when that has ended.</summary>
+    public void Start(IActorRef actor, CancellationToken cancel)
+    {
+        (_actor, _cancel, Room) = (actor, cancel, Object.Room);
+        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
     }
+
+    /// <summary>Gives the object up while its code is still running. That code may hold a lock that its disposal needs.</summary>
+    public void Abandon()
+    {
+        _isAbandoned = true;
+        _ = Task.Run(Object.EndAsync, CancellationToken.None);
+    }
+
+    void IThreadPoolWorkItem.Execute() => _ = RunAsync();
 
     public void PublishJson<T>(T value) => Publish(MessageKind.Text, JsonSerializer.SerializeToUtf8Bytes(value, runtime.Options.Json));
 
@@ -160,6 +171,64 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomKey key, TurnKind kind, 
     private static long RoundUp(long ticks) =>
         Math.Clamp((ticks - DateTime.UnixEpoch.Ticks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond, 0, MaxTime);
 
+    private async Task RunAsync()
+    {
+        Running.Value = this;
+        using (Activity = Request is null ? null : RoomMonitor.StartActivity(Request))
+        {
+            try
+            {
+                if (kind == TurnKind.Call)
+                    Result = await type.MethodsByName[name].InvokeAsync(Room!, Request!.Json, _cancel).ConfigureAwait(false);
+                else if (kind == TurnKind.Start)
+                    await StartObjectAsync().ConfigureAwait(false);
+                else if (kind == TurnKind.Alarm)
+                    await Room!.RunAlarmAsync(name, _cancel).ConfigureAwait(false);
+                else
+                    await Room!.RunTimerAsync(name, _cancel).ConfigureAwait(false);
+                if (Saves && !Deletes)
+                    State = type.State!.Write(Room!.BoxedState, KeptJson);
+                CheckSizes();
+            }
+            catch (Exception failure)
+            {
+                Failure = failure;
+                Activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
+                Restore();
+            }
+        }
+
+        _isOver = true;
+
+        // A constructor that has blocked returns its object only now.
+        if (_isAbandoned)
+            await Object.EndAsync().ConfigureAwait(false);
+        else
+            _actor!.Tell(this, ActorRefs.NoSender);
+    }
+
+    private async ValueTask StartObjectAsync()
+    {
+        await PreviousEnded.WaitAsync(_cancel).ConfigureAwait(false);
+        Room = Object.Create();
+        Room.Restore(LoadedState ?? type.State!.Read(Record)?.Value);
+        await Room.RunStartAsync(_cancel).ConfigureAwait(false);
+    }
+
+    // The turn may have changed a mutable state in place, so the object from before the turn will not do.
+    private void Restore()
+    {
+        try
+        {
+            if (kind != TurnKind.Start)
+                Room!.Restore(type.State!.Read(Record)?.Value);
+        }
+        catch (Exception failure)
+        {
+            RestoreFailure = failure;
+        }
+    }
+
     private long After(TimeSpan delay) => delay == Timeout.InfiniteTimeSpan
         ? throw new ArgumentOutOfRangeException(nameof(delay), "The delay must not be infinite. Cancel the alarm or stop the timer instead.")
         : RoundUp(Now.UtcTicks + Math.Clamp(delay.Ticks, 0, DateTime.MaxValue.Ticks));
@@ -187,11 +256,8 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomKey key, TurnKind kind, 
     {
         var options = runtime.Options;
         if (State?.Length > options.MaxStateBytes)
-            throw new SizeLimitException($"The state has {State.Length} bytes; RoomOptions.MaxStateBytes is {options.MaxStateBytes}.");
+            throw new RefusedException(RoomStatus.TooLarge, $"The state has {State.Length} bytes; RoomOptions.MaxStateBytes is {options.MaxStateBytes}.");
         if (Result.Length > options.MaxCallBytes)
-            throw new SizeLimitException($"The reply has {Result.Length} bytes; RoomOptions.MaxCallBytes is {options.MaxCallBytes}.");
+            throw new RefusedException(RoomStatus.TooLarge, $"The reply has {Result.Length} bytes; RoomOptions.MaxCallBytes is {options.MaxCallBytes}.");
     }
 }
-
-/// <summary>Fails a turn whose state or reply is too large.</summary>
-internal sealed class SizeLimitException(string message) : Exception(message);

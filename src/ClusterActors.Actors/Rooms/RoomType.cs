@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Akka.Actor;
+using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Rooms;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -40,34 +39,38 @@ internal sealed class LiveRoom(IActorRef actor)
 /// <summary>A room type on one worker: how to create and call its rooms, which of them are live, and their counters. Thread-safe.</summary>
 internal sealed class RoomType
 {
-    private readonly ObjectFactory _factory;
-    private readonly JsonTypeInfo _state;
+    private readonly ObjectFactory? _factory;
     private long _calls;
     private long _failures;
     private long _ticks;
-    private volatile bool _stateReadsBack;
 
-    public RoomType(RoomClass room, JsonSerializerOptions json)
+    public RoomType(RoomClass room, RoomJson json)
     {
         Name = room.Name;
         Class = room.Type;
         NeedsServices = room.Type.GetConstructors().Any(constructor => constructor.GetParameters().Length > 0);
         MethodsByName = room.Calls.ToFrozenDictionary(call => call.Key, call => RoomMethod.Create(call.Key, call.Value, json), StringComparer.Ordinal);
-        MethodsByCall = MethodsByName.Values.ToFrozenDictionary(method => method.Call.Type);
+        MethodsByCall = MethodsByName.Values.ToFrozenDictionary(method => method.Call.Contract.Type);
         _factory = ActivatorUtilities.CreateFactory(room.Type, []);
-        _state = json.GetTypeInfo(room.State);
+        State = new StateFormat(room, json);
     }
+
+    /// <summary>Stands for a type whose code this worker does not have. Its rooms can only be deleted.</summary>
+    public RoomType(string name) => Name = name;
 
     public string Name { get; }
 
-    public Type Class { get; }
+    public Type Class { get; } = typeof(Room);
+
+    /// <summary>Reads and writes the states; <see langword="null"/> if the type is not registered.</summary>
+    public StateFormat? State { get; }
 
     /// <summary>Whether the constructor has parameters, so that an object needs a scope.</summary>
     public bool NeedsServices { get; }
 
-    public FrozenDictionary<string, RoomMethod> MethodsByName { get; }
+    public FrozenDictionary<string, RoomMethod> MethodsByName { get; } = FrozenDictionary<string, RoomMethod>.Empty;
 
-    public FrozenDictionary<Type, RoomMethod> MethodsByCall { get; }
+    public FrozenDictionary<Type, RoomMethod> MethodsByCall { get; } = FrozenDictionary<Type, RoomMethod>.Empty;
 
     /// <summary>The live rooms by id.</summary>
     public ConcurrentDictionary<string, LiveRoom> Live { get; } = new(StringComparer.Ordinal);
@@ -75,20 +78,7 @@ internal sealed class RoomType
     public RoomTypeCounts Counts =>
         new(Name, Live.Count, Volatile.Read(ref _calls), Volatile.Read(ref _failures), TimeSpan.FromTicks(Volatile.Read(ref _ticks)));
 
-    public Room Create(IServiceProvider services) => (Room)_factory(services, null);
-
-    /// <summary>Deserializes a state. Returns <see langword="null"/>, which stands for the initial state, if there is no JSON.</summary>
-    public object? ReadState(byte[]? json) =>
-        json is null ? null : JsonSerializer.Deserialize(json, _state) ?? throw new JsonException("The state is null.");
-
-    /// <summary>Serializes a state. The first one is also read back, so that a type that JSON cannot create is never stored.</summary>
-    public byte[] WriteState(object state)
-    {
-        var json = JsonSerializer.SerializeToUtf8Bytes(state, _state);
-        if (!_stateReadsBack)
-            _stateReadsBack = ReadState(json) is not null;
-        return json;
-    }
+    public Room Create(IServiceProvider services) => (Room)_factory!(services, null);
 
     public void CountCall(TimeSpan duration)
     {

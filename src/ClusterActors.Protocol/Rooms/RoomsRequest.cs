@@ -28,8 +28,23 @@ public sealed record RoomsRequest : Message
     /// <summary>Parameter <c>count</c>: how many running rooms to list.</summary>
     public int Count { get; init; }
 
-    /// <summary>Whether the reply contains ids or state, which only operators may see.</summary>
-    public bool RevealsRooms => Id is not null || Count > 0;
+    /// <summary>Parameter <c>node</c>: the worker that reads or deletes in the store. The default for reading is the oldest.</summary>
+    public string? Node { get; init; }
+
+    /// <summary>
+    /// Parameter <c>delete</c>: deletes the room <see cref="Id"/> or, without one, a page of the rooms of <see cref="Type"/>. Requires
+    /// <see cref="Node"/>. Version 0.7 ignores it.
+    /// </summary>
+    public bool Deletes { get; init; }
+
+    /// <summary>Parameter <c>after</c>: the <see cref="DeletedRooms.Next"/> of the previous page.</summary>
+    public string? After { get; init; }
+
+    /// <summary>Parameter <c>by</c>: the caller's name for the audit log.</summary>
+    public string? By { get; init; }
+
+    /// <summary>Whether the request deletes rooms or its reply contains ids or state, which is for operators only.</summary>
+    public bool RevealsRooms => Id is not null || Count > 0 || Deletes;
 
     /// <summary>Returns why the request is invalid, or null.</summary>
     public string? WhyNot() => this switch
@@ -37,6 +52,12 @@ public sealed record RoomsRequest : Message
         { Type: { } type } when !IsName(type, MaxTypeBytes) => $"a room type must have 1 to {MaxTypeBytes} bytes and no control characters",
         { Id: { } id } when !IsName(id, MaxIdBytes) => $"a room id must have 1 to {MaxIdBytes} bytes and no control characters",
         { Id: not null, Type: null } => "a room id needs a room type",
+        { After: { } after } when !IsName(after, MaxIdBytes) => $"after must be a room id of 1 to {MaxIdBytes} bytes without control characters",
+        { Node: { } node } when !CommandRequest.IsName(node) => $"node must have 1 to {CommandRequest.MaxNameBytes} bytes and no control characters",
+        { By: { } by } when !CommandRequest.IsName(by) => $"by must have 1 to {CommandRequest.MaxNameBytes} bytes and no control characters",
+        { Deletes: true, Type: null } or { Deletes: true, Node: null } => "delete needs a room type and a node",
+        { Deletes: true, Type: { } type } when !type.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_') =>
+            "a room type has only ASCII letters, digits, dots, hyphens and underscores",
         { Count: < 0 or > MaxCount } => $"count must be a whole number from 0 to {MaxCount}",
         _ => null,
     };
@@ -53,6 +74,16 @@ public sealed record RoomsRequest : Message
                 request = request with { Id = PercentCoding.DecodeText(value) ?? "" };
             else if (name.SequenceEqual("count"u8))
                 request = request with { Count = int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : -1 };
+            else if (name.SequenceEqual("node"u8))
+                request = request with { Node = PercentCoding.DecodeText(value) ?? "" };
+            else if (name.SequenceEqual("after"u8))
+                request = request with { After = PercentCoding.DecodeText(value) ?? "" };
+            else if (name.SequenceEqual("by"u8))
+                request = request with { By = PercentCoding.DecodeText(value) ?? "" };
+            else if (name.SequenceEqual("delete"u8) && value is not [(byte)'0' or (byte)'1'])
+                return (null, $"delete {Wording.Quote(value)} must be 0 or 1");
+            else if (name.SequenceEqual("delete"u8))
+                request = request with { Deletes = value[0] == '1' };
         }
 
         return request.WhyNot() is { } wrong ? (null, wrong) : (request, null);
@@ -67,6 +98,14 @@ public sealed record RoomsRequest : Message
             parameters.Add("id"u8, Id);
         if (Count > 0)
             parameters.Add("count"u8, Count);
+        if (Node is not null)
+            parameters.Add("node"u8, Node);
+        if (Deletes)
+            parameters.Add("delete"u8, "1");
+        if (After is not null)
+            parameters.Add("after"u8, After);
+        if (By is not null)
+            parameters.Add("by"u8, By);
     }
 
     private static bool IsName(string text, int maxBytes) => text.Length > 0 && Encoding.UTF8.GetByteCount(text) <= maxBytes && !text.Any(char.IsControl);

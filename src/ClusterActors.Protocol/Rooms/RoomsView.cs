@@ -20,6 +20,9 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
     /// <summary>The node id of the worker that assigns rooms to workers; null if there is none.</summary>
     public string? Coordinator { get; init; }
 
+    /// <summary>The outcome of a deletion; null if none was requested, or no worker has executed it.</summary>
+    public DeletedRooms? Deleted { get; init; }
+
     /// <summary>Combines the views of several workers.</summary>
     /// <param name="views">The views.</param>
     /// <param name="silent">The workers that sent none.</param>
@@ -32,7 +35,10 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
             [.. views.SelectMany(view => view.Workers).OrderBy(worker => worker.Node, StringComparer.Ordinal)],
             [.. silent.Order(StringComparer.Ordinal)],
             [.. request.Id is null ? running.Take(request.Count) : running],
-            views.Select(view => view.Stored).FirstOrDefault(stored => stored is not null));
+            views.Select(view => view.Stored).FirstOrDefault(stored => stored is not null))
+        {
+            Deleted = views.Select(view => view.Deleted).FirstOrDefault(deleted => deleted is not null),
+        };
     }
 
     /// <summary>Parses the JSON form; returns null if it is malformed.</summary>
@@ -68,7 +74,18 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
 /// <param name="OverdueAlarms">The alarms in its part of the alarm index that are late.</param>
 /// <param name="Types">Its figures for each room type.</param>
 [EditorBrowsable(Never)]
-public sealed record RoomWorker(string Node, bool HasLease, long OverdueAlarms, IReadOnlyList<RoomTypeFigures> Types);
+public sealed record RoomWorker(string Node, bool HasLease, long OverdueAlarms, IReadOnlyList<RoomTypeFigures> Types)
+{
+    /// <summary>Why the worker cannot use the store of its rooms; null if it can.</summary>
+    public string? Problem { get; init; }
+}
+
+/// <summary>The outcome of one request to delete rooms.</summary>
+/// <param name="Count">How many of the deleted rooms had state or alarms.</param>
+/// <param name="Next">Where the next page begins; null after the last.</param>
+/// <param name="Problem">Why not all rooms of the page were deleted.</param>
+[EditorBrowsable(Never)]
+public sealed record DeletedRooms(int Count, string? Next = null, string? Problem = null);
 
 /// <summary>The figures of one room type on one worker. All but <paramref name="Live"/> count from the worker's start.</summary>
 /// <param name="Type">The room type.</param>

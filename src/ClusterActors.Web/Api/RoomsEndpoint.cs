@@ -44,7 +44,7 @@ internal sealed record RoomsJson(
     public static RoomsJson Of(RoomsView view) => new(
         [
             .. view.Workers.Select(worker => new RoomWorkerJson(
-                worker.Node, worker.HasLease, worker.OverdueAlarms, [.. worker.Types.Select(type => new RoomTypeJson(type.Type, type.Live, type.Calls, type.Failures, type.DurationMs))])),
+                worker.Node, worker.HasLease, worker.OverdueAlarms, [.. worker.Types.Select(type => new RoomTypeJson(type.Type, type.Live, type.Calls, type.Failures, type.DurationMs))], worker.Problem)),
         ],
         [.. view.Silent]);
 }
@@ -53,7 +53,8 @@ internal sealed record RoomWorkerJson(
     [Description("Node id of the worker.")] string Node,
     [Description("Whether it may run rooms now.")] bool HasLease,
     [Description("Late alarms in its part of the alarm index.")] long OverdueAlarms,
-    [Description("Its figures for each room type.")] RoomTypeJson[] Types);
+    [Description("Its figures for each room type.")] RoomTypeJson[] Types,
+    [Description("Why it cannot use the store of its rooms; null if it can.")] string? Problem);
 
 internal sealed record RoomTypeJson(
     [Description("The room type.")] string Type,

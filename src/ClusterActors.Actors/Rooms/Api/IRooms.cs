@@ -34,12 +34,13 @@ public interface IRoomRef
     /// <inheritdoc cref="CallAsync{TReply}"/>
     Task CallAsync(IRoomCall call, CancellationToken cancellation = default);
 
-    /// <summary>Deletes the room's state and alarms. A later call finds the initial state.</summary>
+    /// <summary>Deletes the room's state and alarms, even if they cannot be read. A later call finds the initial state.</summary>
     /// <param name="cancellation">Stops waiting. The room may still be deleted.</param>
     /// <exception cref="RoomException">The deletion failed. See <see cref="RoomException.MayHaveHappened"/>.</exception>
     Task DeleteAsync(CancellationToken cancellation = default);
 
     /// <summary>Sends a client everything that the room publishes from now on, until it unsubscribes or disconnects.</summary>
+    /// <remarks>If a message may have been lost, the client and the handler learn of a gap, as for any group.</remarks>
     /// <param name="client">A client of this worker.</param>
     /// <exception cref="InvalidOperationException">A limit on group memberships is reached. See <see cref="IGroups.Add"/>.</exception>
     Task SubscribeAsync(IClient client);

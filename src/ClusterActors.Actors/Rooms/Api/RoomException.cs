@@ -21,7 +21,7 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
 /// <summary>The kinds of <see cref="RoomException"/>.</summary>
 public enum RoomError
 {
-    /// <summary>The room threw an exception, or the call or its reply is not valid JSON for its type.</summary>
+    /// <summary>The room threw an exception, or the call, its reply or the state would not survive its trip as JSON.</summary>
     Failed,
 
     /// <summary>No reply arrived in time.</summary>
@@ -33,13 +33,13 @@ public enum RoomError
     /// <summary>The call, its reply or the state is over its size limit.</summary>
     TooLarge,
 
-    /// <summary>The room type is not registered, or it does not handle the call.</summary>
+    /// <summary>The room type is not registered, or it does not know the call or one of its arguments.</summary>
     Unknown,
 
     /// <summary>The call would wait for a room that is waiting for it.</summary>
     Cycle,
 
-    /// <summary>The stored state cannot be read. It is left unchanged.</summary>
+    /// <summary>The stored state cannot be read. It is left unchanged, and the room can still be deleted.</summary>
     UnreadableState,
 
     /// <summary>This node cannot use rooms, or it has stopped.</summary>

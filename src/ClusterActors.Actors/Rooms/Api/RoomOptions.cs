@@ -21,6 +21,7 @@ public sealed class RoomOptions
     public int MaxStateBytes { get; set; } = 512 * 1024;
 
     /// <summary>Serializes state, calls, replies and published values. The default is a copy of <see cref="JsonSerializerOptions.Web"/>.</summary>
+    /// <remarks>For state, calls and replies, rooms add fields, private setters, get-only properties and derived types to these options.</remarks>
     public JsonSerializerOptions Json { get; set; } = new(JsonSerializerOptions.Web);
 
     /// <summary>Returns one sentence for each invalid option.</summary>

@@ -35,7 +35,6 @@ internal sealed class RoomDepartureActor : UntypedActor, IWithTimers
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly StoppingHosts _stopping;
     private Depart? _departure;
 
@@ -44,6 +43,17 @@ internal sealed class RoomDepartureActor : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(StoppingHosts stopping) => Akka.Actor.Props.Create(() => new RoomDepartureActor(stopping));
+
+    /// <summary>Tells all workers that this one wants no shards for the next moments, and returns them.</summary>
+    public static RoomHosts Announce(IActorContext context, StoppingHosts stopping)
+    {
+        var cluster = Cluster.Get(context.System);
+        stopping.Add(cluster.SelfAddress);
+        var hosts = stopping.HostsOf(cluster);
+        foreach (var other in hosts.Staying.Union(hosts.Stopping).Remove(hosts.Self))
+            context.ActorSelection(new RootActorPath(other) / "user" / Name).Tell(Announcement, context.Self);
+        return hosts;
+    }
 
     protected override void PostStop() => _departure?.Done.TrySetResult();
 
@@ -75,10 +85,7 @@ internal sealed class RoomDepartureActor : UntypedActor, IWithTimers
     // The announcements go on after the region is empty, so that it gets no new shards.
     private void Continue(Depart departure)
     {
-        _stopping.Add(_cluster.SelfAddress);
-        var hosts = _stopping.HostsOf(_cluster);
-        foreach (var other in hosts.Staying.Union(hosts.Stopping).Remove(hosts.Self))
-            Context.ActorSelection(new RootActorPath(other) / "user" / Name).Tell(Announcement, Self);
+        var hosts = Announce(Context, _stopping);
         if (hosts.Staying.IsEmpty || !hosts.AreReachable)
             departure.Done.TrySetResult();
         else if (!departure.Done.Task.IsCompleted)

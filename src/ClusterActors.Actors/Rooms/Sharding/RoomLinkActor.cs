@@ -69,24 +69,24 @@ internal sealed class RoomLinkActor : UntypedActor
     private readonly List<Peer> _unflushed = [];
     private readonly IRoomReplyTarget _replies;
     private readonly Func<RoomRequest, bool> _tryDeliver;
-    private readonly Action _resendAll;
+    private readonly Action _onWorkerLost;
     private IActorRef? _region;
     private ITimer? _holdTimer;
     private bool _isLeaving;
     private bool _isFlushDue;
 
-    public RoomLinkActor(IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action resendAll)
+    public RoomLinkActor(IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action onWorkerLost)
     {
         _replies = replies;
         _tryDeliver = tryDeliver;
-        _resendAll = resendAll;
+        _onWorkerLost = onWorkerLost;
     }
 
     /// <param name="replies">Receives the replies to this worker's calls.</param>
     /// <param name="tryDeliver">Passes a request to its room if that is running on this worker.</param>
-    /// <param name="resendAll">Sends this worker's unanswered calls again.</param>
-    public static Props Props(IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action resendAll) =>
-        Akka.Actor.Props.Create(() => new RoomLinkActor(replies, tryDeliver, resendAll));
+    /// <param name="onWorkerLost">Called when another worker has been removed without a hand-off.</param>
+    public static Props Props(IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, Action onWorkerLost) =>
+        Akka.Actor.Props.Create(() => new RoomLinkActor(replies, tryDeliver, onWorkerLost));
 
     protected override void PreStart()
     {
@@ -124,6 +124,8 @@ internal sealed class RoomLinkActor : UntypedActor
                 break;
             case ClusterEvent.IMemberEvent changed:
                 Change(changed.Member, peer => peer.IsUp = changed.Member.Status == MemberStatus.Up);
+                if (changed is ClusterEvent.MemberRemoved removed && _peers.Remove(removed.Member.Address, out var gone) && (!gone.IsReachable || removed.PreviousStatus == MemberStatus.Down))
+                    _onWorkerLost();
                 break;
             case ClusterEvent.ReachabilityEvent changed:
                 Change(changed.Member, peer => peer.IsReachable = changed is ClusterEvent.ReachableMember);
@@ -222,8 +224,6 @@ internal sealed class RoomLinkActor : UntypedActor
         change(peer);
         if (peer is not { IsUp: true, IsReachable: true })
             _homes.AsSpan().Replace(peer, null);
-        if (member.Status == MemberStatus.Removed && _peers.Remove(member.Address) && !peer.IsReachable)
-            _resendAll();
     }
 
     /// <summary>Returns the batch to which to append an item.</summary>

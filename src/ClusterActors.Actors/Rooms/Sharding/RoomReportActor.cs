@@ -75,13 +75,15 @@ internal static class RoomReports
     /// <param name="node">The worker's node id.</param>
     /// <param name="hasLease">Whether it may run rooms now.</param>
     /// <param name="request">What to report.</param>
-    /// <param name="readsStore">Whether this worker is the one that reads the requested room's state.</param>
+    /// <param name="readsStore">Whether this worker is the one that reads the requested room's state, or deletes.</param>
     public static async Task<RoomsView> OfAsync(RoomRuntime runtime, string node, bool hasLease, RoomsRequest request, bool readsStore)
     {
         var types = runtime.Counts()
             .Where(counts => request.Type is null || counts.Type == request.Type)
             .Select(counts => new RoomTypeFigures(counts.Type, counts.Live, counts.Calls, counts.Failures, counts.Duration.TotalMilliseconds));
-        var worker = new RoomWorker(node, hasLease, runtime.OverdueAlarms, [.. types]);
+        var worker = new RoomWorker(node, hasLease, runtime.OverdueAlarms, [.. types]) { Problem = runtime.Hosting.State.Problem };
+        if (request.Deletes)
+            return new RoomsView([worker], [], []) { Deleted = readsStore ? await DeleteAsync(runtime, request).ConfigureAwait(false) : null };
         if (request is { Type: { } type, Id: { } id })
         {
             var key = new RoomKey(type, id);
@@ -97,8 +99,14 @@ internal static class RoomReports
         return new RoomsView([worker], [], [.. running.Select(room => new RunningRoom(room.Type, room.Id, node))]);
     }
 
+    private static async Task<DeletedRooms> DeleteAsync(RoomRuntime runtime, RoomsRequest request) => runtime.Hosting.State.WhyNotReady is { } problem
+        ? new DeletedRooms(0, Problem: problem)
+        : await RoomDeletion.RunAsync(runtime, request).ConfigureAwait(false);
+
     private static async Task<SavedRoom?> ReadAsync(RoomRuntime runtime, RoomKey key)
     {
+        if (runtime.Hosting.State.Conflict is { } conflict)
+            return Unreadable(conflict);
         using var timeout = new CancellationTokenSource(StoreTimeout);
         try
         {
@@ -108,8 +116,9 @@ internal static class RoomReports
         }
         catch (Exception failure)
         {
-            var reason = timeout.IsCancellationRequested ? $"no reply within {StoreTimeout.TotalSeconds} s" : failure.Message;
-            return new SavedRoom(default, new Dictionary<string, DateTimeOffset>(), $"The room store cannot be read: {reason}");
+            return Unreadable(timeout.IsCancellationRequested ? $"no reply within {StoreTimeout.TotalSeconds} s" : failure.Message);
         }
+
+        static SavedRoom Unreadable(string reason) => new(default, new Dictionary<string, DateTimeOffset>(), $"The room store cannot be read: {reason}");
     }
 }

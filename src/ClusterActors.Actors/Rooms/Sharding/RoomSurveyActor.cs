@@ -50,18 +50,21 @@ internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
             // The coordinator is a singleton, which runs on the oldest member.
             var node = AkkaClusterConfig.NodeOf(member.Roles) ?? member.Address.ToString();
             _coordinator ??= node;
+            if (_request.Deletes && node != _request.Node)
+                continue;
             if (state.Unreachable.Contains(member) || !_pending.TryAdd(member.Address, (node, new ArrayBufferWriter<byte>())))
             {
                 _silent.Add(node);
                 continue;
             }
 
-            _storeReader ??= member.Address;
+            if (_request.Node is null || node == _request.Node)
+                _storeReader ??= member.Address;
             Context.ActorSelection(new RootActorPath(member.Address) / "user" / RoomReportActor.Name)
                 .Tell(RoomReportActor.Query(_request, readsStore: member.Address.Equals(_storeReader)), Self);
         }
 
-        Timers.StartSingleTimer(nameof(TimedOut), TimedOut.Instance, Timeout);
+        Timers.StartSingleTimer(nameof(TimedOut), TimedOut.Instance, _request.Deletes ? RoomDeletion.Timeout + TimeSpan.FromSeconds(1) : Timeout);
         StopIfComplete();
     }
 
@@ -69,7 +72,7 @@ internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         _silent.AddRange(_pending.Values.Select(worker => worker.Node));
-        var isStateUnknown = _request.Id is not null && _silent.Count > 0 && (_storeReader is null || _pending.ContainsKey(_storeReader));
+        var isStateUnknown = _request is { Id: not null, Deletes: false } && _silent.Count > 0 && (_storeReader is null || _pending.ContainsKey(_storeReader));
         _replyTo.Tell(
             isStateUnknown
                 ? Reply.Failed(FailureCode.Unreachable, $"the room's state cannot be read, because {string.Join(", ", _silent)} did not reply; try again")

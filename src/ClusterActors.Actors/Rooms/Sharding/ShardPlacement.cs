@@ -40,7 +40,7 @@ internal sealed class ShardPlacement(IShardAllocationStrategy balancer, Func<Roo
 /// <summary>The workers with rooms, as one of them sees them.</summary>
 /// <param name="Self">This worker.</param>
 /// <param name="Staying">Those that are up and not stopping.</param>
-/// <param name="Stopping">Those that have announced their stop.</param>
+/// <param name="Stopping">Those that have announced their stop, or cannot use their store.</param>
 /// <param name="AreReachable">Whether all are reachable. A move needs a reply from each.</param>
 internal sealed record RoomHosts(Address Self, ImmutableHashSet<Address> Staying, ImmutableHashSet<Address> Stopping, bool AreReachable)
 {

@@ -15,9 +15,13 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
 {
     private sealed record Running(IActorRef Link, MemberLease Lease, IActorRef Region, IActorRef Departure);
 
-    private sealed class Parent(MemberLease lease) : IRoomParent
+    private sealed class Parent(MemberLease lease, RoomHosting hosting) : IRoomParent
     {
-        public bool MayAct => lease.IsHeld;
+        public bool MayAct => lease.IsHeld && hosting.State.IsAccepted;
+
+        public string WhyNot => hosting.State.WhyNotReady is { } problem
+            ? $"The room's worker may not run it, because {problem}."
+            : "The room's worker may have been removed from the cluster.";
 
         public object Passivate { get; } = new Passivate(StopRoom.Instance);
     }
@@ -41,7 +45,7 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
     private Running? _running;
 
     /// <summary>What to run in each membership system.</summary>
-    public MemberWorkload Workload => new([Role], Serializers(), StartAsync);
+    public MemberWorkload Workload => new([Role, StoreAgreementActor.Role], Serializers(), StartAsync);
 
     /// <inheritdoc/>
     public void Send(RoomRequest request)
@@ -70,19 +74,26 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
         }
         """);
 
+    private void OnWorkerLost()
+    {
+        runtime.Caller.ResendAll();
+        _ = LostMessages.CheckSubscribedAsync(runtime);
+    }
+
     private async Task StartAsync(ActorSystem system)
     {
         var lease = MemberLease.Of(system);
-        var link = system.ActorOf(RoomLinkActor.Props(runtime.Replies, runtime.TryDeliver, runtime.Caller.ResendAll), RoomLinkActor.Name);
+        var link = system.ActorOf(RoomLinkActor.Props(runtime.Replies, runtime.TryDeliver, OnWorkerLost), RoomLinkActor.Name);
         system.ActorOf(RoomReportActor.Props(runtime, node), RoomReportActor.Name);
         var (stopping, cluster) = (new StoppingHosts(), Akka.Cluster.Cluster.Get(system));
         var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);
+        system.ActorOf(StoreAgreementActor.Props(runtime.Hosting, stopping), StoreAgreementActor.Name);
         var placement = new ShardPlacement(ShardAllocationStrategy.LeastShardAllocationStrategy(ShardPlacement.MaxMoves, relativeLimit: 1), () => stopping.HostsOf(cluster));
         var sharding = ClusterSharding.Get(system);
         var (own, all) = (ConfigurationFactory.ParseString(Region), system.Settings.Config);
         var settings = ClusterShardingSettings.Create(own.WithFallback(all.GetConfig("akka.cluster.sharding")), own.WithFallback(all.GetConfig("akka.cluster.singleton")));
         var region = await sharding
-            .StartAsync(TypeName, runtime.EntityProps(new Parent(lease)), settings, new RoomShards(link), placement, StopRoom.Instance)
+            .StartAsync(TypeName, runtime.EntityProps(new Parent(lease, runtime.Hosting)), settings, new RoomShards(link), placement, StopRoom.Instance)
             .ConfigureAwait(false);
         link.Tell(new RoomLinkActor.UseRegion(region));
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "bypass-the-room-region", () =>

@@ -6,8 +6,16 @@ namespace ClusterActors.Actors.Rooms.Storage;
 /// <param name="ResentAt">The latest <see cref="RoomRequest.SentAt"/> of a resend that has run in this slot; 0 if none has.</param>
 internal readonly record struct Receipt(RoomReply Reply, long SentAt, long ResentAt)
 {
-    /// <summary>An upper bound of the size in the record. JSON may need six bytes for a character.</summary>
-    public int Bytes => 128 + Reply.Json.Length + (6 * ((Reply.Error?.Length ?? 0) + (Reply.ErrorType?.Length ?? 0)));
+    /// <summary>Counts the receipts that this instance has recorded; 0 for one that it has loaded.</summary>
+    public long Number { get; init; }
+
+    /// <summary>Whether the reply is still stored. Otherwise the receipt only shows that the call has run.</summary>
+    public bool HasReply => Reply.Status != RoomStatus.Forgotten;
+
+    /// <summary>An upper bound of the size in the record, with the reply. JSON may need six bytes for a character.</summary>
+    public int Bytes => HasReply ? 128 + Reply.Json.Length + (6 * ((Reply.Error?.Length ?? 0) + (Reply.ErrorType?.Length ?? 0))) : 0;
+
+    public static RoomReply DroppedReply(RoomCallId id) => new(id, RoomStatus.Forgotten, []) { Error = "The call has run, and the room no longer has its reply." };
 }
 
 /// <summary>
@@ -15,14 +23,19 @@ internal readonly record struct Receipt(RoomReply Reply, long SentAt, long Resen
 /// or a hand-off gets its first reply and does not run twice.
 /// </summary>
 /// <remarks>
-/// Receipts are dropped by age and by size. The room remembers how recent the dropped ones were, and refuses a request that
-/// might belong to one of them. A call therefore never saves twice, whatever the clocks show.
+/// When the replies are too large, the oldest are dropped and their ids remain, so that other calls are not affected. Whole
+/// receipts are dropped by age and by number. The room remembers how recent those were, and refuses a request that might belong
+/// to one of them. A call therefore never saves twice, whatever the clocks show.
 /// </remarks>
 internal sealed class CallReceipts
 {
     public const int MaxBytes = 256 * 1024;
 
+    /// <summary>How many receipts without a reply are kept. Each has at most 80 bytes.</summary>
+    public const int MaxIds = 2000;
+
     private Dictionary<(long Caller, int Slot), Receipt>? _bySlot;
+    private long _recorded;
 
     /// <summary>The latest <see cref="Receipt.SentAt"/> of a dropped receipt.</summary>
     public long ForgottenUpTo { get; set; }
@@ -47,7 +60,7 @@ internal sealed class CallReceipts
     public RoomReply Record(RoomRequest request, RoomReply reply)
     {
         reply = reply with { IsRecorded = true };
-        Add(new Receipt(reply, request.SentAt, request.IsResend ? request.SentAt : 0));
+        Add(new Receipt(reply, request.SentAt, request.IsResend ? request.SentAt : 0) { Number = ++_recorded });
         return reply;
     }
 
@@ -59,13 +72,13 @@ internal sealed class CallReceipts
         if (_bySlot.TryGetValue(slot, out var other))
         {
             var later = other.Reply.Id.Sequence > receipt.Reply.Id.Sequence ? other : receipt;
-            receipt = new Receipt(later.Reply, Math.Max(receipt.SentAt, other.SentAt), Math.Max(receipt.ResentAt, other.ResentAt));
+            receipt = later with { SentAt = Math.Max(receipt.SentAt, other.SentAt), ResentAt = Math.Max(receipt.ResentAt, other.ResentAt) };
         }
 
         _bySlot[slot] = receipt;
     }
 
-    /// <summary>Drops the receipts of calls sent before a time, and then the oldest ones until the rest fits.</summary>
+    /// <summary>Drops the receipts of calls sent before a time, and then the oldest replies and ids until the rest fits.</summary>
     public void Trim(long sentBefore)
     {
         if (_bySlot is null)
@@ -81,12 +94,15 @@ internal sealed class CallReceipts
 
         if (bytes <= MaxBytes)
             return;
-        foreach (var receipt in _bySlot.Values.OrderBy(receipt => receipt.SentAt).ToList())
+        foreach (var receipt in _bySlot.Values.Where(receipt => receipt.HasReply).OrderBy(receipt => (receipt.Number, receipt.SentAt)).ToList())
         {
-            Forget(receipt);
+            _bySlot[SlotOf(receipt)] = receipt with { Reply = Receipt.DroppedReply(receipt.Reply.Id) };
             if ((bytes -= receipt.Bytes) <= MaxBytes)
                 break;
         }
+
+        foreach (var receipt in _bySlot.Values.Where(receipt => !receipt.HasReply).OrderByDescending(receipt => receipt.SentAt).Skip(MaxIds).ToList())
+            Forget(receipt);
     }
 
     private static (long Caller, int Slot) SlotOf(Receipt receipt) => (receipt.Reply.Id.Caller, receipt.Reply.Id.Slot);

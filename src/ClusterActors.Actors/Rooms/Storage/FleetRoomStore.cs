@@ -26,6 +26,16 @@ internal sealed class FleetRoomStore(IFleetStore store) : IRoomStore
     public async Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation) =>
         (await store.TryPutAsync(KeyOf(room), json, expected is null ? null : Parse(expected), lifetime, cancellation).ConfigureAwait(false))?.ToString();
 
+    public async Task<IReadOnlyList<string>> ListRoomsAsync(string type, string? after, int limit, CancellationToken cancellation)
+    {
+        var prefix = KeyOf(new RoomKey(type, ""));
+        return await store.ListAsync(prefix, after is null ? "" : KeyOf(new RoomKey(type, after)), cancellation)
+            .Take(limit)
+            .Select(entry => Uri.UnescapeDataString(entry.Key[prefix.Length..]))
+            .ToListAsync(cancellation)
+            .ConfigureAwait(false);
+    }
+
     public Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation) =>
         store.PutAsync(KeyOf(entry.Shard, entry.Due, entry.Token), entry.Room.ToString(), cancellation);
 

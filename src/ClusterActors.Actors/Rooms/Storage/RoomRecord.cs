@@ -18,6 +18,12 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
 {
     public static RoomRecord Empty { get; } = new(null, ImmutableDictionary.Create<string, Alarm>(StringComparer.Ordinal), null);
 
+    /// <summary>The version of <see cref="State"/>; <see langword="null"/> if there is none, or version 0.7 has written the record.</summary>
+    public int? StateVersion { get; init; }
+
+    /// <summary>When messages were last committed that may not have been sent, in Unix milliseconds; 0 if all were. See <see cref="LostMessages"/>.</summary>
+    public long PublishedAt { get; init; }
+
     /// <summary>Whether the record is needed only as a fence and for its receipts. Such a record expires.</summary>
     public bool IsEmpty => State is null && Alarms.IsEmpty;
 
@@ -26,11 +32,13 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
 
     /// <summary>Returns the record with the index entry that its alarms need.</summary>
     /// <remarks>An entry that is too early is kept until it is due, so that postponing an alarm costs no further write.</remarks>
-    public RoomRecord Reindexed(long now)
+    /// <param name="now">The current time.</param>
+    /// <param name="recheckAt">When to wake the room for an alarm that is due already. The past means immediately.</param>
+    public RoomRecord Reindexed(long now, long recheckAt)
     {
         if (Alarms.IsEmpty)
             return Indexed is null ? this : this with { Indexed = null };
-        var needed = Math.Max(FirstDue, now);
+        var needed = FirstDue > now ? FirstDue : Math.Max(recheckAt, now);
         var isUseful = Indexed is { } entry && entry.Due <= needed && (entry.Due > now || needed == now);
         return isUseful ? this : this with { Indexed = new IndexPosition(needed, Random.Shared.NextInt64(1, long.MaxValue)) };
     }

@@ -1,21 +1,28 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using ClusterActors.Actors.Rooms.Json;
 
 namespace ClusterActors.Actors.Rooms.Storage;
 
 /// <summary>Reads and writes the stored form of a room.</summary>
 /// <remarks>
 /// <code>
-/// { "format": 1, "state": ..., "alarms": { "name": [due, failures] }, "indexed": [due, token],
+/// { "format": 1, "state": ..., "stateVersion": 1, "published": time, "alarms": { "name": [due, failures] }, "indexed": [due, token],
 ///   "forgotten": [sentAt, resentAt],
-///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType]] }
+///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType]],
+///   "dropped": { "forgotten": [sentAt, resentAt], "calls": [[caller, slot, sequence, sentAt, resentAt]] } }
 /// </code>
 /// All properties but the first are optional. Times are Unix milliseconds.
+/// <para>
+/// Version 0.7 drops the properties that it does not know. A migrated state therefore has format 2, which it refuses. The outer
+/// <c>forgotten</c> also covers the calls in <c>dropped</c>, so that it never runs one of them again.
+/// </para>
 /// </remarks>
 internal static class RoomRecordJson
 {
     private const int Format = 1;
+    private const int MigratedFormat = 2;
 
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
@@ -28,13 +35,17 @@ internal static class RoomRecordJson
         using (var json = new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true }))
         {
             json.WriteStartObject();
-            json.WriteNumber("format"u8, Format);
+            json.WriteNumber("format"u8, record.StateVersion > StateFormat.FirstVersion ? MigratedFormat : Format);
             if (record.State is { } state)
             {
                 json.WritePropertyName("state"u8);
                 json.WriteRawValue(state, skipInputValidation: true);
             }
 
+            if (record.StateVersion is { } version)
+                json.WriteNumber("stateVersion"u8, version);
+            if (record.PublishedAt != 0)
+                json.WriteNumber("published"u8, record.PublishedAt);
             if (!record.Alarms.IsEmpty)
             {
                 json.WriteStartObject("alarms"u8);
@@ -45,12 +56,7 @@ internal static class RoomRecordJson
 
             if (record.Indexed is { } indexed)
                 WritePair(json, "indexed", indexed.Due, indexed.Token);
-            if (receipts.ForgottenUpTo > 0)
-                WritePair(json, "forgotten", receipts.ForgottenUpTo, receipts.ResendsForgottenUpTo);
-            json.WriteStartArray("calls"u8);
-            foreach (var receipt in receipts.All)
-                WriteReceipt(json, receipt);
-            json.WriteEndArray();
+            WriteReceipts(json, receipts);
             json.WriteEndObject();
         }
 
@@ -65,24 +71,23 @@ internal static class RoomRecordJson
         {
             using var document = JsonDocument.Parse(bytes, Reading);
             var root = document.RootElement;
-            if (root.GetProperty(part).GetInt32() is not Format and var format)
-                throw new JsonException($"The record has format {format}, and this version reads only format {Format}.");
+            if (root.GetProperty(part).GetInt32() is not (Format or MigratedFormat) and var format)
+                throw new JsonException($"The record has format {format}, and this version reads only formats {Format} and {MigratedFormat}.");
             var record = RoomRecord.Empty;
             receipts = new CallReceipts();
             if (root.TryGetProperty(part = "state", out var state))
                 record = record with { State = Raw(state) };
+            if (root.TryGetProperty(part = "stateVersion", out var version))
+                record = record with { StateVersion = version.GetInt32() };
+            if (root.TryGetProperty(part = "published", out var published))
+                record = record with { PublishedAt = Time(published) };
             if (root.TryGetProperty(part = "alarms", out var alarms))
                 record = record with { Alarms = record.Alarms.SetItems(alarms.EnumerateObject().Select(ReadAlarm)) };
             if (root.TryGetProperty(part = "indexed", out var indexed))
                 record = record with { Indexed = new IndexPosition(Time(indexed[0]), indexed[1].GetInt64()) };
-            if (root.TryGetProperty(part = "forgotten", out var forgotten))
-                (receipts.ForgottenUpTo, receipts.ResendsForgottenUpTo) = (Time(forgotten[0]), Time(forgotten[1]));
-            if (root.TryGetProperty(part = "calls", out var calls))
-            {
-                foreach (var call in calls.EnumerateArray())
-                    receipts.Add(ReadReceipt(call));
-            }
-
+            ReadReceipts(root, receipts, ref part);
+            if (root.TryGetProperty(part = "dropped", out var dropped))
+                ReadReceipts(dropped, receipts, ref part);
             return record;
         }
         catch (Exception failure) when (failure is InvalidOperationException or FormatException or KeyNotFoundException or IndexOutOfRangeException)
@@ -99,13 +104,57 @@ internal static class RoomRecordJson
         json.WriteEndArray();
     }
 
+    private static void WriteReceipts(Utf8JsonWriter json, CallReceipts receipts)
+    {
+        var (forgotten, resends, hasDropped) = (receipts.ForgottenUpTo, receipts.ResendsForgottenUpTo, false);
+        foreach (var receipt in receipts.All)
+        {
+            if (!receipt.HasReply)
+                (forgotten, resends, hasDropped) = (Math.Max(forgotten, receipt.SentAt), Math.Max(resends, receipt.ResentAt), true);
+        }
+
+        if (forgotten > 0)
+            WritePair(json, "forgotten", forgotten, resends);
+        WriteCalls(json, receipts, withReply: true);
+        if (!hasDropped)
+            return;
+        json.WriteStartObject("dropped"u8);
+        WritePair(json, "forgotten", receipts.ForgottenUpTo, receipts.ResendsForgottenUpTo);
+        WriteCalls(json, receipts, withReply: false);
+        json.WriteEndObject();
+    }
+
+    private static void WriteCalls(Utf8JsonWriter json, CallReceipts receipts, bool withReply)
+    {
+        json.WriteStartArray("calls"u8);
+        foreach (var receipt in receipts.All)
+        {
+            if (receipt.HasReply == withReply)
+                WriteReceipt(json, receipt);
+        }
+
+        json.WriteEndArray();
+    }
+
+    private static void ReadReceipts(JsonElement parent, CallReceipts receipts, ref string part)
+    {
+        if (parent.TryGetProperty(part = "forgotten", out var forgotten))
+            (receipts.ForgottenUpTo, receipts.ResendsForgottenUpTo) = (Time(forgotten[0]), Time(forgotten[1]));
+        if (!parent.TryGetProperty(part = "calls", out var calls))
+            return;
+        foreach (var call in calls.EnumerateArray())
+            receipts.Add(ReadReceipt(call));
+    }
+
     private static void WriteReceipt(Utf8JsonWriter json, Receipt receipt)
     {
         var reply = receipt.Reply;
         json.WriteStartArray();
-        foreach (var number in (ReadOnlySpan<long>)[reply.Id.Caller, reply.Id.Slot, reply.Id.Sequence, receipt.SentAt, receipt.ResentAt, (long)reply.Status])
+        foreach (var number in (ReadOnlySpan<long>)[reply.Id.Caller, reply.Id.Slot, reply.Id.Sequence, receipt.SentAt, receipt.ResentAt])
             json.WriteNumberValue(number);
-        if (reply.Status != RoomStatus.Done)
+        if (receipt.HasReply)
+            json.WriteNumberValue((long)reply.Status);
+        if (receipt.HasReply && reply.Status != RoomStatus.Done)
         {
             json.WriteStringValue(reply.Error);
             json.WriteStringValue(reply.ErrorType);
@@ -121,6 +170,8 @@ internal static class RoomRecordJson
     private static Receipt ReadReceipt(JsonElement call)
     {
         var id = new RoomCallId(call[0].GetInt64(), call[1].GetInt32(), call[2].GetInt64());
+        if (call.GetArrayLength() == 5)
+            return new Receipt(Receipt.DroppedReply(id), Time(call[3]), Time(call[4]));
         var status = (RoomStatus)call[5].GetByte();
         var reply = status == RoomStatus.Done
             ? new RoomReply(id, status, call.GetArrayLength() > 6 ? Raw(call[6]) : []) { IsRecorded = true }

@@ -1,3 +1,4 @@
+using ClusterActors.Actors.Rooms.Json;
 using ClusterActors.Rooms;
 
 namespace ClusterActors.Actors.Rooms.Storage;
@@ -7,10 +8,11 @@ namespace ClusterActors.Actors.Rooms.Storage;
 /// <param name="Record">The record.</param>
 /// <param name="Receipts">Its receipts.</param>
 /// <param name="State">The deserialized state; <see langword="null"/> for the initial state.</param>
-internal sealed record LoadedRoom(RoomStorage Storage, RoomRecord Record, CallReceipts Receipts, object? State);
-
-/// <summary>Thrown when a stored record or state cannot be deserialized.</summary>
-internal sealed class UnreadableRoomException(Exception cause) : Exception(cause.Message, cause);
+internal sealed record LoadedRoom(RoomStorage Storage, RoomRecord Record, CallReceipts Receipts, LoadedState? State)
+{
+    /// <summary>Why the record or its state cannot be read. Nothing was written then, and only a deletion may be.</summary>
+    public string? Problem { get; init; }
+}
 
 /// <summary>One instance's right to write a room's record. It lasts until another instance starts. Use it for one write at a time.</summary>
 internal sealed class RoomStorage
@@ -27,13 +29,14 @@ internal sealed class RoomStorage
     private RoomStorage(IRoomStore store, string version, bool expires) => (_store, _version, _expires) = (store, version, expires);
 
     /// <summary>Reads a record and writes it back unchanged. A save that an earlier instance still has in flight then fails.</summary>
-    /// <exception cref="UnreadableRoomException">The record cannot be read. Nothing was written.</exception>
-    public static async Task<LoadedRoom> LoadAsync(IRoomStore store, RoomKey room, Func<byte[]?, object?> readState, Func<bool> mayAct, CancellationToken cancellation)
+    public static async Task<LoadedRoom> LoadAsync(IRoomStore store, RoomKey room, StateFormat? format, Func<bool> mayAct, CancellationToken cancellation)
     {
         for (var attempt = 0; attempt < MaxFenceAttempts; attempt++)
         {
             var stored = await store.ReadAsync(room, cancellation).ConfigureAwait(false);
-            var (record, receipts, state) = Parse(stored, readState);
+            var (record, receipts, state, problem) = Parse(stored, format);
+            if (problem is not null)
+                return new LoadedRoom(new RoomStorage(store, stored!.Version, expires: false), record, receipts, null) { Problem = problem };
             if (!mayAct())
                 throw new InvalidOperationException("This worker may have been removed from the cluster.");
             var json = stored?.Json ?? RoomRecordJson.Write(record, receipts);
@@ -61,19 +64,19 @@ internal sealed class RoomStorage
 
     private static TimeSpan? LifetimeOf(RoomRecord record) => record.IsEmpty ? EmptyLifetime : null;
 
-    private static (RoomRecord Record, CallReceipts Receipts, object? State) Parse(StoredRoom? stored, Func<byte[]?, object?> readState)
+    private static (RoomRecord Record, CallReceipts Receipts, LoadedState? State, string? Problem) Parse(StoredRoom? stored, StateFormat? format)
     {
-        if (stored is null)
-            return (RoomRecord.Empty, new CallReceipts(), null);
+        var (record, receipts) = (RoomRecord.Empty, new CallReceipts());
         try
         {
-            var record = RoomRecordJson.Read(stored.Json, out var receipts);
-            return (record, receipts, readState(record.State));
+            if (stored is not null)
+                record = RoomRecordJson.Read(stored.Json, out receipts);
+            return (record, receipts, format?.Read(record), null);
         }
         catch (Exception failure)
         {
-            // The constructors and converters of the state's type can throw anything.
-            throw new UnreadableRoomException(failure);
+            // The migrations, constructors and converters of the state's type can throw anything.
+            return (record, receipts, null, failure.Message);
         }
     }
 }

@@ -1,0 +1,20 @@
+using System.Text.Json.Nodes;
+
+namespace ClusterActors.Rooms;
+
+/// <summary>Implemented by a room whose state has changed its form, so that it can read what earlier releases have saved.</summary>
+/// <remarks>
+/// A state is migrated when its room starts, and stored in the new form by the next <c>Save</c>. Earlier releases then fail
+/// calls to that room with <see cref="RoomError.UnreadableState"/>, and leave its state unchanged.
+/// </remarks>
+public interface IMigrateState
+{
+    /// <summary>The version of the state that this code saves. A room that does not implement this interface has version 1.</summary>
+    static abstract int StateVersion { get; }
+
+    /// <summary>Converts a state to the next version. It is called once for each version, and must have no other effects.</summary>
+    /// <param name="state">The state as JSON. You can change it and return it.</param>
+    /// <param name="version">The version of <paramref name="state"/>, from 1 to one less than <see cref="StateVersion"/>.</param>
+    /// <returns>The state in version <paramref name="version"/> + 1.</returns>
+    static abstract JsonNode Migrate(JsonNode state, int version);
+}

@@ -1,0 +1,28 @@
+using Akka.Actor;
+
+namespace ClusterActors.Actors.Rooms;
+
+/// <summary>
+/// Sends an actor a message at the earliest of the times that it has asked for. Asking for a later time costs one comparison,
+/// so every call can have a deadline. Used by one actor.
+/// </summary>
+internal sealed class CheckTimer(IActorRef actor, object message) : IDisposable
+{
+    private ITimer? _timer;
+    private long _due = long.MaxValue;
+
+    /// <summary>Asks for the message no later than a time, in Unix milliseconds of real time.</summary>
+    public void NoLaterThan(long time)
+    {
+        if (time >= _due)
+            return;
+        _due = time;
+        _timer ??= TimeProvider.System.CreateTimer(check => actor.Tell(check, ActorRefs.NoSender), message, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer.Change(TimeSpan.FromMilliseconds(Math.Clamp(time - RoomRuntime.RealNow, 1, int.MaxValue)), Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Forgets all times. Call it when the message arrives, and ask again for those that remain.</summary>
+    public void Reset() => _due = long.MaxValue;
+
+    public void Dispose() => _timer?.Dispose();
+}

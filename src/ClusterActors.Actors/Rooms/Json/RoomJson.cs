@@ -1,0 +1,112 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ClusterActors.Actors.Rooms.Json;
+
+/// <summary>Fails a call or a save for a reason other than an exception in the room's code.</summary>
+/// <param name="status">The status of the reply.</param>
+/// <param name="message">What failed, and the remedy.</param>
+internal sealed class RefusedException(RoomStatus status, string message) : Exception(message)
+{
+    public RoomStatus Status => status;
+}
+
+/// <summary>The serializer of a worker's states, calls and replies. Thread-safe.</summary>
+internal sealed class RoomJson
+{
+    // The serializer's own limit applies when the nodes are converted.
+    private static readonly JsonDocumentOptions Deep = new() { MaxDepth = 1024 };
+
+    /// <param name="configured">The user's options, which must be read-only.</param>
+    /// <param name="rooms">The room classes. Derived types are looked for in their assemblies and in those of their states and calls.</param>
+    public RoomJson(JsonSerializerOptions configured, IEnumerable<RoomClass> rooms)
+    {
+        var types = rooms.SelectMany(room => room.Calls.Values.SelectMany(handle => handle.GenericTypeArguments).Append(room.State).Append(room.Type));
+        Configured = configured;
+        Options = new RoomContracts([.. types.Where(type => !RoomContracts.IsFramework(type)).Select(type => type.Assembly).Distinct()]).Extend(configured);
+        Options.MakeReadOnly();
+        Strict = new JsonSerializerOptions(Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
+        Strict.MakeReadOnly();
+        Comparer = new ValueComparer(Options);
+    }
+
+    /// <summary>The user's options, with which version 0.7 stored its states.</summary>
+    public JsonSerializerOptions Configured { get; }
+
+    /// <summary>The options with <see cref="RoomContracts"/>. They skip unknown members.</summary>
+    public JsonSerializerOptions Options { get; }
+
+    /// <summary>The same options, except that they throw at an unknown member.</summary>
+    public JsonSerializerOptions Strict { get; }
+
+    public ValueComparer Comparer { get; }
+
+    public static JsonNode? Parse(byte[] json) => JsonNode.Parse(json, documentOptions: Deep);
+}
+
+/// <summary>Writes the values of one type so that they come back unchanged, and reads them without overlooking a member. Thread-safe.</summary>
+internal sealed class JsonCarrier
+{
+    private readonly RoomJson _json;
+    private readonly JsonTypeInfo _strict;
+    private readonly string _role;
+    private readonly bool _isPlain;
+
+    /// <param name="json">The serializer.</param>
+    /// <param name="type">The declared type.</param>
+    /// <param name="role">What the values are, for errors: <c>state</c>, <c>call</c> or <c>reply</c>.</param>
+    /// <param name="checksEveryValue">Whether to read back even the values of a plain type, whose constructor may reject them.</param>
+    public JsonCarrier(RoomJson json, Type type, string role, bool checksEveryValue = false)
+    {
+        (_json, _role) = (json, role);
+        (Contract, _strict) = (json.Options.GetTypeInfo(type), json.Strict.GetTypeInfo(type));
+        _isPlain = !checksEveryValue && json.Comparer.IsPlain(type);
+    }
+
+    public JsonTypeInfo Contract { get; }
+
+    /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
+    public byte[] Write(object? value)
+    {
+        byte[] bytes;
+        Difference? difference;
+        try
+        {
+            bytes = JsonSerializer.SerializeToUtf8Bytes(value, Contract);
+            difference = NeedsCheck(value, bytes) ? _json.Comparer.Compare(value, JsonSerializer.Deserialize(bytes, Contract)) : null;
+        }
+        catch (Exception failure)
+        {
+            // The constructors, properties and converters of the type can throw anything.
+            throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name} cannot be written as JSON and read again: {failure.Message}");
+        }
+
+        return difference is null ? bytes : throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name}{difference.Path} {difference.Problem}.");
+    }
+
+    /// <summary>Reads a value.</summary>
+    /// <param name="bytes">The JSON.</param>
+    /// <param name="unknown">The members that the type does not have, with their paths; <see langword="null"/> if there are none.</param>
+    public object? Read(byte[] bytes, out IEnumerable<(string Path, JsonNode? Value)>? unknown)
+    {
+        unknown = null;
+        try
+        {
+            return JsonSerializer.Deserialize(bytes, _strict);
+        }
+        catch (JsonException)
+        {
+            // For any other cause, this throws again.
+            var value = JsonSerializer.Deserialize(bytes, Contract);
+            unknown = UnknownMembers.Find(RoomJson.Parse(bytes), Contract);
+            return value;
+        }
+    }
+
+    // The writer replaces half of a surrogate pair with U+FFFD. A reply that is declared as object always arrives as a JsonElement.
+    private bool NeedsCheck(object? value, byte[] bytes) => _isPlain
+        ? (value is not null && Contract.Kind != JsonTypeInfoKind.None && value.GetType() != Contract.Type) || bytes.AsSpan().IndexOf(@"\uFFFD"u8) >= 0
+        : Contract.Type != typeof(object) || _role != "reply";
+}

@@ -1,0 +1,230 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ClusterActors.Actors.Rooms.Json;
+
+/// <summary>Where and how a value differs from its copy.</summary>
+/// <param name="Path">The member, such as <c>.Players[2].Name</c>; empty for the value itself.</param>
+/// <param name="Problem">What would happen to it, and the remedy.</param>
+internal sealed record Difference(string Path, string Problem)
+{
+    public Difference Under(string parent) => this with { Path = parent + Path };
+}
+
+/// <summary>Compares a value with the copy that was read back from its JSON. Thread-safe.</summary>
+/// <remarks>
+/// Objects are compared by their fields, because <c>Equals</c> may ignore members and computed properties may read a clock.
+/// Collections are compared by their items.
+/// </remarks>
+internal sealed class ValueComparer(JsonSerializerOptions options)
+{
+    /// <param name="Kind">How the serializer treats the type.</param>
+    /// <param name="Fields">The fields to compare.</param>
+    /// <param name="Comparer">The comparer of a set or a dictionary.</param>
+    private sealed record Shape(JsonTypeInfoKind Kind, FieldInfo[] Fields, PropertyInfo? Comparer);
+
+    /// <summary>Ends cycles. Most values are shallow, so it begins to remember objects only at a certain depth.</summary>
+    private struct Trail
+    {
+        public int Depth;
+        public HashSet<object>? Seen;
+    }
+
+    private const int TrailDepth = 16;
+
+    private static readonly Difference Lost = new("", "would come back with another value. Make it public or add [JsonInclude] to carry it, or add [JsonIgnore] to drop it");
+    private static readonly Type[] Lists = [typeof(List<>), typeof(ImmutableList<>), typeof(ImmutableArray<>)];
+
+    private readonly ConcurrentDictionary<Type, Shape> _shapes = new();
+
+    /// <summary>Returns the first difference, or <see langword="null"/> if there is none.</summary>
+    public Difference? Compare(object? value, object? copy)
+    {
+        var trail = default(Trail);
+        return Compare(value, copy, ref trail);
+    }
+
+    /// <summary>Whether the declaration of a type shows that its values need no comparison, unless they are of a derived type.</summary>
+    public bool IsPlain(Type type) => options.DefaultIgnoreCondition == JsonIgnoreCondition.Never && IsPlain(type, []);
+
+    private static FieldInfo[] FieldsOf(Type type, bool isCollection)
+    {
+        var fields = new List<FieldInfo>();
+        var excluded = new HashSet<FieldInfo?>();
+        for (var owner = type; owner is not null && !(isCollection && RoomContracts.IsFramework(owner)); owner = owner.BaseType)
+        {
+            excluded.UnionWith(owner.GetMembers(RoomContracts.Declared)
+                .Where(member => RoomContracts.IsIgnored(member) || member.IsDefined(typeof(JsonConverterAttribute), inherit: false))
+                .Select(RoomContracts.FieldOf));
+
+            // Delegates are the subscribers of events, which are not data.
+            fields.AddRange(owner.GetFields(RoomContracts.Declared).Where(field => !excluded.Contains(field) && !field.FieldType.IsSubclassOf(typeof(Delegate))));
+        }
+
+        return [.. fields];
+    }
+
+    /// <summary>Returns the name in the source code. The compiler names its fields <c>&lt;Name&gt;...</c>.</summary>
+    private static string NameOf(FieldInfo field) => field.Name is ['<', .. var rest] ? rest[..rest.IndexOf('>', StringComparison.Ordinal)] : field.Name;
+
+    /// <summary>Whether a collection is one that only provides its items, so that another kind may take its place.</summary>
+    private static bool IsExchangeable(Type collection) => RoomContracts.IsFramework(collection) || collection.Name.StartsWith('<');
+
+    /// <summary>Returns the comparer of a collection; <see langword="null"/> if it behaves like the default one.</summary>
+    private static object? CustomComparer(object collection, PropertyInfo? property)
+    {
+        if (property?.GetValue(collection) is not { } comparer || property.PropertyType.GenericTypeArguments is not [var key])
+            return null;
+        var sorts = property.PropertyType.GetGenericTypeDefinition() == typeof(IComparer<>);
+        var usual = (sorts ? typeof(Comparer<>) : typeof(EqualityComparer<>)).MakeGenericType(key).GetProperty("Default")!.GetValue(null);
+        return comparer == usual || (!sorts && ReferenceEquals(comparer, StringComparer.Ordinal)) ? null : comparer;
+    }
+
+    private bool IsPlain(Type type, HashSet<Type> seen)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        var isRoot = seen.Count == 0;
+        if (!seen.Add(type))
+            return type.IsSealed || ShapeOf(type).Kind != JsonTypeInfoKind.Object;
+        var contract = options.GetTypeInfo(type);
+        if (contract.Kind == JsonTypeInfoKind.None)
+            return type != typeof(object);
+        if (contract.Kind != JsonTypeInfoKind.Object)
+            return (type.IsArray || (type.IsGenericType && Lists.Contains(type.GetGenericTypeDefinition()))) && IsPlain(contract.ElementType!, seen);
+
+        // A constructor may change its arguments, unless it is that of a record.
+        var isRecord = type.GetMethod("PrintMembers", RoomContracts.Declared) is not null;
+        var carried = contract.Properties
+            .Where(property => property is { Get: not null, ShouldSerialize: null } && (property.AssociatedParameter is null ? property.Set is not null : isRecord))
+            .Select(property => property.AttributeProvider is MemberInfo member && RoomContracts.FieldOf(member) is { } field && NameOf(field) == member.Name ? field : null)
+            .ToHashSet();
+        return (isRoot || type.IsSealed) && ShapeOf(type).Fields.All(field => carried.Contains(field) && IsPlain(field.FieldType, seen));
+    }
+
+    private Shape ShapeOf(Type type) => _shapes.GetOrAdd(type, static (type, options) =>
+    {
+        var kind = JsonTypeInfoKind.Object;
+        try
+        {
+            kind = options.GetTypeInfo(type).Kind;
+        }
+        catch (Exception failure) when (failure is InvalidOperationException or NotSupportedException or ArgumentException)
+        {
+            // A private field can have a type that has no JSON contract. Its fields can still be compared.
+        }
+
+        var isCollection = kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary;
+        return kind == JsonTypeInfoKind.None || (isCollection && !typeof(IEnumerable).IsAssignableFrom(type))
+            ? new Shape(JsonTypeInfoKind.None, [], null)
+            : new Shape(kind, FieldsOf(type, isCollection), isCollection ? RoomContracts.ComparerOf(type) : null);
+    }, options);
+
+    private Difference? Compare(object? value, object? copy, ref Trail trail)
+    {
+        switch (value, copy)
+        {
+            case var _ when ReferenceEquals(value, copy):
+                return null;
+            case (null, _) or (_, null):
+                return Lost;
+            case (string text, string other):
+                return text == other ? null : other.Contains('\uFFFD', StringComparison.Ordinal) ? new("", "has half of a surrogate pair, which JSON cannot hold") : Lost;
+            case (JsonNode node, JsonNode other):
+                return JsonNode.DeepEquals(node, other) ? null : Lost;
+        }
+
+        var (type, shape) = (value.GetType(), ShapeOf(value.GetType()));
+        var isCollection = shape.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary;
+        if (type != copy.GetType() && !(IsExchangeable(type) && value is IEnumerable and not string && copy is IEnumerable))
+            return new("", $"is a {type.Name} and would come back as a {copy.GetType().Name}. Declare it with its own type, or add [JsonDerivedType] to its base type");
+        if (shape.Kind != JsonTypeInfoKind.Object && (!isCollection || type.IsValueType) && value.Equals(copy))
+            return null;
+
+        // A converter may normalize a value. That is its author's decision.
+        if (shape.Kind == JsonTypeInfoKind.None)
+            return JsonOf(value) is { } json && json == JsonOf(copy) ? null : Lost;
+        if (trail.Depth > TrailDepth)
+            trail.Seen ??= new(ReferenceEqualityComparer.Instance);
+        if (trail.Seen?.Add(value) == false)
+            return null;
+        trail.Depth++;
+        var difference = (isCollection ? CompareCollections((IEnumerable)value, (IEnumerable)copy, shape, ref trail) : null)
+            ?? (type == copy.GetType() ? CompareFields(value, copy, shape, ref trail) : null);
+        trail.Depth--;
+        return difference;
+    }
+
+    private Difference? CompareFields(object value, object copy, Shape shape, ref Trail trail)
+    {
+        foreach (var field in shape.Fields)
+        {
+            if (Compare(field.GetValue(value), field.GetValue(copy), ref trail) is { } difference)
+                return difference.Under($".{NameOf(field)}");
+        }
+
+        return null;
+    }
+
+    private Difference? CompareCollections(IEnumerable value, IEnumerable copy, Shape shape, ref Trail trail)
+    {
+        var comparer = ShapeOf(copy.GetType()).Comparer;
+        if (comparer is not null && shape.Comparer is not null && shape.Comparer.GetValue(value) != comparer.GetValue(copy)
+            && CustomComparer(value, shape.Comparer)?.GetType() != CustomComparer(copy, comparer)?.GetType())
+        {
+            return new("", "would come back with another comparer. Use the default comparer, or set yours in the initializer of a mutable collection or in the setter");
+        }
+
+        if (value is IDictionary entries && copy is IDictionary others && entries.Count == others.Count && entries.Keys.Cast<object>().All(others.Contains))
+            return CompareEntries(entries, others, ref trail);
+        List<object?> items = [.. value.Cast<object?>()], copies = [.. copy.Cast<object?>()];
+        if (items.Count != copies.Count)
+            return Lost;
+        var difference = CompareItems(items, copies, ref trail);
+        if (difference is null || (shape.Comparer is null && value is not IDictionary))
+            return difference;
+
+        // Sets and dictionaries have no order to keep.
+        trail.Seen?.ExceptWith(items.OfType<object>());
+        return CompareItems([.. items.OrderBy(JsonOf, StringComparer.Ordinal)], [.. copies.OrderBy(JsonOf, StringComparer.Ordinal)], ref trail);
+    }
+
+    private Difference? CompareEntries(IDictionary entries, IDictionary others, ref Trail trail)
+    {
+        foreach (DictionaryEntry entry in entries)
+        {
+            if (Compare(entry.Value, others[entry.Key], ref trail) is { } difference)
+                return difference.Under($"[{entry.Key}]");
+        }
+
+        return null;
+    }
+
+    private Difference? CompareItems(List<object?> items, List<object?> copies, ref Trail trail)
+    {
+        for (var index = 0; index < items.Count; index++)
+        {
+            if (Compare(items[index], copies[index], ref trail) is { } difference)
+                return difference.Under($"[{index}]");
+        }
+
+        return null;
+    }
+
+    private string? JsonOf(object? value)
+    {
+        try
+        {
+            return JsonSerializer.Serialize(value, options);
+        }
+        catch (Exception failure) when (failure is NotSupportedException or InvalidOperationException or JsonException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,102 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
+using ClusterActors.Actors.Membership;
+using Cluster = Akka.Cluster.Cluster;
+
+namespace ClusterActors.Actors.Rooms.Sharding;
+
+/// <summary>
+/// Compares this worker's store with those of the other workers. While the store cannot be used or is not the fleet's, it has the
+/// worker's shards moved, as those of a stopping worker are. It has no children and one behavior.
+/// </summary>
+/// <remarks>The query is the text <c>store?</c>. The reply is <c>+</c> if accepted or else <c>-</c>, and then the store's identity.</remarks>
+internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts stopping) : UntypedActor, IWithTimers
+{
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static Tick Instance { get; } = new();
+    }
+
+    /// <summary>The actor's name, which is the same on all workers.</summary>
+    public const string Name = "room-store-agreement";
+
+    /// <summary>The Akka.Cluster role of the workers that run this actor. Those of version 0.7 do not.</summary>
+    public const string Role = "fleet:room-store";
+
+    private const string Query = "store?";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    // A worker that has just joined gets this long for the comparison, before its shards move on.
+    private static readonly TimeSpan JoinTolerance = TimeSpan.FromSeconds(2);
+
+    private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly Dictionary<UniqueAddress, StoreClaim> _claims = [];
+    private long? _upSince;
+    private int _ticks;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(RoomHosting hosting, StoppingHosts stopping) => Akka.Actor.Props.Create(() => new StoreAgreementActor(hosting, stopping));
+
+    protected override void PreStart()
+    {
+        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, Interval);
+        _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberUp), typeof(ClusterEvent.MemberRemoved));
+    }
+
+    protected override void PostStop() => _cluster.Unsubscribe(Self);
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Query:
+                var own = hosting.State.Claim;
+                Sender.Tell($"{(own.IsAccepted ? '+' : '-')}{own.StoreId}");
+                break;
+            case string and ['+' or '-', .. var id] reply:
+                if (Workers().Find(worker => worker.Address.Equals(Sender.Path.Address)) is { } sender)
+                    _claims[sender.UniqueAddress] = new StoreClaim(id.Length == 0 ? null : id, reply[0] == '+');
+                Decide(asks: false);
+                break;
+            case ClusterEvent.MemberRemoved removed:
+                _claims.Remove(removed.Member.UniqueAddress);
+                break;
+            case Tick or ClusterEvent.MemberUp:
+                Decide(asks: true);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    private List<Member> Workers() =>
+        [.. _cluster.State.Members.Where(member => member.HasRole(Role) && member.Status is MemberStatus.Up or MemberStatus.Leaving).Order(Member.AgeOrdering)];
+
+    private void Decide(bool asks)
+    {
+        var workers = Workers();
+        var self = workers.FindIndex(worker => worker.UniqueAddress.Equals(_cluster.SelfUniqueAddress));
+        if (self < 0)
+            return;
+        _upSince ??= Stopwatch.GetTimestamp();
+        List<Member> older = workers[..self], younger = workers[(self + 1)..];
+        hosting.Change(state => state.Compare(older.Select(ClaimOf), younger.Select(ClaimOf)));
+        if (!asks)
+            return;
+
+        // Only an older worker can displace an accepted one, so it is enough to ask those in turn.
+        var state = hosting.State;
+        foreach (var worker in state.IsAccepted ? older.Skip(_ticks++ % Math.Max(self, 1)).Take(1) : older.Concat(younger))
+            Context.ActorSelection(new RootActorPath(worker.Address) / "user" / Name).Tell(Query, Self);
+        if (state.Problem is not null || (!state.IsAccepted && Stopwatch.GetElapsedTime(_upSince.Value) > JoinTolerance))
+            RoomDepartureActor.Announce(Context, stopping);
+    }
+
+    private (string Node, StoreClaim? Claim) ClaimOf(Member worker) =>
+        (AkkaClusterConfig.NodeOf(worker.Roles) ?? worker.Address.ToString(), _claims.GetValueOrDefault(worker.UniqueAddress));
+}

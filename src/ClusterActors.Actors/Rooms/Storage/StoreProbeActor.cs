@@ -1,0 +1,102 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Rooms;
+
+namespace ClusterActors.Actors.Rooms.Storage;
+
+/// <summary>Finds out which store this worker has, and keeps checking that it can be reached. It has no children and one behavior.</summary>
+/// <remarks>The identity of a store is a random id in a record that the first worker creates. The fleet store needs none.</remarks>
+internal sealed class StoreProbeActor(RoomRuntime runtime, bool isAlone) : UntypedActor, IWithTimers
+{
+    private sealed record Probe : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private sealed record Probed(string? StoreId, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>The identity of the fleet store, which is known without a probe.</summary>
+    public const string FleetStore = "the fleet store";
+
+    private const int ProbesPerTolerance = 5;
+
+    // No registered type can have this name.
+    private static readonly RoomKey Identity = new("$store", "identity");
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
+
+    // Longer than a failover of the store, and short enough that the waiting calls still succeed on another worker.
+    private readonly TimeSpan _tolerance = TimeSpan.FromSeconds(Math.Clamp(runtime.Options.CallTimeout.TotalSeconds / 3, 1, 10));
+    private long _reachedAt = Stopwatch.GetTimestamp();
+    private int _probes;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(RoomRuntime runtime, bool isAlone) => Akka.Actor.Props.Create(() => new StoreProbeActor(runtime, isAlone));
+
+    protected override void PreStart() => Self.Tell(new Probe());
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Probe:
+                ProbeAsync(_probes++, writes: runtime.Hosting.State is { StoreId: null } or { Outage: not null }).PipeTo(Self);
+                break;
+            case Probed probed:
+                OnProbed(probed);
+                Timers.StartSingleTimer(nameof(Probe), new Probe(), _tolerance / ProbesPerTolerance);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    /// <param name="store">The store.</param>
+    /// <param name="writes">Whether to write the record back, which shows that this worker may write.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    private static async Task<string> IdentifyAsync(IRoomStore store, bool writes, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var stored = await store.ReadAsync(Identity, cancellation).ConfigureAwait(false);
+            var json = stored?.Json ?? JsonSerializer.SerializeToUtf8Bytes(new { id = Guid.NewGuid() });
+            var version = stored is null || writes ? await store.TryWriteAsync(Identity, json, stored?.Version, null, cancellation).ConfigureAwait(false) : null;
+            if (stored is not null || version is not null)
+                return JsonElement.Parse(json.Span).GetProperty("id").ToString();
+            cancellation.ThrowIfCancellationRequested();
+        }
+    }
+
+    private void OnProbed(Probed probed)
+    {
+        if (probed.StoreId is { } id)
+        {
+            _reachedAt = Stopwatch.GetTimestamp();
+            runtime.Hosting.Change(state => state.Reached(id, isAlone));
+        }
+        else if (runtime.Hosting.State.StoreId is null || Stopwatch.GetElapsedTime(_reachedAt) >= _tolerance)
+        {
+            var cause = probed.Failure is OperationCanceledException ? $"no reply within {ProbeTimeout.TotalSeconds} s" : probed.Failure!.Message;
+            runtime.Hosting.Change(state => state with { Outage = $"this worker cannot use the store of its rooms: {cause}" });
+        }
+    }
+
+    private async Task<Probed> ProbeAsync(int number, bool writes)
+    {
+        using var timeout = new CancellationTokenSource(ProbeTimeout);
+        var store = runtime.Node.Store;
+        try
+        {
+            if (store is not FleetRoomStore)
+                return new Probed(await IdentifyAsync(store, writes, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false), null);
+
+            // Each probe reads another key, so that one partition that is down does not count.
+            await store.ReadAsync(Identity with { Id = FormattableString.Invariant($"{number}") }, timeout.Token).ConfigureAwait(false);
+            return new Probed(FleetStore, null);
+        }
+        catch (Exception failure)
+        {
+            return new Probed(null, failure);
+        }
+    }
+}
