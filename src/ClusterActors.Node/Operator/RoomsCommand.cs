@@ -19,7 +19,17 @@ internal static class RoomsCommand
 
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static Command Create(OperatorConsole console) => new("rooms", "Show where rooms run, and their state.") { CreateList(console), CreateShow(console) };
+    public static Command Create(OperatorConsole console) => new("rooms", "Show where rooms run and their state, or delete rooms.")
+    {
+        CreateList(console), CreateShow(console), DeleteRoomsCommand.Create(console),
+    };
+
+    /// <summary>Reports an invalid request as an error of the command line.</summary>
+    public static void Validate(System.CommandLine.Parsing.CommandResult result, RoomsRequest request)
+    {
+        if (request.WhyNot() is { } wrong)
+            result.AddError($"{char.ToUpperInvariant(wrong[0])}{wrong[1..]}.");
+    }
 
     private static Command CreateList(OperatorConsole console)
     {
@@ -49,12 +59,6 @@ internal static class RoomsCommand
         return WithAction(command, console, parsed => new RoomsRequest { Type = parsed.GetValue(type), Id = parsed.GetValue(id) }, Show);
     }
 
-    private static void Validate(System.CommandLine.Parsing.CommandResult result, RoomsRequest request)
-    {
-        if (request.WhyNot() is { } wrong)
-            result.AddError($"{char.ToUpperInvariant(wrong[0])}{wrong[1..]}.");
-    }
-
     private static Command WithAction(
         Command command, OperatorConsole console, Func<ParseResult, RoomsRequest> read, Func<OperatorConsole, RoomsRequest, RoomsView, bool, int> print)
     {
@@ -67,6 +71,14 @@ internal static class RoomsCommand
             try
             {
                 var view = await client.RoomsAsync(request, cancellation);
+
+                // The coordinator reads the state, unless it cannot.
+                if (request.Id is not null && view.Workers.Any(worker => worker.Node == view.Coordinator && worker.Problem is not null)
+                    && view.Workers.FirstOrDefault(worker => worker.Problem is null) is { } other)
+                {
+                    view = await client.RoomsAsync(request with { Node = other.Node }, cancellation);
+                }
+
                 if (view.Silent.Count > 0)
                     console.WriteError($"No reply from {string.Join(", ", view.Silent)}. The rooms there are not included.");
                 return print(console, request, view, parsed.GetValue(options.Json));
@@ -101,6 +113,8 @@ internal static class RoomsCommand
         console.WriteLine($"running rooms: {HumanUnits.Count(live)}  overdue alarms: {HumanUnits.Count(view.Workers.Sum(worker => worker.OverdueAlarms))}  coordinator: {view.Coordinator}");
         foreach (var worker in view.Workers.Where(worker => !worker.HasLease))
             console.WriteLine($"{worker.Node} has no lease from the leader and runs no rooms.");
+        foreach (var worker in view.Workers.Where(worker => worker.Problem is not null))
+            console.WriteLine($"{worker.Node} leaves its rooms to others: {worker.Problem}");
         console.Out.Write(TableOf(["type", "worker", "running", "calls", "failures", "mean duration"], firstNumber: 2, rows.Select(row => new[]
         {
             row.Figures.Type, row.Node, HumanUnits.Count(row.Figures.Live), HumanUnits.Count(row.Figures.Calls), HumanUnits.Count(row.Figures.Failures),

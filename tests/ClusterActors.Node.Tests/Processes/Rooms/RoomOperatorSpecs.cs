@@ -14,7 +14,7 @@ public sealed class RoomOperatorSpecs
         Path.Combine(NodeProcess.Root, "samples/Tickets/bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, "net10.0/Tickets.dll");
 
     [Fact]
-    public async Task Operators_see_rooms_without_starting_them_and_rooms_outlive_the_only_manager()
+    public async Task Operators_see_and_delete_rooms_without_starting_them_and_rooms_outlive_the_only_manager()
     {
         await using var fleet = new RoomFleet(["m", "w1", "w2"]);
         await Task.WhenAll(fleet.Members.Select(member => member.StartAsync()));
@@ -42,6 +42,17 @@ public sealed class RoomOperatorSpecs
         var shown = JsonElement.Parse((await RunAsync(0, "show", "counter", "room-7", "--json")).Output);
         Assert.Equal(load.Acknowledged()[7].Count(), shown.GetProperty("state").GetProperty("value").GetInt32());
         Assert.Equal(JsonValueKind.Null, shown.GetProperty("node").ValueKind);
+
+        Assert.Contains("use --yes", (await RunAsync(1, "delete", "counter", "room-7")).Errors, StringComparison.Ordinal);
+        Assert.Contains("Name either one room", (await RunAsync(2, "delete", "counter", "--yes")).Errors, StringComparison.Ordinal);
+        Assert.Contains("Name either one room", (await RunAsync(2, "delete", "counter", "room-7", "--all", "--yes")).Errors, StringComparison.Ordinal);
+        Assert.Contains("only ASCII letters", (await RunAsync(2, "delete", "$store", "--all", "--yes")).Errors, StringComparison.Ordinal);
+        Assert.Contains("counter/room-7 is deleted", (await RunAsync(0, "delete", "counter", "room-7", "--yes")).Output, StringComparison.Ordinal);
+        Assert.Contains("gone/a had saved nothing", (await RunAsync(0, "delete", "gone", "a", "--yes")).Output, StringComparison.Ordinal);
+        Assert.Equal(7, JsonElement.Parse((await RunAsync(0, "delete", "counter", "--all", "--yes", "--json")).Output).GetProperty("deleted").GetInt32());
+        Assert.Null((await fleet.AskAsync(show with { Id = "room-1" }))!.Stored);
+        await Fleet.HoldsAsync(
+            () => Task.FromResult(fleet.Output.Contains("audit: rooms delete counter --all by", StringComparison.Ordinal)), () => $"the deletion is logged\n{fleet.Output}");
 
         async Task<(string Output, string Errors)> RunAsync(int exitCode, params string[] arguments)
         {
