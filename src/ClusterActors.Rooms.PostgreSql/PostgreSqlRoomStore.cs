@@ -21,8 +21,7 @@ internal sealed class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSour
 
     // For the statements that have met a lock, and the removal of expired rows.
     private readonly StatementQueue _slow = new(source, connections: 1);
-    private readonly Lock _opening = new();
-    private Task<RoomTables>? _tables;
+    private Lazy<Task<RoomTables>>? _tables;
     private long _nextCleanUp;
     private long _nextLockWarning;
 
@@ -129,14 +128,9 @@ internal sealed class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSour
     /// <summary>Waits for the tables. After a failure, the next operation tries again.</summary>
     private Task<RoomTables> OpenAsync(CancellationToken cancellation)
     {
-        if (Volatile.Read(ref _tables) is { IsCompletedSuccessfully: true } open)
-            return open;
-        lock (_opening)
-        {
-            if (_tables is null or { IsCompleted: true, IsCompletedSuccessfully: false })
-                _tables = Task.Run(() => RoomTables.OpenAsync(source, schema, log), CancellationToken.None);
-            return _tables.WaitAsync(cancellation);
-        }
+        if (Volatile.Read(ref _tables) is var last && last?.Value is null or { IsCompleted: true, IsCompletedSuccessfully: false })
+            Interlocked.CompareExchange(ref _tables, new(() => RoomTables.OpenAsync(source, schema, log)), last);
+        return Volatile.Read(ref _tables)!.Value.WaitAsync(cancellation);
     }
 
     private async Task RemoveExpiredAsync(RoomTables tables)

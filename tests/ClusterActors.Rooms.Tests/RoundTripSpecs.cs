@@ -148,12 +148,13 @@ public class RoundTripSpecs
         Assert.Equal("1 2 new 3 0 5 0 7 changed", (await TravelAsync(Members.Filled())).ToString());
 
     [Fact]
-    public async Task Derived_types_tuples_structs_and_NaN_are_carried()
+    public async Task Derived_types_tuples_structs_stacks_and_NaN_are_carried()
     {
         var order = new Order(new Sold("ann"), new Card("4242"), new Ok<int>(1), (3, "four"), new Point(5), double.NaN);
 
         Assert.Equal(order, await TravelAsync(order));
         Assert.Equal(new Sold("bo"), await TravelAsync<Phase>(new Sold("bo")));
+        Assert.Equal([3, 2, 1], await TravelAsync(new Stack<int>([1, 2, 3])));
         Assert.Equal((true, 120m), await TravelAsync((true, 120m)));
     }
 
@@ -176,12 +177,26 @@ public class RoundTripSpecs
     }
 
     [Fact]
+    public async Task The_values_and_collections_of_the_framework_are_carried()
+    {
+        var value = (
+            (new DateTime(638000000000000001, DateTimeKind.Local), new DateOnly(2030, 1, 2), TimeSpan.MaxValue, Guid.AllBitsSet, 1.10m, 1.0 / 3, DayOfWeek.Friday),
+            (new Uri("https://example.com/a b"), new Version(1, 2), (int?)null, (Point?)new Point(1), Tuple.Create(1, "a"), KeyValuePair.Create(1, 'b'), new Vector2(1, 2)));
+        var collections = (
+            new Queue<int>([1, 2]), new LinkedList<int>([1, 2]), new SortedDictionary<DayOfWeek, int[]> { [DayOfWeek.Monday] = [1] },
+            ImmutableArray.Create(new Point(1)), new ReadOnlyMemory<byte>([1, 2, 3], 1, 2), System.Text.Json.Nodes.JsonNode.Parse("[1]"));
+
+        Assert.Equal(value, await TravelAsync(value));
+        Assert.Equal([2, 3], (await TravelAsync(collections)).Item5.ToArray());
+    }
+
+    [Fact]
     public async Task What_would_come_back_different_fails_and_is_named()
     {
         await RefusedAsync(new Holder<List<Hidden>>([new(), new Hidden().Deposit()]), ".Member[1]._balance would come back with another value");
         await RefusedAsync(new Holder<Dictionary<string, object>>(new() { ["a"] = 1 }), ".Member[a] is a Int32 and would come back as a JsonElement");
         await RefusedAsync(new Holder<Phase>(new Foreign<int, int>()), ".Member is a Foreign`2 and would come back as a Phase");
-        await RefusedAsync(new Holder<Stack<int>>(new([1, 2])), ".Member[0] would come back with another value");
+        await RefusedAsync(new Holder<ImmutableStack<int>>([1, 2]), ".Member[0] would come back with another value");
         await RefusedAsync(new Holder<BigInteger>(7), ".Member._sign would come back");
         await RefusedAsync(new Holder<string>("\ud83d"), ".Member has half of a surrogate pair");
         await RefusedAsync(new Holder<ImmutableHashSet<string>>(ImmutableHashSet.Create<string>(StringComparer.OrdinalIgnoreCase)), ".Member would come back with another comparer");

@@ -170,13 +170,13 @@ public sealed class BlockedPoolSpecs
         ThreadPool.GetMinThreads(out var minimum, out _);
         var blocking = Math.Max(ThreadPool.ThreadCount, minimum) + 300;
         await using var rooms = new RoomHarness();
-        var (stopped, blocked) = (RoomHarness.Gate(), 0);
-        new ThreadPoolGuard(rooms.Runtime).Start(stopped.Task);
+        using var stop = new CancellationTokenSource();
+        var blocked = 0;
+        new ThreadPoolGuard(rooms.Runtime).Start(stop.Token);
         var block = rooms.Script.Step(_ =>
         {
             Interlocked.Increment(ref blocked);
-            while (!stopped.Task.IsCompleted)
-                Thread.Sleep(100);
+            stop.Token.WaitHandle.WaitOne();
         });
         try
         {
@@ -188,7 +188,7 @@ public sealed class BlockedPoolSpecs
         }
         finally
         {
-            stopped.SetResult();
+            await stop.CancelAsync();
         }
     }
 }

@@ -45,7 +45,7 @@ internal static class RoomsStart
             return;
         node.System.RegisterOnTermination(runtime.Dispose);
         var maxMessageBytes = node.Settings.Connection.MaxMessageBytes;
-        var audience = new RoomAudience(node.Parts.Host, maxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, maxMessageBytes / 2));
+        var audience = new RoomAudience(node.Parts.Host, node.Parts.Host.GroupService, maxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, maxMessageBytes / 2));
         runtime.Attach(new RoomNode(StoreOf(runtime, node.System), audience, node.Time), node.System, node.Metrics.Meter);
         if (ProblemOf(node.Settings, isMember: cluster is not null) is { } problem)
         {
@@ -60,20 +60,21 @@ internal static class RoomsStart
         WatchStore(node, runtime, isAlone: cluster is null);
         if (cluster is null)
             ReportReadiness(node.System, runtime);
-        new ThreadPoolGuard(runtime).Start(node.System.WhenTerminated);
+        new ThreadPoolGuard(runtime).Start(node.Parts.Host.Stopping);
     }
 
     /// <summary>Keeps the node unready while its store is not accepted. In a fleet, call it once the node has joined.</summary>
     public static void ReportReadiness(ActorSystem system, RoomRuntime runtime)
     {
-        var (readiness, reporting) = (Readiness.Of(system), new Lock());
+        var readiness = Readiness.Of(system);
         runtime.Hosting.Changed += (_, _) => Report();
         Report();
 
+        // Changes can be reported concurrently, so it repeats until it has reported the newest.
         void Report()
         {
-            lock (reporting)
-                readiness.MemberProblem = runtime.Hosting.State.WhyNotReady;
+            for (HostingState? reported = null; reported != runtime.Hosting.State;)
+                readiness.MemberProblem = (reported = runtime.Hosting.State).WhyNotReady;
         }
     }
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Rooms;
@@ -30,7 +30,10 @@ internal interface IRoomAudience
 }
 
 /// <summary>Keeps the subscribers of each room in a group.</summary>
-internal sealed class RoomAudience(BusinessHost host, int maxBytes) : IRoomAudience
+/// <param name="host">The worker.</param>
+/// <param name="groups">Its groups; <see langword="null"/> on a node without a worker, where no room runs.</param>
+/// <param name="maxBytes">The maximum size of a message.</param>
+internal sealed class RoomAudience(IBusinessHost host, GroupService? groups, int maxBytes) : IRoomAudience
 {
     private const string Prefix = "$rooms/";
 
@@ -51,11 +54,11 @@ internal sealed class RoomAudience(BusinessHost host, int maxBytes) : IRoomAudie
 
     public async Task<IReadOnlyList<RoomKey>> ListSubscribedAsync() =>
     [
-        .. (await host.GroupService!.ListLocalAsync(Prefix).ConfigureAwait(false))
+        .. (await groups!.ListLocalAsync(Prefix).ConfigureAwait(false))
             .Select(group => group[Prefix.Length..].Split('/', 2))
             .Where(parts => parts.Length == 2)
             .Select(parts => new RoomKey(parts[0], parts[1])),
     ];
 
-    public Task ReportGapAsync(RoomKey room, TimeSpan age) => host.GroupService!.ReportGapAsync(GroupOf(room), age);
+    public Task ReportGapAsync(RoomKey room, TimeSpan age) => groups!.ReportGapAsync(GroupOf(room), age);
 }

@@ -197,11 +197,11 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
         }
     }
 
-    /// <summary>Ends the user's object with its timers and services. That runs outside the actor, because it may block.</summary>
+    /// <summary>Ends the user's object with its timers and services.</summary>
     public void Dispose()
     {
         if (_object is { NeedsEnd: true })
-            ObjectEnded = Task.Run(_object.EndAsync);
+            ObjectEnded = _object.EndAsync();
         (_object, _timers, IsStarted) = (null, NoTimers, false);
     }
 

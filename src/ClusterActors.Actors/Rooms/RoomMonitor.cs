@@ -109,7 +109,7 @@ internal sealed class RoomMonitor : IDisposable
         room.Type, room.Id, Wording.WithoutControls(member));
 
     public void ThreadsBlocked(int threads) => _throttle.Log(
-        _log, LogLevel.WarningLevel, "rooms block threads", "All {Threads} threads of the pool are blocked, so more are added. In rooms, await instead of blocking", threads);
+        _log, LogLevel.WarningLevel, "rooms block threads", "All {Threads} threads of the pool are blocked. In rooms, await instead of blocking", threads);
 
     /// <summary>Writes the audit line of an operator's deletion.</summary>
     public void Deleted(RoomsRequest request, int count) => _log.Info(

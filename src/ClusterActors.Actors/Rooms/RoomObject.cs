@@ -27,9 +27,10 @@ internal sealed class RoomObject(RoomRuntime runtime, RoomType type, string id)
         return room;
     }
 
-    /// <summary>Disposes of what has been created since the last call. It never throws.</summary>
+    /// <summary>Disposes of what has been created since the last call. That runs on the pool, because it may block. It never throws.</summary>
     public async Task EndAsync()
     {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             await using (Interlocked.Exchange(ref _scope, null))

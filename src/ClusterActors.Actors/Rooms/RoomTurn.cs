@@ -124,11 +124,11 @@ internal sealed class RoomTurn(RoomRuntime runtime, RoomType type, RoomKey key, 
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
     }
 
-    /// <summary>Gives the object up while its code is still running. That code may hold a lock that its disposal needs.</summary>
+    /// <summary>Gives the object up while its code is still running.</summary>
     public void Abandon()
     {
         _isAbandoned = true;
-        _ = Task.Run(Object.EndAsync, CancellationToken.None);
+        _ = Object.EndAsync();
     }
 
     void IThreadPoolWorkItem.Execute() => _ = RunAsync();

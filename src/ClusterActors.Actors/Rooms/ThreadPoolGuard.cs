@@ -11,51 +11,52 @@ internal sealed class ThreadPoolGuard(RoomRuntime runtime)
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    // Several nodes can share a process, and so its pool.
-    private static readonly Lock Changing = new();
+    // Several nodes can share a process, and so its pool. One guard at a time changes it.
+    private static ThreadPoolGuard? _raising;
 
     // How far this guard has raised the pool's minimum, and until when.
     private int _raisedBy;
     private long _raisedUntil;
 
-    /// <summary>Watches the pool until a task completes.</summary>
-    public void Start(Task stopped) => new Thread(() => Run(stopped)) { IsBackground = true, Name = "room-guard" }.Start();
+    /// <summary>Watches the pool until a token is cancelled.</summary>
+    public void Start(CancellationToken stop) => new Thread(() => Run(stop)) { IsBackground = true, Name = "room-guard" }.Start();
 
-    private void Run(Task stopped)
+    private void Run(CancellationToken stop)
     {
-        for (var completed = -1L; !stopped.IsCompleted; Thread.Sleep(Interval))
+        for (var completed = -1L; !stop.WaitHandle.WaitOne(Interval);)
         {
             var before = completed;
             completed = ThreadPool.PendingWorkItemCount > 0 ? ThreadPool.CompletedWorkItemCount : -1;
             if (completed >= 0 && completed == before)
-                AddThreads();
-            else if (_raisedBy > 0 && Environment.TickCount64 >= _raisedUntil)
-                Raise(-_raisedBy);
+                Raise();
+            else if (Environment.TickCount64 >= _raisedUntil)
+                Restore();
         }
 
-        Raise(-_raisedBy);
+        Restore();
     }
 
     // Each room blocks at most one thread. As many rooms again may be waiting for a thread to start.
-    private void AddThreads()
+    private void Raise()
     {
-        ThreadPool.GetMinThreads(out var minimum, out _);
+        ThreadPool.GetMinThreads(out var minimum, out var forIo);
         var present = ThreadPool.ThreadCount;
         var wanted = Math.Min(2 * present, Math.Min(minimum - _raisedBy + (2 * runtime.Types.Sum(type => type.Live.Count)), MaxThreads));
-        if (wanted <= Math.Max(present, minimum))
+        if (wanted <= Math.Max(present, minimum) || (Interlocked.CompareExchange(ref _raising, this, null) ?? this) != this)
             return;
-        Raise(wanted - minimum);
+        if (ThreadPool.SetMinThreads(wanted, forIo))
+            _raisedBy += wanted - minimum;
         _raisedUntil = Environment.TickCount64 + RaisedMilliseconds;
         runtime.Monitor!.ThreadsBlocked(present);
     }
 
-    private void Raise(int threads)
+    private void Restore()
     {
-        lock (Changing)
-        {
-            ThreadPool.GetMinThreads(out var minimum, out var forIo);
-            if (threads != 0 && ThreadPool.SetMinThreads(minimum + threads, forIo))
-                _raisedBy += threads;
-        }
+        if (Volatile.Read(ref _raising) != this)
+            return;
+        ThreadPool.GetMinThreads(out var minimum, out var forIo);
+        ThreadPool.SetMinThreads(Math.Max(minimum - _raisedBy, 1), forIo);
+        _raisedBy = 0;
+        Volatile.Write(ref _raising, null);
     }
 }

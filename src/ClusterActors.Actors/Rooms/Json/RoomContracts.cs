@@ -8,7 +8,7 @@ namespace ClusterActors.Actors.Rooms.Json;
 
 /// <summary>
 /// Extends the JSON contracts of System.Text.Json to what ordinary C# types need: fields, private setters, get-only properties,
-/// private constructors and derived types.
+/// private constructors, stacks and derived types.
 /// </summary>
 /// <param name="assemblies">Where to look for derived types, besides the assembly of their base type.</param>
 internal sealed class RoomContracts(IReadOnlyCollection<Assembly> assemblies)
@@ -35,6 +35,15 @@ internal sealed class RoomContracts(IReadOnlyCollection<Assembly> assemblies)
     /// <summary>Returns the property with which a set or a dictionary exposes its comparer.</summary>
     public static PropertyInfo? ComparerOf(Type collection) =>
         typeof(IEnumerable).IsAssignableFrom(collection) ? collection.GetProperty("Comparer") ?? collection.GetProperty("KeyComparer") : null;
+
+    /// <summary>Restores the order of a stack, which the serializer writes from the top and reads from the bottom.</summary>
+    public static void Reverse<T>(object read)
+    {
+        var stack = (Stack<T>)read;
+        var items = stack.ToArray();
+        stack.Clear();
+        Array.ForEach(items, stack.Push);
+    }
 
     /// <summary>Returns a copy of the user's options that carries these members.</summary>
     public JsonSerializerOptions Extend(JsonSerializerOptions options) => new(options)
@@ -103,6 +112,8 @@ internal sealed class RoomContracts(IReadOnlyCollection<Assembly> assemblies)
     private void Extend(JsonTypeInfo contract)
     {
         var type = contract.Type;
+        if (contract.Kind == JsonTypeInfoKind.Enumerable && type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Stack<>))
+            contract.OnDeserialized ??= typeof(RoomContracts).GetMethod(nameof(Reverse))!.MakeGenericMethod(type.GenericTypeArguments).CreateDelegate<Action<object>>();
         if (contract.Kind != JsonTypeInfoKind.Object || IsFramework(type))
             return;
         foreach (var property in contract.Properties)

@@ -133,6 +133,8 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
                 return null;
             case (null, _) or (_, null):
                 return Lost;
+            case (IConvertible and ValueType, _) when value.Equals(copy):
+                return null;
             case (string text, string other):
                 return text == other ? null : other.Contains('\uFFFD', StringComparison.Ordinal) ? new("", "has half of a surrogate pair, which JSON cannot hold") : Lost;
             case (JsonNode node, JsonNode other):
