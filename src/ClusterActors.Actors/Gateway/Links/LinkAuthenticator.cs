@@ -188,7 +188,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
 
     private static bool IsOrder(Message message) =>
         message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or InventoryRequest.RecordBackup or InventoryRequest.Retire
-            or VoterChangeRequest or ReloadRequest;
+            or VoterChangeRequest or ReloadRequest or RoomsRequest { Deletes: true };
 
     private static string WhatIsMissing(AccessScope needed) => needed switch
     {

@@ -72,6 +72,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     [InlineData("action=110&seq=c&add=w-9")] // add a voter
     [InlineData("action=80&seq=c&count=1")] // list the ids of rooms
     [InlineData("action=80&seq=c&type=auction&id=lot-7")] // read a room's state
+    [InlineData("action=80&seq=c&type=auction&node=w-9&delete=1")] // delete rooms
     [InlineData("action=40&seq=c&origin=w-9&node=eve&use=read")] // read everybody's data
     public async Task Who_proves_nothing_commands_nobody_and_may_go_on(string order)
     {
