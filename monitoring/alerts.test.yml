@@ -91,3 +91,19 @@ tests:
           - { labels: 'ALERTS{alertname="ClusterActorsServerLost", alertstate="firing", job="f", severity="page"}', value: 1 }
           - { labels: 'ALERTS{alertname="ClusterActorsDataNotServed", alertstate="firing", job="f", instance="w1", clusteractors_state="waiting", severity="page"}', value: 1 }
           - { labels: 'ALERTS{alertname="ClusterActorsCopiesMissing", alertstate="firing", job="f", instance="w1", severity="ticket"}', value: 1 }
+
+  - name: A restarted voter raises nothing, but one that has lost its ballot and a worker outside the fleet do
+    interval: 15s
+    input_series:
+      - { series: 'clusteractors_authority_can_vote{job="f", instance="m1"}', values: '1 0 1x40' }
+      - { series: 'clusteractors_node_in_fleet{job="f", instance="m1"}', values: '1 0 1x40' }
+      - { series: 'clusteractors_authority_can_vote{job="f", instance="m2"}', values: '0x42' }
+      - { series: 'clusteractors_node_in_fleet{job="f", instance="m2"}', values: '0x42' }
+      - { series: 'clusteractors_node_in_fleet{job="f", instance="w1"}', values: '0x42' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 4m, exp_samples: [] }
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 6m
+        exp_samples:
+          - { labels: 'ALERTS{alertname="ClusterActorsVoterWithoutVote", alertstate="firing", job="f", instance="m2", severity="page"}', value: 1 }
+          - { labels: 'ALERTS{alertname="ClusterActorsOutsideFleet", alertstate="firing", job="f", instance="w1", severity="ticket"}', value: 1 }

@@ -21,6 +21,23 @@ groups:
           summary: "{{ $labels.job }} has no leader"
           description: "New clients are not allocated, and commands are refused. Connected clients are still served. A majority of the voters must be running and able to reach each other."
 
+      # A restarted voter cannot vote for one lease, which is at most 5 minutes.
+      - alert: ClusterActorsVoterWithoutVote
+        expr: clusteractors_authority_can_vote == 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.service_instance_id }} is a voter, but cannot vote"
+          description: "The fleet tolerates one failure fewer than it should. The node's /readyz has the reason. If it has lost its disk, run 'clusteractors readmit NODE'."
+
+      - alert: ClusterActorsOutsideFleet
+        expr: clusteractors_node_in_fleet == 0 unless on (job, instance) clusteractors_authority_can_vote == 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.service_instance_id }} runs, but is not a working part of {{ $labels.job }}"
+          description: "The node's /readyz has the reason. Check its clustersServer, its secret and its network."
+
       # A lost node counts until it returns or manager.keepGone has passed. The second term serves a leader of version 0.6.
       - alert: ClusterActorsServerLost
         expr: |

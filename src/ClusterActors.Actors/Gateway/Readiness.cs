@@ -19,7 +19,9 @@ internal sealed class Readiness : IExtension
     private volatile string? _refusal;
     private volatile string? _storeProblem;
     private volatile string? _memberProblem;
+    private volatile string? _fleetProblem;
     private volatile bool _isHandingOver;
+    private volatile bool _hasCshBBrainManager;
 
     private Readiness(CoordinatedShutdown shutdown) => _shutdown = shutdown;
 
@@ -48,6 +50,23 @@ internal sealed class Readiness : IExtension
     {
         get => _memberProblem;
         set => Change(() => _memberProblem = value);
+    }
+
+    /// <summary>
+    /// Why this node is not a working part of its fleet; <see langword="null"/> if it is. Only <c>/readyz</c> reports this,
+    /// because the node can serve clients meanwhile.
+    /// </summary>
+    public string? FleetProblem
+    {
+        get => _fleetProblem;
+        set => _fleetProblem = value;
+    }
+
+    /// <summary>Whether this worker has reported to a CshBBrain (Java) manager.</summary>
+    public bool HasCshBBrainManager
+    {
+        get => _hasCshBBrainManager;
+        set => _hasCshBBrainManager = value;
     }
 
     public static Readiness Of(ActorSystem system) => Id.Instance.Apply(system);

@@ -123,10 +123,12 @@ internal static class NodeInstruments
     }
 
     /// <summary>Registers a fleet member's leadership instruments.</summary>
-    public static void RegisterLeadership(Meter meter, LeadershipGate gate)
+    public static void RegisterLeadership(Meter meter, LeadershipGate gate, Readiness readiness)
     {
         meter.CreateObservableGauge("clusteractors.authority.held", () => gate.Epoch is null ? 0 : 1, unit: null, "1 while this node is the leader.");
         meter.CreateObservableGauge("clusteractors.authority.epoch", () => Math.Max(gate.Leader?.Epoch ?? 0, gate.FenceEpoch), unit: null, "Newest leadership epoch known to this node.");
+        meter.CreateObservableGauge<long>("clusteractors.authority.can_vote", () => IfAny(CanVote(gate)), unit: null, "1 while this voter can vote. Other nodes report nothing.");
+        meter.CreateObservableGauge("clusteractors.node.in_fleet", () => readiness.FleetProblem is null ? 1 : 0, unit: null, "1 while this node passes the fleet checks of /readyz.");
     }
 
     /// <summary>Registers the instruments of a worker's stores and replicas.</summary>
@@ -138,6 +140,13 @@ internal static class NodeInstruments
         meter.CreateObservableGauge("clusteractors.data.replica.lag", () => Lag(origins), "s", "Replication lag of the slowest replica.");
         meter.CreateObservableUpDownCounter("clusteractors.data.filesystem.available", () => Free(() => origins.Disk.FreeBytes ?? freeBytes()), "By", "Free space on the data disk.");
         meter.CreateObservableGauge("clusteractors.data.disk.stalled", () => origins.Disk.Stall is null ? 0 : 1, unit: null, "1 while the data disk does not respond: store.stallTimeout.");
+    }
+
+    private static long? CanVote(LeadershipGate gate)
+    {
+        if (gate.Newest is not { State.IsVoter: true } newest)
+            return null;
+        return FleetContact.WhyNoVote(newest, gate.Now) is null ? 1 : 0;
     }
 
     private static IEnumerable<Measurement<long>> Totals(WorkerFigures worker, string attribute, (ClientCount Count, string Value)[] counts) =>

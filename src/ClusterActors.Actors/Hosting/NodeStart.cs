@@ -140,6 +140,8 @@ internal sealed class NodeStart
         if (Settings.RunsManager)
             _registry.Register<ManagerActor>(_manager.Begin());
         var gateway = StartGateway();
+        if (Settings.ClustersSwitch)
+            System.ActorOf(FleetContactActor.Props(isWorker: handler is not null, _node.Gate, gateway), "fleet-contact");
         var member = resources.Member is null ? null : new MemberStart(_node, resources.Member);
         RoomsStart.Run(_node, member is null ? null : member.HostRooms);
         if (member is not null)
@@ -164,10 +166,11 @@ internal sealed class NodeStart
 
     private void StartLeadership()
     {
+        Readiness.Of(System).FleetProblem = FleetContact.NotJoined;
         _leadership = System.ActorOf(LeadershipActor.Props(SettingsMapping.ToAuthority(Settings, _manager, _commands, _node.Gate)), "authority");
         _registry.Register<LeadershipActor>(_leadership);
         NodeInstruments.RegisterManager(_node.Metrics.Meter, ManagerFigures.Of(System));
-        NodeInstruments.RegisterLeadership(_node.Metrics.Meter, _node.Gate);
+        NodeInstruments.RegisterLeadership(_node.Metrics.Meter, _node.Gate, Readiness.Of(System));
     }
 
     private IActorRef StartGateway()

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Actor.Setup;
 using ClusterActors.Actors.Configuration;
 
 namespace ClusterActors.Actors.Hosting;
@@ -27,6 +28,16 @@ internal sealed class RunningNode(ActorSystem system, NodeSettings settings, Sta
     /// <summary>The node in an actor system; <see langword="null"/> where there is none.</summary>
     public static RunningNode? In(ActorSystem system) => system.TryGetExtension<RunningNode>(out var node) ? node : null;
 
-    public static void Register(ActorSystem system, NodeSettings settings, Startup startup, TimeProvider time) =>
-        system.RegisterExtension(new Id(settings, startup, time));
+    public static void Register(ActorSystem system, NodeSettings settings, Startup startup, TimeProvider time)
+    {
+        var node = (RunningNode)system.RegisterExtension(new Id(settings, startup, time));
+        if (system.Settings.Setup.Get<NodeStartingSetup>() is { HasValue: true } setup)
+            setup.Value.Notify(node);
+    }
+}
+
+/// <summary>Runs an action when a node begins to start, before its handler's hosted services and its stores do.</summary>
+internal sealed class NodeStartingSetup(Action<RunningNode> action) : Setup
+{
+    public void Notify(RunningNode node) => action(node);
 }

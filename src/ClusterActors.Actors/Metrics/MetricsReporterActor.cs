@@ -93,6 +93,9 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Tick or GatewayEvents.ManagerLinked or WorkerEvents.Changed:
+                if (message is GatewayEvents.ManagerLinked { IsCshBBrain: true })
+                    _readiness.HasCshBBrainManager = true;
+
                 // Query the gateway first. The worker's reply, which comes second, completes the report.
                 _gateway.Tell(GatewayCommands.Describe.Instance);
                 break;

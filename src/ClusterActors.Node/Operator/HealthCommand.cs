@@ -44,11 +44,12 @@ internal static class HealthCommand
             limit.CancelAfter(Timeout);
             if (settings.Http is { Enabled: true, Port: > 0 })
                 return await GetAsync(settings.Http, isLiveness ? "livez" : "readyz", limit.Token);
-            var port = settings.Ports.Append(settings.ClustersSwitch ? settings.ClustersPort : 0).FirstOrDefault(port => port > 0);
-            if (!isLiveness || port == 0)
+
+            // The cluster port is open while a restore keeps the client ports closed.
+            int[] ports = [.. settings.Ports.Take(1).Append(settings.ClustersSwitch ? settings.ClustersPort : 0).Where(port => port > 0)];
+            if (!isLiveness || ports.Length == 0)
                 return "The node cannot be checked without a fixed HTTP port. Set http.enabled = on and an http.port other than 0.";
-            using var client = new TcpClient();
-            await client.ConnectAsync(IPAddress.Loopback, port, limit.Token);
+            await ConnectToAnyAsync(ports, limit.Token);
             return null;
         }
         catch (ConfigurationException failure)
@@ -65,9 +66,23 @@ internal static class HealthCommand
         }
     }
 
+    private static async Task ConnectToAnyAsync(int[] ports, CancellationToken cancellation)
+    {
+        try
+        {
+            using var client = new TcpClient();
+            await client.ConnectAsync(IPAddress.Loopback, ports[0], cancellation);
+        }
+        catch (SocketException) when (ports.Length > 1)
+        {
+            await ConnectToAnyAsync(ports[1..], cancellation);
+        }
+    }
+
     private static async Task<string?> GetAsync(HttpSettings http, string path, CancellationToken cancellation)
     {
-        var host = http.Host.Equals(IPAddress.Any) ? IPAddress.Loopback : http.Host.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback : http.Host;
+        // A port on "::" takes IPv4 too, and many containers have no IPv6 loopback address.
+        var host = http.Host.Equals(IPAddress.Any) || http.Host.Equals(IPAddress.IPv6Any) ? IPAddress.Loopback : http.Host;
         using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, SslOptions = AnyCertificate() };
         using var client = new HttpClient(handler) { MaxResponseContentBufferSize = MaxReplyBytes };
         using var reply = await client.GetAsync(new UriBuilder(http.Tls is null ? "http" : "https", host.ToString(), http.Port, path).Uri, cancellation);

@@ -18,18 +18,20 @@ internal static class HealthEndpoints
         routes.MapRead("/livez", static context => context.Response.WriteAsync("ok\n"));
         routes.MapRead("/readyz", context =>
         {
-            string[] reasons = node is null ? [] : [.. WhyNotReady(node.Startup, Readiness.Of(node.System).WhyNot)];
+            string[] reasons = node is null ? [] : [.. WhyNotReady(node.Startup, Readiness.Of(node.System))];
             context.Response.StatusCode = reasons.Length == 0 ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
             return context.Response.WriteAsync(reasons.Length == 0 ? "ok\n" : string.Concat(reasons.Select(reason => reason + "\n")));
         });
     }
 
-    /// <summary>Returns the reasons why a node should not get new clients, or none if it is ready.</summary>
-    public static IEnumerable<string> WhyNotReady(Startup startup, string? notReadyReason)
+    /// <summary>Returns the reasons why a node should get no new clients and a rollout should wait for it, or none if it is ready.</summary>
+    public static IEnumerable<string> WhyNotReady(Startup startup, Readiness readiness)
     {
         if (!startup.Ready.IsCompletedSuccessfully)
             yield return startup.WaitsFor is { } reason ? $"the client ports are not open yet: {reason}" : "not all ports are open yet";
-        if (notReadyReason is not null)
-            yield return notReadyReason;
+        if (readiness.WhyNot is { } refusal)
+            yield return refusal;
+        if (readiness.FleetProblem is { } problem)
+            yield return problem;
     }
 }

@@ -60,7 +60,7 @@ internal sealed class HttpPort : IExtension
     {
         try
         {
-            // A node may wait a long time for its peers, and liveness probes must work meanwhile.
+            // A node may wait a long time for its hosted services or its data, and liveness probes must work meanwhile.
             var ready = _node.Startup.Ready;
             if (await Task.WhenAny(ready, Task.Delay(ReadyTimeout, _node.Time, end)).ConfigureAwait(false) == ready)
                 await ready.ConfigureAwait(false);
@@ -116,16 +116,17 @@ internal sealed class HttpPort : IExtension
     private bool IsReserved(int port) =>
         _node.Settings.Ports.Contains(port) || (_node.Settings.ClustersSwitch && (port == _node.Settings.ClustersPort || port == _node.Settings.AkkaPort));
 
-    /// <summary>Opens a listening socket. Port 0 selects a free port.</summary>
+    /// <summary>Opens a listening socket. Port 0 selects a free port. <c>::</c> takes both IPv4 and IPv6.</summary>
     /// <exception cref="SocketException">The port is unavailable.</exception>
     public static Socket Listen(IPAddress host, int port)
     {
-        var socket = new Socket(host.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        var endpoint = ListenAddress.Endpoint(host, port);
+        var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            if (host.Equals(IPAddress.IPv6Any))
+            if (endpoint.Address.Equals(IPAddress.IPv6Any))
                 socket.DualMode = true;
-            socket.Bind(new IPEndPoint(host, port));
+            socket.Bind(endpoint);
             socket.Listen(Backlog);
             return socket;
         }

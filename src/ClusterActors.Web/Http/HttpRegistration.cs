@@ -8,18 +8,22 @@ public static class HttpRegistration
 {
     /// <summary>
     /// Adds the port that the <c>http</c> settings describe. Call it after <c>AddClusterActors</c>. The port opens when the node
-    /// is ready. If it cannot open, the node logs a warning and keeps running.
+    /// is ready, or after 5 seconds of a slow start. If it cannot open, the node logs a warning and keeps running.
     /// </summary>
     /// <param name="builder">The builder of the actor system that contains the node.</param>
     public static AkkaConfigurationBuilder AddClusterActorsHttp(this AkkaConfigurationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.AddStartup((system, _) =>
+        return builder.AddSetup(new NodeStartingSetup(Open)).AddStartup((system, _) =>
         {
-            var node = RunningNode.In(system)
-                ?? throw new InvalidOperationException($"{nameof(AddClusterActorsHttp)} requires a node. Call AddClusterActors first.");
-            if (node.Settings.Http.Enabled)
-                HttpPort.Begin(node);
+            if (RunningNode.In(system) is null)
+                throw new InvalidOperationException($"{nameof(AddClusterActorsHttp)} requires a node. Call AddClusterActors first.");
         });
+    }
+
+    private static void Open(RunningNode node)
+    {
+        if (node.Settings.Http.Enabled)
+            HttpPort.Begin(node);
     }
 }

@@ -49,6 +49,7 @@ public sealed class JavaManagerSpecs
         }
 
         await node.HasLoggedAsync("an existing CshBBrain server");
+        await Eventually.EqualsAsync(null, () => Readiness.Of(node.System).FleetProblem, "the problem of a worker whose managers elect no leader");
     }
 
     [Fact]
