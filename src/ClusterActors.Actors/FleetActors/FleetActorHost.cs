@@ -79,7 +79,7 @@ internal sealed class FleetActorHost(IServiceProvider services, IEnumerable<Flee
     private ActorSystem? _system;
 
     /// <summary>What to run in each membership system.</summary>
-    public MemberWorkload Workload => new([Role], Defaults(), StartAsync) { CreateSystem = CreateSystem };
+    public MemberWorkload Workload => new([Role], Defaults(), StartAsync) { CreateSystem = CreateSystem, HasUsersActors = true };
 
     /// <summary>Returns the current system, once it is in the leader's cluster.</summary>
     public async ValueTask<ActorSystem> GetSystemAsync(CancellationToken cancellation)

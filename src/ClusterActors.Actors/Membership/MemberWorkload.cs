@@ -14,6 +14,9 @@ internal sealed record MemberWorkload(IReadOnlyList<string> Roles, Config Defaul
     /// <summary>Creates the system. Users' actors replace this, so that Akka.Hosting can add its settings.</summary>
     public Func<MemberSetup, ActorSystem> CreateSystem { get; init; } = static setup => setup.CreateSystem();
 
+    /// <summary>Whether users' actors run here. Their messages may need the serializers that <see cref="RefusingSerializer"/> replaces.</summary>
+    public bool HasUsersActors { get; init; }
+
     /// <summary>Adds another workload to the system that this one creates.</summary>
     public MemberWorkload And(MemberWorkload other) => this with
     {

@@ -86,6 +86,8 @@ internal sealed class MembershipSystem : IDisposable
     private ActorSystem CreateSystem(MemberLease lease, MemberWorkload? workload)
     {
         var defaults = AkkaClusterConfig.Defaults().WithFallback(AkkaReference.Read());
+        if (workload is not { HasUsersActors: true })
+            defaults = RefusingSerializer.Settings().WithFallback(defaults);
         var setup = new MemberSetup(
             ConfigurationFactory.ParseString(FormattableString.Invariant($"{Tcp}.port = {Port}")).WithFallback(_config),
             workload is null ? defaults : workload.Defaults.WithFallback(AkkaClusterConfig.HostDefaults()).WithFallback(defaults),
@@ -122,7 +124,9 @@ internal sealed class MembershipSystem : IDisposable
 /// </remarks>
 internal sealed class LogRelayActor : UntypedActor
 {
-    private const string Remoting = "remoting";
+    /// <summary>The log source whose warnings are throttled.</summary>
+    public const string Remoting = "remoting";
+
     private const string Endpoints = "/system/endpointManager/";
 
     private readonly ActorSystem _node;
