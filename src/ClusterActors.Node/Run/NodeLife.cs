@@ -20,7 +20,9 @@ namespace ClusterActors.Node.Run;
 /// <summary>Runs a node's host and actor system once, from start to termination.</summary>
 internal static class NodeLife
 {
-    private static readonly TimeSpan StartNotice = TimeSpan.FromSeconds(30);
+    private const int NoticesPerWarning = 3;
+
+    private static readonly TimeSpan StartNotice = TimeSpan.FromSeconds(10);
 
     /// <summary>Starts a node, logs when it is ready, and returns when it has stopped.</summary>
     /// <param name="configuration">The node's configuration.</param>
@@ -33,11 +35,14 @@ internal static class NodeLife
         using var host = Build(configuration, startup);
         try
         {
+            var system = host.Services.GetRequiredService<ActorSystem>();
+            using var hangup = StopSignals.HasTerminal ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, _ => Reload(system));
+            var notices = 0;
+            var isReady = StartWait.IsReadyAsync(startup, system.WhenTerminated, StartNotice, reason => ReportWait(reason, ++notices, system.Log), stop);
+
             // Akka ignores the token, and a handler's hosted services can take long to start.
             await host.StartAsync(stop).WaitAsync(stop).ConfigureAwait(false);
-            var system = host.Services.GetRequiredService<ActorSystem>();
-            using var hangup = StopSignals.HasTerminal ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => Reload(signal, system));
-            if (await StartWait.IsReadyAsync(startup, system.WhenTerminated, StartNotice, reason => ReportWait(reason, system.Log), stop).ConfigureAwait(false))
+            if (await isReady.ConfigureAwait(false))
             {
                 Announce(settings, await startup.Ready.ConfigureAwait(false), await HttpPort.AddressIn(system).ConfigureAwait(false), system, isFirst);
             }
@@ -62,17 +67,20 @@ internal static class NodeLife
         }
     }
 
-    private static void ReportWait(string reason, ILoggingAdapter log)
+    private static void ReportWait(string reason, int notice, ILoggingAdapter log)
     {
-        log.Warning("Not ready yet, clients are not accepted: {Reason}", reason);
-        Systemd.Starting(reason, more: StartNotice * 3);
+        if (notice % NoticesPerWarning == 0)
+            log.Warning("Not ready yet, clients are not accepted: {Reason}", reason);
+        Systemd.Waiting(reason);
     }
 
     /// <summary>Reloads the configuration on SIGHUP. The log has the result.</summary>
-    private static void Reload(PosixSignalContext signal, ActorSystem system)
+    private static void Reload(ActorSystem system)
     {
-        signal.Cancel = true;
-        RunningNode.In(system)?.Live.Reloader?.Tell(new ReloadOrder(new Protocol.Reloading.ReloadRequest { By = "SIGHUP" }, "this machine"), ActorRefs.NoSender);
+        if (RunningNode.In(system)?.Live.Reloader is { } reloader)
+            reloader.Tell(new ReloadOrder(new Protocol.Reloading.ReloadRequest { By = "SIGHUP" }, "this machine"), ActorRefs.NoSender);
+        else
+            system.Log.Warning("The settings were not reloaded, because the node is still starting. Reload them again when it is ready");
     }
 
     private static IHost Build(LoadedConfiguration configuration, Startup startup)

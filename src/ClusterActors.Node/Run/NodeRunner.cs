@@ -1,6 +1,8 @@
+using System.Runtime.InteropServices;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Node.Operator;
 
 namespace ClusterActors.Node.Run;
 
@@ -18,6 +20,8 @@ internal static class NodeRunner
     /// <summary>Runs a node until it stops, and returns one of <see cref="ExitCodes"/>.</summary>
     public static async Task<int> RunAsync(RunOptions options, CancellationToken cancellation)
     {
+        // SIGHUP asks for a reload, so it must not end the process between two runs of the node.
+        using var hangup = StopSignals.HasTerminal ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => signal.Cancel = true);
         try
         {
             var configuration = ConfigurationSource.Open(options.Load);
@@ -25,12 +29,12 @@ internal static class NodeRunner
             var limit = ShutdownTimeout + (configuration.Settings.RunsWorker ? configuration.Settings.FleetStore.HandOverTimeout : default);
             if (await Task.WhenAny(run, TakesTooLongAsync(limit, cancellation)).ConfigureAwait(false) == run)
                 return await run.ConfigureAwait(false);
-            await Console.Error.WriteLineAsync($"The node did not shut down within {limit.TotalSeconds:0} s. Exiting now.").ConfigureAwait(false);
+            WriteError($"The node did not shut down within {limit.TotalSeconds:0} s. Exiting now.");
             return ExitCodes.Failed;
         }
         catch (Exception failure) when (failure is ConfigurationException or ArgumentException)
         {
-            await Console.Error.WriteLineAsync(failure.Message).ConfigureAwait(false);
+            WriteError(failure.Message);
             return ExitCodes.Configuration;
         }
     }
@@ -48,7 +52,7 @@ internal static class NodeRunner
         var end = await NodeLife.RunAsync(configuration, isFirst: true, stop).ConfigureAwait(false);
         if (end is NodeEnd.NotStarted { Reason: var reason })
         {
-            await Console.Error.WriteLineAsync($"The node cannot start: {reason}").ConfigureAwait(false);
+            WriteError($"The node cannot start: {reason}");
             return ExitCodes.NotUsable;
         }
 
@@ -70,9 +74,11 @@ internal static class NodeRunner
 
         if (end is not NodeEnd.StoreBroken broken)
             return ExitCodes.Left;
-        await Console.Error.WriteLineAsync($"The node stopped because its store is broken: {broken.Reason}").ConfigureAwait(false);
+        WriteError($"The node stopped because its store is broken: {broken.Reason}");
         return ExitCodes.StoreBroken;
     }
+
+    private static void WriteError(string text) => Console.Error.WriteLine(Journal.Error(text));
 
     // No actor system is running, so write the log line directly.
     private static void LogRestart(NodeSettings settings, NodeEnd end, TimeSpan pause, TimeProvider time)
@@ -87,7 +93,7 @@ internal static class NodeRunner
         if (settings.Log.IsJson)
             JsonLogger.Write(LogLevel.WarningLevel, "", what, time.GetUtcNow());
         else
-            Console.WriteLine(what);
+            Console.WriteLine(Journal.Output(LogLevel.WarningLevel, what));
     }
 }
 

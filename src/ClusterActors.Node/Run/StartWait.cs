@@ -21,7 +21,7 @@ internal static class StartWait
             }
             catch (TimeoutException)
             {
-                report(startup.WaitsFor ?? "its ports are not open yet; the machine may be busy or the disk slow");
+                report(startup.WaitsFor ?? "its ports are not open yet; a hosted service may be starting, or the machine may be busy or the disk slow");
             }
         }
     }

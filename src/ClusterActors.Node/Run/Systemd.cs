@@ -11,8 +11,11 @@ internal static class Systemd
 {
     private static readonly SystemdNotifier Notifier = new();
 
-    /// <summary>Reports why the node is not ready yet, and extends the start timeout by <paramref name="more"/>.</summary>
-    public static void Starting(string reason, TimeSpan more) => Notify($"{Status($"Not ready yet: {reason}")}\n{Extend(more)}");
+    /// <summary>
+    /// Reports why the node is not ready yet, and ends <c>systemctl start</c>. The node may wait for other machines for any length
+    /// of time, and the boot of this one must not.
+    /// </summary>
+    public static void Waiting(string reason) => Notify($"READY=1\n{Status($"Not ready yet: {reason}")}");
 
     /// <summary>Ends <c>systemctl start</c>.</summary>
     public static void Ready(string node) => Notify($"READY=1\n{Status($"Node {node} is running")}");

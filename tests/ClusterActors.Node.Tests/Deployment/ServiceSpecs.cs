@@ -25,6 +25,9 @@ public sealed class ServiceSpecs : IDisposable
         var unit = _files.Write("clusteractors.service", File.ReadAllText(Path.Combine(NodeProcess.Root, "deploy", "systemd", "clusteractors.service"))
             .Replace("/opt/clusteractors/", AppContext.BaseDirectory, StringComparison.Ordinal));
 
+        // A minimal system has no other programs, not even kill.
+        Assert.All(Regex.Matches(File.ReadAllText(unit), @"(?m)^Exec\w+=(\S+)"), line => Assert.Matches(@"^/bin/sh$|/ClusterActors\.Node$", line.Groups[1].Value));
+
         var verified = await Tools.RunAsync("systemd-analyze", _files.Root, "verify", unit);
         Assert.DoesNotContain("clusteractors.service", verified.Output, StringComparison.Ordinal);
 
@@ -51,6 +54,40 @@ public sealed class ServiceSpecs : IDisposable
 
         Assert.Equal("STOPPING=1\nSTATUS=Shutting down\nEXTEND_TIMEOUT_USEC=125000000", await ReceiveAsync(systemd, "STOPPING"));
         Assert.Equal(0, await node.EndAsync());
+    }
+
+    [SkippableFact]
+    [Trait("Category", "Slow")]
+    public async Task A_worker_that_waits_for_a_manager_is_live_and_does_not_hold_up_the_boot()
+    {
+        Requires.Linux("NOTIFY_SOCKET");
+        var path = Path.Combine(_files.Root, "notify");
+        using var systemd = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        systemd.Bind(new UnixDomainSocketEndPoint(path));
+        var http = FreePort.Next();
+        await using var node = NodeProcess.StartWithin(["env", $"NOTIFY_SOCKET={path}"], NodeProcess.Call([
+            "clustersRole=1", "port=0", "clustersPort=0", $"clustersServer=127.0.0.1:{FreePort.Next()}", "akkaMember=off", "worker.handler=data", $"http.port={http}"]));
+
+        Assert.StartsWith("READY=1\nSTATUS=Not ready yet: ", await ReceiveAsync(systemd, "READY"), StringComparison.Ordinal);
+        await Fleet.HoldsAsync(async () => await new CapturedConsole().RunAsync("health", "--live", "--set", $"http.port={http}") == 0, () => $"the node is live\n{node.Output}");
+    }
+
+    [SkippableTheory]
+    [InlineData("hocon/docker.hocon")]
+    [InlineData("deploy/helm/clusteractors/templates/settings.yaml")]
+    public async Task The_HTTP_port_of_a_container_takes_IPv4_and_IPv6(string file)
+    {
+        Skip.IfNot(File.Exists("/proc/net/if_inet6") && File.ReadAllText("/proc/net/if_inet6").Contains(" lo\n", StringComparison.Ordinal), "needs IPv6 on loopback");
+        var host = Regex.Match(File.ReadAllText(Path.Combine(NodeProcess.Root, file)), @"http \{[^}]*?host = ""([^""]+)""").Groups[1].Value;
+
+        using var listener = Web.Http.HttpPort.Listen(IPAddress.Parse(host), 0);
+
+        foreach (var address in new[] { IPAddress.Loopback, IPAddress.IPv6Loopback })
+        {
+            using var client = new TcpClient(address.AddressFamily);
+            await client.ConnectAsync(address, ((IPEndPoint)listener.LocalEndPoint!).Port);
+            Assert.True(client.Connected);
+        }
     }
 
     [SkippableFact]
@@ -111,12 +148,14 @@ public sealed class ServiceSpecs : IDisposable
         }
     }
 
-    [Fact]
-    public async Task Without_an_HTTP_port_a_node_is_live_while_its_client_port_is_open()
+    [Theory]
+    [InlineData("port", "clustersPort")]
+    [InlineData("clustersPort", "port")] // A worker that restores its data has only this one.
+    public async Task Without_an_HTTP_port_a_node_is_live_while_one_of_its_ports_is_open(string open, string closed)
     {
         using var listener = new TcpListener(IPAddress.Loopback, FreePort.Next());
         var port = ((IPEndPoint)listener.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
-        string[] check = ["health", "--live", "--set", "http.enabled=off", "--set", $"port={port}"];
+        string[] check = ["health", "--live", "--set", "http.enabled=off", "--set", $"{closed}={FreePort.Next()}", "--set", $"{open}={port}"];
 
         Assert.Equal(1, await new CapturedConsole().RunAsync(check));
         listener.Start();
