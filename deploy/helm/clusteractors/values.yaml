@@ -22,6 +22,10 @@ managers:
   replicas: 3
   # HOCON for the managers only.
   settings: ""
+  # How long a stopping pod may wait until the other managers are a majority without it. The shutdown gets 45 seconds more.
+  preStopSeconds: 60
+  # Whether to restart the managers although so few are ready that the fleet has no leader meanwhile.
+  upgradeWithoutMajority: false
   storage:
     size: 1Gi
     className: ""
@@ -44,6 +48,9 @@ managers:
 workers:
   # Ignored if autoscaling is enabled.
   replicas: 3
+  # The least number of workers that have a Service and an Ingress rule. Helm keeps those of running pods by itself.
+  # With a tool that only renders the chart, set this to the old number of replicas while you scale in.
+  addresses: 0
   # HOCON for the workers only.
   settings: ""
   # The address at which clients reach a worker. {pod} is replaced by the name of its pod, which is also the name of its Service.
@@ -51,6 +58,7 @@ workers:
   publicAddress: ""
   # How long a stopping pod may take to move its data away. The shutdown itself gets 45 seconds more.
   preStopSeconds: 600
+  # To change the size later, see docs/operate/kubernetes-data.md.
   storage:
     size: 10Gi
     className: ""

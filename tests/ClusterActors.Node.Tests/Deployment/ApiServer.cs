@@ -9,9 +9,12 @@ using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Deployment;
 
-/// <summary>A real Kubernetes API server with its etcd, on loopback. It has no controllers and runs no pods.</summary>
+/// <summary>A real Kubernetes API server with its etcd, on loopback. It runs no pods.</summary>
 internal sealed class ApiServer : IAsyncDisposable
 {
+    /// <summary>The host name in its certificate, besides 127.0.0.1.</summary>
+    public const string Name = "kubernetes.test";
+
     private readonly TemporaryFiles _files = new();
     private readonly List<(Process Process, Task<string> Errors)> _processes = [];
     private readonly TestAuthority _authority = new();
@@ -44,7 +47,7 @@ internal sealed class ApiServer : IAsyncDisposable
     public async Task StartAsync()
     {
         var (etcd, peers) = ($"http://127.0.0.1:{FreePort.Next()}", $"http://127.0.0.1:{FreePort.Next()}");
-        using var certificate = _authority.Issue();
+        using var certificate = _authority.Issue(Name);
         using var signing = RSA.Create(2048);
         var key = _files.Write("accounts.key", signing.ExportRSAPrivateKeyPem());
         Start("etcd", "--data-dir=etcd", "--unsafe-no-fsync", "--log-level=error", $"--listen-client-urls={etcd}", $"--advertise-client-urls={etcd}",
@@ -58,24 +61,31 @@ internal sealed class ApiServer : IAsyncDisposable
         await Fleet.HoldsAsync(IsReadyAsync, () => "the API server is ready");
     }
 
+    /// <summary>Starts the controllers that create and replace the pods of a StatefulSet.</summary>
+    public void StartControllers() => Start(
+        "kube-controller-manager", $"--kubeconfig={KubeConfig}", "--controllers=statefulset,serviceaccount,pvc-protection,garbagecollector", "--leader-elect=false", "--secure-port=0");
+
     public async Task<JsonElement> GetAsync(string path) => await _admin.GetFromJsonAsync<JsonElement>(path);
 
-    public async Task<JsonElement> PostAsync(string path, string json)
+    public Task<JsonElement> PostAsync(string path, string json) => SendAsync(HttpMethod.Post, path, json);
+
+    public async Task<JsonElement> SendAsync(HttpMethod method, string path, string json)
     {
-        using var content = new StringContent(json, null, "application/json");
-        using var reply = await _admin.PostAsync(path, content);
+        using var request = new HttpRequestMessage(method, path);
+        request.Content = new StringContent(json, null, method == HttpMethod.Patch ? "application/merge-patch+json" : "application/json");
+        using var reply = await _admin.SendAsync(request);
         var text = await reply.Content.ReadAsStringAsync();
         Assert.True(reply.IsSuccessStatusCode, text);
         return JsonElement.Parse(text);
     }
 
-    /// <summary>Creates the directory that Kubernetes mounts into the pods of a service account.</summary>
-    public async Task<string> MountAccountAsync(string space, string account)
+    /// <summary>Writes the files that Kubernetes mounts into the pods of a service account.</summary>
+    public async Task MountAccountAsync(string space, string account, string directory)
     {
         var token = await PostAsync($"api/v1/namespaces/{space}/serviceaccounts/{account}/token", """{ "spec": {} }""");
-        _files.Write($"{account}/token", token.GetProperty("status").GetProperty("token").GetString()!);
-        _files.Write($"{account}/namespace", space);
-        return Path.GetDirectoryName(_files.Write($"{account}/ca.crt", _authority.Chain))!;
+        await File.WriteAllTextAsync(Path.Combine(directory, "token"), token.GetProperty("status").GetProperty("token").GetString());
+        await File.WriteAllTextAsync(Path.Combine(directory, "namespace"), space);
+        await File.WriteAllTextAsync(Path.Combine(directory, "ca.crt"), _authority.Chain);
     }
 
     public async ValueTask DisposeAsync()

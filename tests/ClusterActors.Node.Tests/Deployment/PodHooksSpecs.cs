@@ -2,6 +2,8 @@ using ClusterActors.Client;
 using ClusterActors.Node.Operator.Kubernetes;
 using ClusterActors.Node.Tests.Client;
 using ClusterActors.Node.Tests.Operator;
+using ClusterActors.Protocol.Inventory;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Deployment;
@@ -9,6 +11,9 @@ namespace ClusterActors.Node.Tests.Deployment;
 /// <summary>The cases that <see cref="HelmChartSpecs"/> does not reach.</summary>
 public sealed class PodHooksSpecs : IDisposable
 {
+    private const string Worker = "chat-worker-2";
+    private const string Done = "action=1000&before=1&after=0";
+
     private readonly TemporaryFiles _files = new();
     private readonly CapturedConsole _console = new();
 
@@ -47,21 +52,78 @@ public sealed class PodHooksSpecs : IDisposable
     {
         _files.Write("scaled-in", "");
         await using var manager = ScriptedServer.Start(connection =>
-            Managers.Reply(connection, "action=2000&code=unknown-node&msg=no such server", "action=1000&before=1&after=0"));
+            Managers.Reply(connection, "action=2000&code=unknown-node&msg=no such server", Done, Data(primary: Worker)));
         await using var client = new ManagerClient([manager.Address]);
 
-        Assert.Equal(0, await Hooks(client, "chat-worker-2").PostStartAsync(CancellationToken.None));
+        Assert.Equal(0, await Hooks(client, Worker).PostStartAsync(CancellationToken.None));
 
         Assert.Contains("Retrying", _console.Errors, StringComparison.Ordinal);
         Assert.False(File.Exists(Marker));
     }
 
     [Fact]
+    public async Task Post_start_on_a_new_volume_restores_the_local_store_once_the_worker_knows_where_it_is()
+    {
+        var moved = Data(primary: "chat-worker-0");
+        await using var manager = ScriptedServer.Start(connection => Managers.Reply(
+            connection,
+            moved, View(ServerState.Gone, OriginState.Elsewhere, isDecommissioned: true),
+            moved, View(ServerState.Draining, OriginState.Restoring),
+            moved, View(ServerState.Draining, OriginState.Elsewhere),
+            "action=1000&before=&after=begun"));
+        await using var client = new ManagerClient([manager.Address]);
+
+        Assert.Equal(0, await Hooks(client, Worker).PostStartAsync(CancellationToken.None));
+
+        Assert.Contains("restore", _console.Output, StringComparison.Ordinal);
+        Assert.Empty(_console.Errors);
+    }
+
+    [Fact]
     public async Task Post_start_leaves_a_decommission_by_an_operator_alone()
     {
-        Assert.Equal(0, await _console.RunAsync("kubernetes", "post-start", "chat-worker-2", "--marker", Marker, "--manager", ScriptedServer.Nobody().ToString()));
+        await using var manager = ScriptedServer.Start(connection =>
+            Managers.Reply(connection, Data(primary: "chat-worker-0"), View(ServerState.Draining, OriginState.Elsewhere, isDecommissioned: true)));
+        await using var client = new ManagerClient([manager.Address]);
+
+        Assert.Equal(0, await Hooks(client, Worker).PostStartAsync(CancellationToken.None));
 
         Assert.Empty(_console.Output + _console.Errors);
+    }
+
+    [Fact]
+    public async Task Post_start_on_a_used_volume_does_not_wait_long_for_a_leader()
+    {
+        _files.Write("scaled-in.checked", "");
+        await using var client = new ManagerClient([ScriptedServer.Nobody()], new ClientSettings { AuthorityWait = TimeSpan.Zero });
+
+        var hook = Hooks(client, Worker).PostStartAsync(CancellationToken.None);
+        _console.Time.Advance(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(0, await hook);
+        Assert.Contains("run 'backup restore chat-worker-2'", _console.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_manager_stops_when_the_others_are_a_majority_without_it()
+    {
+        await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Voters(silent: 3000), Voters(silent: 0)));
+        await using var client = new ManagerClient([manager.Address]);
+
+        Assert.Equal(0, await Hooks(client, "chat-manager-0").PreStopVoterAsync(CancellationToken.None));
+
+        Assert.Equal("chat-manager-0 cannot stop safely yet: quorum: 1 of 3 voters would remain, but a leader needs 2.\n", _console.Errors);
+    }
+
+    [Fact]
+    public async Task A_manager_that_has_no_majority_anyway_stops_at_once()
+    {
+        await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Voters(silent: 0, areLinked: false)));
+        await using var client = new ManagerClient([manager.Address]);
+
+        Assert.Equal(0, await Hooks(client, "chat-manager-0").PreStopVoterAsync(CancellationToken.None));
+
+        Assert.Empty(_console.Errors);
     }
 
     [Theory]
@@ -74,6 +136,21 @@ public sealed class PodHooksSpecs : IDisposable
 
         Assert.Contains("must be the name of a StatefulSet's pod", _console.Errors, StringComparison.Ordinal);
     }
+
+    private static string Data(string primary) =>
+        $"action=1000&data={new DataView("chat-manager-0") { LocalStores = [new StoreView(Worker, OriginState.Serving) { Primary = primary }] }.ToJson()}";
+
+    private static string View(ServerState state, OriginState store, bool isDecommissioned = false) => Views.Wire(new ViewReply(
+        1,
+        "chat-manager-0",
+        1,
+        "chat-manager-0",
+        [new(Worker, state, "10.0.0.2", 9292, 1, 0, new ServerReport { Version = "1", Decommissioned = isDecommissioned, Origins = [new OriginView(Worker, store)] })]));
+
+    private static string Voters(long silent, bool areLinked = true) => Views.Wire(Views.Fleet(0) with
+    {
+        Voters = [.. Enumerable.Range(0, 3).Select(n => new VoterView($"10.0.0.{n}:9292") { Node = $"chat-manager-{n}", Linked = areLinked || n == 0, Admitted = true, Silent = n == 2 ? silent : 0 })],
+    });
 
     private PodHooks Hooks(ManagerClient client, string pod) => new(client, _console.Console, StatefulSetPod.Parse(pod)!, Marker, json: false);
 }

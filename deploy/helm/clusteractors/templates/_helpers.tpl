@@ -33,9 +33,29 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 {{- end }}
 
-{{/* The number of workers that may exist. */}}
-{{- define "clusteractors.maxWorkers" -}}
-{{ ternary .Values.autoscaling.maxReplicas .Values.workers.replicas .Values.autoscaling.enabled | int }}
+{{/* The highest ordinal of a worker's pod that exists now, plus one. It is 0 for a tool that only renders the chart. */}}
+{{- define "clusteractors.runningWorkers" -}}
+{{- $count := 0 -}}
+{{- $prefix := printf "%s-worker-" (include "clusteractors.name" .) -}}
+{{- range (lookup "v1" "Pod" .Release.Namespace "").items -}}
+{{- if regexMatch (printf "^%s[0-9]+$" $prefix) .metadata.name -}}
+{{- $count = trimPrefix $prefix .metadata.name | atoi | add1 | max $count -}}
+{{- end -}}
+{{- end -}}
+{{- $count -}}
+{{- end }}
+
+{{/* The number of workers that need an address. A worker that is being scaled in keeps it while its clients move. */}}
+{{- define "clusteractors.addresses" -}}
+{{- $wanted := ternary .Values.autoscaling.maxReplicas .Values.workers.replicas .Values.autoscaling.enabled -}}
+{{ max $wanted (.Values.workers.addresses | default 0) (include "clusteractors.runningWorkers" .) }}
+{{- end }}
+
+{{/* A quantity such as 1.5Gi in bytes. Kubernetes stores it with another unit than it was given. */}}
+{{- define "clusteractors.bytes" -}}
+{{- $units := dict "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "Pi" 1125899906842624 "m" 1e-3 -}}
+{{- $unit := regexFind "[A-Za-z]*$" . -}}
+{{ mulf (trimSuffix $unit .) (get $units $unit | default 1) | ceil | int64 }}
 {{- end }}
 
 {{- define "clusteractors.ingressHost" -}}
@@ -46,8 +66,13 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{ ternary "ws" "wss" (empty .Values.ingress.tlsSecret) }}
 {{- end }}
 
-{{/* The command of a worker's lifecycle hook. Kubernetes expands no variables there, so a shell does. */}}
+{{- define "clusteractors.image" -}}
+{{- $repository := required "image.repository is required. Build docker/Dockerfile and push the image to your registry." .Values.image.repository -}}
+{{ printf "%s:%v" $repository (.Values.image.tag | default .Chart.AppVersion) }}
+{{- end }}
+
+{{/* The command of a lifecycle hook. Kubernetes expands no variables there, so a shell does. */}}
 {{- define "clusteractors.hook" -}}
-{{- $managers := include "clusteractors.managers" .root | replace "," " --manager " -}}
+{{- $managers := .managers | default (include "clusteractors.managers" .root) | replace "," " --manager " -}}
 {{ list "sh" "-c" (printf "exec clusteractors kubernetes %s \"$POD_NAME\" --timeout %ds --manager %s" .hook (int .seconds) $managers) | toJson }}
 {{- end }}

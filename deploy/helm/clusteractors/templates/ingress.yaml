@@ -2,7 +2,7 @@
 {{- $name := include "clusteractors.name" . }}
 {{- $host := include "clusteractors.ingressHost" . }}
 {{- $services := dict $host (printf "%s-manager" $name) }}
-{{- range $ordinal := until (include "clusteractors.maxWorkers" . | int) }}
+{{- range $ordinal := until (include "clusteractors.addresses" . | int) }}
 {{- $pod := printf "%s-worker-%d" $name $ordinal }}
 {{- $_ := set $services (printf "%s.%s" $pod $host) $pod }}
 {{- end }}

@@ -33,7 +33,7 @@ spec:
     app.kubernetes.io/component: manager
   ports:
     - { name: clients, port: 9090, targetPort: clients }
-{{- range $ordinal := until (include "clusteractors.maxWorkers" . | int) }}
+{{- range $ordinal := until (include "clusteractors.addresses" . | int) }}
 ---
 # A draining worker is not ready, but its clients must stay connected.
 apiVersion: v1

@@ -17,7 +17,7 @@ data:
       clustersPort = 9292
       akkaPort = 9393
       dataDirectory = /data
-      http { enabled = on, host = "0.0.0.0", port = 9280 }
+      http { enabled = on, host = "::", port = 9280 }
       security {
         secretFile = /etc/clusteractors/secrets/fleet
         operatorSecretFile = /etc/clusteractors/secrets/operator

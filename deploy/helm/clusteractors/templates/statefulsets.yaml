@@ -5,6 +5,26 @@
 {{- if and (not $isWorker) $current (not (has (int $current.spec.replicas) (list 0 (int $values.replicas)))) }}
 {{- fail (printf "managers.replicas must stay %d, because the managers are the fleet's voters." (int $current.spec.replicas)) }}
 {{- end }}
+{{- $checksum := print $.Values.settings "\n" $values.settings | sha256sum }}
+{{- $preStopSeconds := $values.preStopSeconds | default 60 }}
+{{- if $current }}
+{{- /* Kubernetes refuses another claim template, but only after Helm has changed the other resources. */}}
+{{- $claim := (first $current.spec.volumeClaimTemplates).spec }}
+{{- if ne (include "clusteractors.bytes" $claim.resources.requests.storage) (include "clusteractors.bytes" $values.storage.size) }}
+{{- fail (printf "%ss.storage.size is %s, but the StatefulSet %s-%s has %s, and Kubernetes cannot change that. Nothing was changed. Follow 'Enlarge the volumes' in docs/operate/kubernetes-data.md." $role $values.storage.size $name $role $claim.resources.requests.storage) }}
+{{- end }}
+{{- if ne ($claim.storageClassName | default "") ($values.storage.className | default "") }}
+{{- fail (printf "%ss.storage.className must stay %q, because Kubernetes cannot change it in the StatefulSet %s-%s. Nothing was changed." $role ($claim.storageClassName | default "") $name $role) }}
+{{- end }}
+{{- /* Kubernetes would replace a ready manager while another one is down. A rollout that is stuck may be corrected. */}}
+{{- $pod := $current.spec.template }}
+{{- $restarts := or (ne (first $pod.spec.containers).image (include "clusteractors.image" $)) (ne (get $pod.metadata.annotations "checksum/settings") $checksum) }}
+{{- $ready := $current.status.readyReplicas | default 0 | int }}
+{{- $isLastMajority := and (lt $ready (int $values.replicas)) (eq $ready (div $values.replicas 2 | add1 | int)) }}
+{{- if and (not $isWorker) $restarts $isLastMajority (eq (toString $current.status.currentRevision) (toString $current.status.updateRevision)) (not $values.upgradeWithoutMajority) }}
+{{- fail (printf "Only %d of %d managers are ready, so the fleet would have no leader while one of them restarts. Nothing was changed. Repair the others first, or set managers.upgradeWithoutMajority." $ready (int $values.replicas)) }}
+{{- end }}
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -19,11 +39,14 @@ spec:
   {{- else if $current }}
   # Without this field, an upgrade that enables autoscaling would scale in to one worker.
   replicas: {{ int $current.spec.replicas }}
+  {{- else if include "clusteractors.runningWorkers" $ | int }}
+  # The StatefulSet was deleted without its pods.
+  replicas: {{ include "clusteractors.runningWorkers" $ }}
   {{- end }}
   serviceName: {{ $name }}-nodes
   # Voters must meet before their first election, and a worker may need its replicas to start. Updates still go pod by pod.
   podManagementPolicy: Parallel
-  # A restarted voter stays silent for one lease.
+  # Only some versions of Kubernetes honour this during an update. The readiness probe makes a rollout safe.
   minReadySeconds: 10
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
@@ -38,18 +61,17 @@ spec:
         {{- include "clusteractors.selector" $ | nindent 8 }}
         app.kubernetes.io/component: {{ $role }}
       annotations:
-        checksum/settings: {{ print $.Values.settings "\n" $values.settings | sha256sum | quote }}
+        checksum/settings: {{ quote $checksum }}
         {{- with $values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
       {{- if $isWorker }}
       serviceAccountName: {{ $name }}-worker
-      terminationGracePeriodSeconds: {{ add $values.preStopSeconds 45 }}
       {{- else }}
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 45
       {{- end }}
+      terminationGracePeriodSeconds: {{ add $preStopSeconds 45 }}
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
@@ -83,8 +105,7 @@ spec:
         {{- end }}
       containers:
         - name: node
-          {{- $repository := required "image.repository is required. Build docker/Dockerfile and push the image to your registry." $.Values.image.repository }}
-          image: {{ printf "%s:%v" $repository ($.Values.image.tag | default $.Chart.AppVersion) | quote }}
+          image: {{ include "clusteractors.image" $ | quote }}
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           args: [run, --config, /etc/clusteractors/settings/{{ $role }}.hocon, --env]
           env:
@@ -123,15 +144,19 @@ spec:
             httpGet: { path: /readyz, port: http }
             periodSeconds: 2
             timeoutSeconds: 5
-          {{- if $isWorker }}
           lifecycle:
+            {{- if $isWorker }}
             postStart:
               exec:
                 command: {{ include "clusteractors.hook" (dict "root" $ "hook" "post-start" "seconds" 300) }}
             preStop:
               exec:
-                command: {{ include "clusteractors.hook" (dict "root" $ "hook" "pre-stop" "seconds" $values.preStopSeconds) }}
-          {{- end }}
+                command: {{ include "clusteractors.hook" (dict "root" $ "hook" "pre-stop" "seconds" $preStopSeconds) }}
+            {{- else }}
+            preStop:
+              exec:
+                command: {{ include "clusteractors.hook" (dict "root" $ "hook" "pre-stop --voter" "seconds" $preStopSeconds "managers" "127.0.0.1:9292") }}
+            {{- end }}
           resources: {{ toJson $values.resources }}
           securityContext:
             allowPrivilegeEscalation: false

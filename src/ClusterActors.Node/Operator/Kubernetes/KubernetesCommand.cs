@@ -3,7 +3,7 @@ using ClusterActors.Node.Run;
 
 namespace ClusterActors.Node.Operator.Kubernetes;
 
-/// <summary><c>kubernetes pre-stop POD</c> and <c>kubernetes post-start POD</c>: the lifecycle hooks of the Helm chart's workers.</summary>
+/// <summary><c>kubernetes pre-stop POD</c> and <c>kubernetes post-start POD</c>: the lifecycle hooks of the Helm chart's pods.</summary>
 internal static class KubernetesCommand
 {
     public static Command Create(OperatorConsole console)
@@ -11,7 +11,7 @@ internal static class KubernetesCommand
         var options = new OperatorOptions();
         var pod = new Argument<StatefulSetPod?>("POD")
         {
-            Description = "Name of the worker's pod in its StatefulSet, which must also be its node id.",
+            Description = "Name of the pod in its StatefulSet, which must also be its node id.",
             CustomParser = result =>
             {
                 var parsed = StatefulSetPod.Parse(result.Tokens[0].Value);
@@ -33,15 +33,18 @@ internal static class KubernetesCommand
             DefaultValueFactory = _ => "/var/run/secrets/kubernetes.io/serviceaccount",
         };
         var timeout = DurationOption.Create("--timeout", "Maximum time for the hook, such as 90s or 10m. Default: 10m.");
+        var voter = new Option<bool>("--voter") { Description = "The pod is a manager. Only wait until the other voters are a majority without it." };
         var preStop = new Command("pre-stop", "Move the worker's clients. Also move its data if its StatefulSet is scaling in; otherwise wait until it can stop safely.")
         {
-            pod, marker, timeout, account,
+            pod, marker, timeout, account, voter,
         };
-        var postStart = new Command("post-start", "Return the worker to service if an earlier scale-in decommissioned it.") { pod, marker, timeout };
+        var postStart = new Command("post-start", "Return the worker to service after an earlier scale-in, and get its local store back from another worker.") { pod, marker, timeout };
         preStop.SetAction((parsed, cancellation) => RunAsync(
-            parsed, (hooks, limit) => hooks.PreStopAsync(token => ReadReplicasAsync(parsed, token), limit), cancellation));
+            parsed,
+            (hooks, limit) => parsed.GetValue(voter) ? hooks.PreStopVoterAsync(limit) : hooks.PreStopAsync(token => ReadReplicasAsync(parsed, token), limit),
+            cancellation));
         postStart.SetAction((parsed, cancellation) => RunAsync(parsed, (hooks, limit) => hooks.PostStartAsync(limit), cancellation));
-        var command = new Command("kubernetes", "Lifecycle hooks for a worker in a StatefulSet. The Helm chart runs them.") { preStop, postStart };
+        var command = new Command("kubernetes", "Lifecycle hooks for a node in a StatefulSet. The Helm chart runs them.") { preStop, postStart };
         options.AddTo(command, withTimeout: false, recursive: true);
         return command;
 

@@ -1,13 +1,14 @@
 using ClusterActors.Client;
 using ClusterActors.Node.Operator.Inventory;
+using ClusterActors.Node.Operator.Rollouts;
 using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator.Kubernetes;
 
 /// <summary>
-/// What a worker's pod does before it stops and after it starts. Kubernetes does not tell a pod why it stops, so the pod compares
-/// its ordinal with the size of its StatefulSet. The marker file tells a later pod on the same volume to undo the decommission.
+/// What a pod does before it stops and after it starts. Kubernetes does not tell a pod why it stops, so a worker compares its
+/// ordinal with the size of its StatefulSet. The marker file tells a later pod on the same volume to undo the decommission.
 /// </summary>
 internal sealed class PodHooks(ManagerClient client, OperatorConsole console, StatefulSetPod pod, string marker, bool json)
 {
@@ -17,6 +18,12 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
     private static readonly TimeSpan SafetyTimeout = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan LongestMove = TimeSpan.FromMinutes(1);
+
+    // A worker with its own data can serve it without a leader, but its pod has no DNS name until the hook has ended.
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The file that shows that a pod on this volume has had its local store.</summary>
+    private string CheckedMarker => marker + ".checked";
 
     /// <summary>Prepares the worker for SIGTERM, and returns the exit code.</summary>
     public async Task<int> PreStopAsync(Func<CancellationToken, Task<int>> readReplicas, CancellationToken cancellation)
@@ -40,14 +47,59 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
         return isSafe && replicas is not null ? ExitCodes.Left : ExitCodes.Failed;
     }
 
-    /// <summary>Undoes the decommission of an earlier scale-in, and returns the exit code.</summary>
+    /// <summary>Waits until the other voters are a majority without this manager, and returns the exit code.</summary>
+    public async Task<int> PreStopVoterAsync(CancellationToken cancellation)
+    {
+        for (string? shown = null; ; await Task.Delay(console.WatchInterval, console.Time, cancellation))
+        {
+            var voters = (await client.ViewAsync(cancellation)).Voters;
+
+            // Waiting is pointless if the others can never be a majority, or if the majority is lost already.
+            var isHopeless = voters.Count < 3 || voters.Count(voter => voter.Linked) <= voters.Count / 2;
+            if (isHopeless || StopVerdict.Quorum(pod.Name, voters).FirstOrDefault() is not { } reason)
+                return ExitCodes.Left;
+            if (reason != shown)
+                console.WriteError($"{pod.Name} cannot stop safely yet: {shown = reason}.");
+        }
+    }
+
+    /// <summary>Undoes the decommission of an earlier scale-in, gets the worker's local store back, and returns the exit code.</summary>
     public async Task<int> PostStartAsync(CancellationToken cancellation)
     {
-        if (!File.Exists(marker))
+        var isScaledIn = File.Exists(marker);
+        if (isScaledIn)
+            await SendAsync(new ServerCommand.Decommission(false), cancellation);
+        var mustFinish = isScaledIn || !File.Exists(CheckedMarker);
+        using var expiry = new CancellationTokenSource(mustFinish ? Timeout.InfiniteTimeSpan : CheckTimeout, console.Time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, expiry.Token);
+        try
+        {
+            await RetryAsync(TryReclaimStoreAsync, limit.Token);
+        }
+        catch (OperationCanceledException) when (expiry.IsCancellationRequested)
+        {
+            console.WriteError($"Could not check where the local store of {pod.Name} is. If another worker serves it, run 'backup restore {pod.Name}'.");
             return ExitCodes.Left;
-        await SendAsync(new ServerCommand.Decommission(false), cancellation);
+        }
+
         File.Delete(marker);
+        if (!File.Exists(CheckedMarker))
+            await File.WriteAllTextAsync(CheckedMarker, "", cancellation);
         return ExitCodes.Left;
+    }
+
+    /// <summary>A worker accepts no clients while another one serves its local store. Returns false if it is too early to tell.</summary>
+    private async Task<bool> TryReclaimStoreAsync(CancellationToken cancellation)
+    {
+        if ((await client.DataAsync(cancellation)).LocalStores.FirstOrDefault(store => store.Name == pod.Name)?.Primary is not { } primary || primary == pod.Name)
+            return true;
+        if (RolloutRules.Find(await client.ViewAsync(cancellation), pod.Name) is not { State: ServerState.Up or ServerState.Draining, Report: var report })
+            return false;
+
+        // The worker ignores the order until it has found out that its store is elsewhere. It opens its ports when it has.
+        if (report.Decommissioned != true && report.Origins.Any(store => store.Origin == pod.Name && store.State == OriginState.Elsewhere))
+            return await ExecuteAsync(new ServerCommand.Backup(BackupOrder.Restore, null, Force: false), cancellation);
+        return report.Decommissioned == true || report.Port > 0;
     }
 
     private async Task<int?> ReadAsync(Func<CancellationToken, Task<int>> readReplicas, CancellationToken cancellation)
@@ -71,16 +123,24 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
     }
 
     /// <summary>Repeats a command until the worker has executed it. The worker may not have reached a manager yet.</summary>
-    private async Task SendAsync(ServerCommand command, CancellationToken cancellation)
+    private Task SendAsync(ServerCommand command, CancellationToken cancellation) => RetryAsync(token => ExecuteAsync(command, token), cancellation);
+
+    private async Task<bool> ExecuteAsync(ServerCommand command, CancellationToken cancellation)
     {
-        string? shown = null;
-        while (true)
+        var outcome = await client.CommandAsync(pod.Name, command, by: console.By, cancellation: cancellation);
+        console.WriteLine(json ? ReplyJson.Of(outcome) : CommandLines.Of(outcome));
+        return true;
+    }
+
+    /// <summary>Repeats a step until it returns true.</summary>
+    private async Task RetryAsync(Func<CancellationToken, Task<bool>> step, CancellationToken cancellation)
+    {
+        for (string? shown = null; ; await Task.Delay(console.WatchInterval, console.Time, cancellation))
         {
             try
             {
-                var outcome = await client.CommandAsync(pod.Name, command, by: console.By, cancellation: cancellation);
-                console.WriteLine(json ? ReplyJson.Of(outcome) : CommandLines.Of(outcome));
-                return;
+                if (await step(cancellation))
+                    return;
             }
             catch (FleetException failure) when (failure is not RequestRefusedException { Code: FailureCode.UnknownAction or FailureCode.NotAuthorized })
             {
@@ -88,8 +148,6 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
                     console.WriteError($"{failure.Message} Retrying.");
                 shown = failure.Message;
             }
-
-            await Task.Delay(console.WatchInterval, console.Time, cancellation);
         }
     }
 
