@@ -42,6 +42,8 @@ public class PageSpecs
         using var page = await browser.OpenAsync($"http://127.0.0.1:{http}/");
 
         await ShowsAsync(page, "All is well");
+        Assert.Equal("true", await page.RunAsync("document.querySelector('.servers').offsetTop < document.querySelector('.plots').offsetTop"));
+        Assert.Contains("leader elected or lost", await page.RunAsync("document.querySelector('.plots-head .keys').textContent"), StringComparison.Ordinal);
         await RebalanceAndFindAsync(page, manager);
         await PressAsync(page, ".server button", "first");
         await PressAsync(page, ".actions button", "Drain");

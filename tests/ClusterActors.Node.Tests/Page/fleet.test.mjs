@@ -34,10 +34,11 @@ test("a server that left is no trouble, one that was lost is", () => {
   const gone = fleet([worker("a"), worker("b", { state: "gone" })]);
   const events = (...kinds) => ({ ...gone, events: kinds.map((kind, time) => ({ time, kind, node: "b", text: "" })) });
   assert.equal(worst(events("came", "draining", "gone"))[0], Level.fact);
-  assert.equal(worst(events("came", "unreachable", "gone"))[0], Level.warning);
-  assert.equal(worst(gone)[0], Level.warning);
+  assert.equal(worst(events("came", "unreachable", "gone"))[0], Level.trouble);
+  assert.equal(servers(events("came", "unreachable", "gone"))[0].stateText, "lost");
+  assert.equal(worst(gone)[0], Level.trouble);
   assert.equal(worst({ ...gone, eventsHidden: true, left: ["b"] })[0], Level.fact);
-  assert.equal(worst({ ...gone, eventsHidden: true, left: [] })[0], Level.warning);
+  assert.equal(worst({ ...gone, eventsHidden: true, left: [] })[0], Level.trouble);
 });
 
 test("a server without a fleet needs no manager", () =>

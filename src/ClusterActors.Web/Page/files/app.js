@@ -1,4 +1,4 @@
-// The dashboard: a status summary, the last hour, the servers, their data and their events.
+// The dashboard: a status summary, the servers, the last hour, their data and their events.
 import { html, render, useEffect, useRef, useState } from "./lib/preact.js";
 import { get, remove, watch } from "./api.js";
 import { ActionDialog, actionsFor, fleetActions } from "./actions.js";
@@ -6,7 +6,7 @@ import { Data, useData } from "./data.js";
 import { bytes, count, duration, isStandalone, isLost, Level, number, rates, sentence, servers, signs, spareVoters, totals, troubles, versions } from "./fleet.js";
 import { Moves } from "./moves.js";
 import { History, ranges } from "./history.js";
-import { Plot } from "./plots.js";
+import { MarkKeys, Plot } from "./plots.js";
 import { roomTroubles } from "./roomfigures.js";
 import { Rooms, useRooms } from "./rooms.js";
 import { SignIn } from "./signin.js";
@@ -64,17 +64,20 @@ function Page() {
     <${Summary} fleet=${fleet} rows=${rows} link=${link} stored=${stored} rooms=${rooms}/>
     <${Totals} fleet=${fleet} rows=${rows}/>
     <${Moves} rows=${rows} maySteer=${maySteer}/>
-    <div class="ranges" role="group" aria-label="Longest time that the plots show">
-      ${ranges.map(([seconds, title]) => html`<button aria-pressed=${seconds === range} onClick=${() => setRange(seconds)}>${title}</button>`)}
+    <${Servers} rows=${rows} events=${events} maySteer=${maySteer} onAct=${setAction}/>
+    <div class="plots-head">
+      <${MarkKeys}/>
+      <div class="ranges" role="group" aria-label="Longest time that the plots show">
+        ${ranges.map(([seconds, title]) => html`<button aria-pressed=${seconds === range} onClick=${() => setRange(seconds)}>${title}</button>`)}
+      </div>
     </div>
     <div class="plots">
       <${Plot} title="Clients" what="clients" ...${plot}/>
-      <${Plot} title="Messages per second" what="messages" ...${plot}/>
+      <${Plot} title="Messages per second" what="messages" unit="/s" ...${plot}/>
       <${Plot} title="CPU of the process" what="cpu" unit="%" ...${plot}/>
       <${Plot} title="Handler time (mean)" what="handlerMs" unit="ms" ...${plot}/>
-      <${Plot} title="Handler errors per second" what="errors" ...${plot}/>
+      <${Plot} title="Handler errors per second" what="errors" unit="/s" ...${plot}/>
     </div>
-    <${Servers} rows=${rows} events=${events} maySteer=${maySteer} onAct=${setAction}/>
     <${Data} ...${stored} isStandalone=${isStandalone(fleet)}/>
     <${Rooms} ...${rooms}/>
     <${Events} events=${events} isHidden=${fleet.eventsHidden}/>

@@ -5,7 +5,7 @@ export const Level = { fact: 0, warning: 1, trouble: 2 };
 
 /** A symbol for each level and each server state, so that they do not depend on colour alone. */
 export const signs = ["●", "▲", "✕"];
-const stateSigns = { unreachable: "✕", late: "▲", gone: "○", draining: "▽", up: "●" };
+const stateSigns = { unreachable: "✕", lost: "✕", late: "▲", gone: "○", draining: "▽", up: "●" };
 
 const nearlyFullRatio = 0.9;
 const busyPercent = 90;
@@ -77,10 +77,11 @@ function leftGracefully(events) {
 
 function row(server, rate, workers) {
   const troubles = troublesOf(server, rate, workers);
+  const state = server.state === "gone" && !server.left ? "lost" : server.state;
   return {
-    ...server, sign: stateSigns[server.state] ?? "▲", troubles, isWorker: true,
+    ...server, sign: stateSigns[state] ?? "▲", troubles, isWorker: true,
     level: Math.max(...troubles.map(trouble => trouble.level), Level.fact),
-    stateText: server.state === "draining" && server.notReady ? "not ready" : server.state,
+    stateText: server.state === "draining" && server.notReady ? "not ready" : state,
     uptime: server.uptime == null || isLost(server) ? null : server.uptime + server.lastReport,
     cpu: rate.cpu ?? cpuOf(server),
     rate: isLost(server) ? null : rate.messages,
@@ -123,7 +124,7 @@ function troublesOf(server, rate, workers) {
   const { state, clientCount: clients, maxClientCount: maxClients } = server;
   if (state === "unreachable") add(Level.trouble, "cannot be reached");
   if (state === "late") add(Level.warning, `has not reported for ${duration(server.lastReport)}`);
-  if (state === "gone") add(server.left ? Level.fact : Level.warning, server.left ? "has left" : "is lost: it was unreachable for too long");
+  if (state === "gone") add(server.left ? Level.fact : Level.trouble, server.left ? "has left" : "is lost: it was unreachable for too long");
   if (state === "draining" && server.lastResort) add(Level.warning, "is not ready: it is starting or stopping");
   else if (state === "draining" && server.notReady) add(Level.warning, "is not ready: it gets no new clients until it can write");
   else if (state === "draining") add(Level.warning, clients > 0 ? `is draining, ${count(clients, "client")} left` : "is drained and gets no new clients");

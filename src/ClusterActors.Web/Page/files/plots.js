@@ -53,7 +53,7 @@ function draw(container, lines, times, unit, range, events) {
     scales: { x: { time: true, range: plot => span(plot.data[0], range) }, y: { range: (_, __, highest) => [0, Math.max(highest * 1.1, unit === "ms" ? 0.01 : 5)] } },
     axes: [
       { ...axis, size: 26, values: (_, ticks, __, ___, step) => ticks.map(tick => clock(tick, step < 60)), space: 70, incrs: [5, 10, 30, 60, 120, 300, 600, 900, 1800] },
-      { ...axis, size: 46, values: (_, ticks) => ticks.map(tick => compact.format(tick)), space: 28 },
+      { ...axis, size: unit === "ms" ? 68 : 52, values: (_, ticks) => ticks.map(tick => withUnit(compact.format(tick), unit)), space: 28 },
     ],
     series: [{}, ...lines.map(line => ({ label: line.name, stroke: line.colour, width: 1.6, points: { show: plot => plot.data[0].length < 8 } }))],
     plugins: [marks(events, theme)],
@@ -64,6 +64,14 @@ const clock = (seconds, hasSeconds) =>
   new Date(seconds * 1000).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit", second: hasSeconds ? "2-digit" : undefined, hourCycle: "h23" });
 
 const compact = new Intl.NumberFormat("en", { notation: "compact" });
+
+const withUnit = (text, unit) => !unit || unit.startsWith("/") ? text + unit : `${text} ${unit}`;
+
+/** The legend of the vertical lines, which all plots share. */
+export const MarkKeys = () => html`<ul class="keys" aria-label="Vertical lines in the plots">
+  <li><i class="mark command"></i>command</li>
+  <li><i class="mark leader"></i>leader elected or lost</li>
+</ul>`;
 
 /** A plot with a legend of current values. */
 export function Plot({ title, what, unit = "", history, range, events, isDark }) {
@@ -96,5 +104,5 @@ export function Plot({ title, what, unit = "", history, range, events, isDark })
 
 const value = (line, unit) => {
   const last = line.values.slice(-2).findLast(value => value != null);
-  return last == null ? "–" : `${number.format(last < 10 ? Number(last.toPrecision(2)) : Math.round(last))}${unit && ` ${unit}`}`;
+  return last == null ? "–" : withUnit(number.format(last < 10 ? Number(last.toPrecision(2)) : Math.round(last)), unit);
 };
