@@ -8,10 +8,10 @@ public sealed class Catalog
 {
     private static readonly Item[] Items =
     [
-        new(0, "🎻", "Violin", "Spruce and maple, with bow and case."),
-        new(0, "🔭", "Brass telescope", "On its original tripod."),
-        new(0, "🏺", "Amphora", "Painted terracotta, one handle restored."),
-        new(0, "📻", "Valve radio", "Walnut cabinet. It still plays."),
+        new(0, "pictures/violin.svg", "Violin", "Spruce and maple, with bow and case."),
+        new(0, "pictures/telescope.svg", "Brass telescope", "On its original tripod."),
+        new(0, "pictures/amphora.svg", "Amphora", "Painted terracotta, one handle restored."),
+        new(0, "pictures/radio.svg", "Valve radio", "Walnut cabinet. It still plays."),
     ];
 
     // After a restart it starts elsewhere, because the fleet remembers the lots that are sold.

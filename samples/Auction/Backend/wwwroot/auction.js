@@ -104,7 +104,8 @@ async function bid(amount) {
 
 function showItem(next) {
   [item, view] = [next, undefined];
-  for (const field of ["picture", "title", "description"]) element(field).textContent = item[field];
+  element("picture").src = item.picture;
+  for (const field of ["title", "description"]) element(field).textContent = item[field];
   element("lot").textContent = `Lot ${item.lot}`;
   render();
 }

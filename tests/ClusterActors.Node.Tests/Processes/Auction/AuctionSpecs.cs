@@ -38,6 +38,7 @@ public sealed class AuctionSpecs
     public static async Task<(BrowserTab Ann, BrowserTab Bo)> BidThroughAKillAsync(RunningAuction auction)
     {
         var (ann, bo) = await auction.JoinAsync();
+        await ann.HoldsAsync("document.querySelector('#picture').naturalWidth > 0");
         await PressAsync(ann, 10);
         await PressAsync(bo, 20);
         await ListsAsync(ann, "Bo 20, Ann 10");
