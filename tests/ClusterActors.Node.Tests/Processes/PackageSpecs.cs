@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using ClusterActors.Node.Tests.Processes.Auction;
 
 namespace ClusterActors.Node.Tests.Processes;
@@ -92,6 +93,23 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
         Assert.Equal("Hello Bo", await FirstLineAsync("run", "--no-build", "--project", "caller", "--", other.Manager.ToString()));
         var (_, status) = await Tools.RunAsync(console, _packages.Root, "status", "--manager", other.Manager.ToString());
         Assert.Contains("by-file", status, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_package_that_contains_other_software_carries_its_notices()
+    {
+        var withOthers = new List<string>();
+        foreach (var file in Directory.GetFiles(_packages.Within("packages"), "*.nupkg"))
+        {
+            await using var package = await ZipFile.OpenReadAsync(file);
+            if (!package.Entries.Any(entry => Path.GetExtension(entry.Name) is ".dll" or ".so" && !entry.Name.StartsWith("ClusterActors.", StringComparison.Ordinal)))
+                continue;
+            withOthers.Add(Path.GetFileName(file));
+            Assert.Contains(package.Entries, entry => entry.FullName == "THIRD-PARTY-NOTICES.txt");
+            Assert.Contains(package.Entries, entry => entry.FullName.EndsWith("/THIRD-PARTY-NOTICES.txt", StringComparison.Ordinal));
+        }
+
+        Assert.StartsWith("ClusterActors.Node.", Assert.Single(withOthers), StringComparison.Ordinal);
     }
 
     // The five commands of docs/start/tutorial.md. Its "dotnet run" is split, because the backend needs the fleet's random ports.
