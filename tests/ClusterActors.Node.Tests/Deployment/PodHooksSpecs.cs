@@ -107,12 +107,12 @@ public sealed class PodHooksSpecs : IDisposable
     [Fact]
     public async Task A_manager_stops_when_the_others_are_a_majority_without_it()
     {
-        await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Voters(silent: 3000), Voters(silent: 0)));
+        await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, "action=2000&code=internal&msg=busy", Voters(silent: 3000), Voters(silent: 0)));
         await using var client = new ManagerClient([manager.Address]);
 
         Assert.Equal(0, await Hooks(client, "chat-manager-0").PreStopVoterAsync(CancellationToken.None));
 
-        Assert.Equal("chat-manager-0 cannot stop safely yet: quorum: 1 of 3 voters would remain, but a leader needs 2.\n", _console.Errors);
+        Assert.EndsWith("Retrying.\nchat-manager-0 cannot stop safely yet: quorum: 1 of 3 voters would remain, but a leader needs 2.\n", _console.Errors, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -50,16 +50,22 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
     /// <summary>Waits until the other voters are a majority without this manager, and returns the exit code.</summary>
     public async Task<int> PreStopVoterAsync(CancellationToken cancellation)
     {
-        for (string? shown = null; ; await Task.Delay(console.WatchInterval, console.Time, cancellation))
+        string? shown = null;
+        await RetryAsync(MayStopAsync, cancellation);
+        return ExitCodes.Left;
+
+        async Task<bool> MayStopAsync(CancellationToken token)
         {
-            var voters = (await client.ViewAsync(cancellation)).Voters;
+            var voters = (await client.ViewAsync(token)).Voters;
 
             // Waiting is pointless if the others can never be a majority, or if the majority is lost already.
             var isHopeless = voters.Count < 3 || voters.Count(voter => voter.Linked) <= voters.Count / 2;
             if (isHopeless || StopVerdict.Quorum(pod.Name, voters).FirstOrDefault() is not { } reason)
-                return ExitCodes.Left;
+                return true;
             if (reason != shown)
-                console.WriteError($"{pod.Name} cannot stop safely yet: {shown = reason}.");
+                console.WriteError($"{pod.Name} cannot stop safely yet: {reason}.");
+            shown = reason;
+            return false;
         }
     }
 
