@@ -63,7 +63,11 @@ public sealed class JavaManagerSpecs
 
         await link.SendTextAsync($"action=7&port={port}");
 
-        Assert.Equal("1000", new Parameters(await link.ReadTextAsync())["action"]);
+        // A periodic report can overtake the reply, once the port is open.
+        var message = new Parameters(await link.ReadTextAsync());
+        for (; message["action"] == "1"; message = new Parameters(await link.ReadTextAsync()))
+            Assert.Equal($"{port}", message["port"]);
+        Assert.Equal("1000", message["action"]);
         Assert.Equal($"{port}", (await ManagerStub.TakeReportAsync(link))["port"]);
     }
 
