@@ -61,7 +61,7 @@ internal sealed class ConsoleLogger : MinimalLogger
         if (message is not LogEvent entry)
             Write(Lines(message.ToString() ?? ""));
         else if (Filter.ShouldTryKeepMessage(entry, out var text))
-            Write(Lines(text), IsColoured ? ColourOf(entry.LogLevel()) : null);
+            Write(Journal.Output(entry.LogLevel(), Lines(text)), IsColoured ? ColourOf(entry.LogLevel()) : null);
     }
 }
 

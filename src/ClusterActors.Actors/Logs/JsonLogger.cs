@@ -19,7 +19,7 @@ internal sealed class JsonLogger : MinimalLogger
 
     /// <summary>Writes a line that belongs to no actor system.</summary>
     public static void Write(LogLevel level, string source, string message, DateTimeOffset time) =>
-        ConsoleLogger.Write(Line(time.UtcDateTime, level, source, message, null, null));
+        ConsoleLogger.Write(Journal.Output(level, Line(time.UtcDateTime, level, source, message, null, null)));
 
     public static string Line(LogEvent entry)
     {
@@ -34,7 +34,7 @@ internal sealed class JsonLogger : MinimalLogger
         if (message is not LogEvent entry)
             ConsoleLogger.Write(Line(TimeProvider.System.GetUtcNow().UtcDateTime, LogLevel.InfoLevel, "", message.ToString() ?? "", null, null));
         else if (Filter.ShouldTryKeepMessage(entry, out _))
-            ConsoleLogger.Write(Line(entry));
+            ConsoleLogger.Write(Journal.Output(entry.LogLevel(), Line(entry)));
     }
 
     private static string Line(DateTime time, LogLevel level, string source, string message, LogMessage? template, Exception? cause)
