@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Backup.Custody;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Logs;
@@ -55,6 +54,9 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     // Replicas serve no reads, so they need less memory.
     private const int ReplicaMemoryShare = 4;
     private const long MinMemory = 8 << 20;
+
+    // In a larger fleet, all workers dialing without a pause would overrun a returning manager.
+    private const int MaxEagerWorkers = 32;
 
     private static readonly TimeSpan PeerRefreshInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CustodyInterval = TimeSpan.FromMilliseconds(250);
@@ -231,6 +233,10 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             case PrimaryEnded ended:
                 HandleAdoptedEnded(ended.Origin);
                 break;
+            case GatewayEvents.WorkersUnavailable when _replicas.Count > 0 && _known.Live.Length <= MaxEagerWorkers:
+                _gateway.Tell(GatewayCommands.RedialManagers.Instance);
+                Timers.StartPeriodicTimer(nameof(RefreshPeers), RefreshPeers.Instance, _options.Rules.SurveyDelay / 4, PeerRefreshInterval);
+                break;
             case GatewayEvents.WorkersAnswered or GatewayEvents.WorkersUnavailable or AdoptionDue or FeedEnded:
                 break;
             default:
@@ -285,7 +291,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     private void StartPrimary(string origin, string folder, OriginStore store, Startup? startup, PrimaryCommands.TakeOver? order = null)
     {
-        var syncs = NodeMetrics.Of(Context.System).SyncDuration;
+        var metrics = NodeMetrics.Of(Context.System);
         var loop = store == _options.Stores.Own ? _options.Loop : null;
         var primary = Context.ActorOf(
             PrimaryActor.Props(new PrimaryOptions
@@ -305,7 +311,8 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 Order = order,
                 Loop = loop,
                 FreeBytes = _options.FreeBytes,
-                Synced = duration => syncs.Record(duration.TotalSeconds),
+                Synced = duration => metrics.SyncDuration.Record(duration.TotalSeconds),
+                Repaired = metrics.CountRepair,
                 Time = _options.Time,
                 Clock = _options.Clock,
             }).WithDispatcher(loop?.Dispatcher ?? PrimaryActor.Dispatcher),
@@ -407,6 +414,8 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             Refuse(FailureCode.BadRequest, $"origin must be a node id: {NodeFolder.Allowed}");
         else if (_released.Contains(offered.Origin))
             Refuse(FailureCode.Unreachable, "the previous replica is being deleted; try again in a moment");
+        else if (offered.Use == StreamUse.Read && IsOpening())
+            Refuse(FailureCode.Unreachable, $"{_options.Node} is opening its store of {offered.Origin}; try again in a moment");
         else if (offered.Use == StreamUse.Read && (IsReadAtPrimary() ? primary : replica) is { } store)
             offered.Link.Tell(new PeerLinkCommands.Accept(store, _options.Node));
         else if (offered.Use == StreamUse.Read)
@@ -419,6 +428,10 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             BeginSeeding(primary, offered);
         else
             Follow(replica ?? StartReplica(offered.Origin));
+
+        // A store that is being checked must not pass for lost. A takeover on this worker needs the replica.
+        bool IsOpening() => primary is not null && offered.Node != _options.Node
+            && !_openPrimaries.Contains(offered.Origin) && !_demoted.Contains(offered.Origin) && !_takingOver.Contains(offered.Origin);
 
         // A takeover needs the store that the register names.
         bool IsReadAtPrimary() => _openPrimaries.Contains(offered.Origin) && (replica is null || !_unconfirmed.Contains(offered.Origin));
@@ -532,12 +545,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
 
     private void HandleWorkers(GatewayEvents.WorkersAnswered answered)
     {
-        ImmutableArray<BackupPeer> peers =
-        [
-            .. from worker in answered.Workers
-               where HostAndPort.TryParse(worker.Address, out _)
-               select new BackupPeer(worker.Node, HostAndPort.TryParse(worker.Address, out var address) ? address : default!) { IsLeaving = worker.IsLeaving },
-        ];
+        var peers = BackupPeer.Of(answered);
         if (peers.Except(_known.Live).Any())
             Save(peers);
         PublishPeers(_known.With(peers, answered.Settled, _options.Rules.ReplaceAfter + PeerRefreshInterval, Now));

@@ -34,5 +34,8 @@ internal static class BackupEvents
 
         /// <summary>The workers that the planner has chosen for a partition, best first; null for a local store.</summary>
         public ImmutableArray<string>? Holders { get; init; }
+
+        /// <summary>How many replicas the planner wants for a partition; null for what the settings say.</summary>
+        public Planner.Redundancy? Redundancy { get; init; }
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Store.Files;
 
@@ -52,6 +53,14 @@ internal sealed record BackupPeer(string Node, HostAndPort Address)
 {
     /// <summary>Whether it is leaving, so that it holds a replica only if no other worker can.</summary>
     public bool IsLeaving { get; init; }
+
+    /// <summary>Returns the workers in the leader's list that have a valid address.</summary>
+    public static ImmutableArray<BackupPeer> Of(GatewayEvents.WorkersAnswered listed) =>
+    [
+        .. listed.Workers
+            .Select(worker => HostAndPort.TryParse(worker.Address, out var address) ? new BackupPeer(worker.Node, address) { IsLeaving = worker.IsLeaving } : null)
+            .OfType<BackupPeer>(),
+    ];
 }
 
 /// <summary>Ranks workers as replicas of an origin.</summary>

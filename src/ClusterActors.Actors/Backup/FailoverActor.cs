@@ -6,13 +6,14 @@ using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
-/// Takes over an origin for its parent: at the first start, after a lost disk, or on an operator's command.
+/// Checks or takes over an origin for its parent: at each start, after a lost disk, or on an operator's command.
 /// <see cref="FailoverRules"/> makes the decisions. The actor has its own thread because it writes what it fetches, and it
 /// stops after sending its result.
 /// </summary>
@@ -27,6 +28,16 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private sealed record RetryFence(IActorRef Link) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private const int FetchBytes = 4 * 1024 * 1024;
+
+    // A crash leaves a replica at most one batch ahead. A log that lacks much more is replaced instead.
+    private const int MaxTailBytes = 4 * FetchBytes;
+
+    // Replicas are on the first workers in the origin's order, unless the fleet has changed a lot.
+    private const int MaxSurveyed = 16;
+
+    // No store accepts this number, so a fence with it only asks for the store's state.
+    private const long Probe = 0;
+
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
@@ -37,6 +48,8 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private FailoverState _state;
     private ReplicaId _from;
     private IncomingStore? _incoming;
+    private ImmutableArray<RecordGroup> _tail = [];
+    private string? _progress;
     private long _entries;
     private TimeSpan _requestedAt;
 
@@ -49,7 +62,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         _options = options;
         _state = state;
         _peers = peers;
-        _register = new RegisterClient(options.Gateway, options.Origin, Self);
+        _register = new RegisterClient(options.Gateway, options.Origin, Self, options.Fleet);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -79,11 +92,17 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             case Tick:
                 Step(FailoverInput.Tick.Instance);
                 CheckFetchTimeout();
+                ReportWaiting();
                 foreach (var (node, connection) in _connections)
                     Dial(node, connection);
                 break;
             case BackupEvents.BackupPeersKnown known:
                 _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
+                break;
+            case GatewayEvents.WorkersAnswered listed:
+                HandleWorkers(listed);
+                break;
+            case GatewayEvents.WorkersUnavailable:
                 break;
             case PeerLinkEvents.Opened opened when _connections.GetValueOrDefault(opened.Node) is { IsDialing: true } connection:
                 (connection.Link, connection.IsDialing) = (opened.Link, false);
@@ -93,6 +112,8 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
                 break;
             case PeerLinkEvents.Failed failed when _connections.FirstOrDefault(connection => connection.Value.IsDialing && _peers[connection.Key].Address == failed.Address) is { Key: { } node }:
                 HandleLinkLost(node, failed.Reason);
+                if (failed.RefusalCode == FailureCode.UnknownNode || (_state.Phase == FailoverPhase.Surveying && failed.RefusalCode != FailureCode.Unreachable))
+                    Step(new FailoverInput.Replied(node, null));
                 break;
             case PeerLinkEvents.Ended ended when NodeOf(ended.Link) is { } node:
                 HandleLinkLost(node, ended.Reason);
@@ -135,27 +156,30 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     {
         switch (effect)
         {
-            case FailoverEffect.Read when _state.Phase == FailoverPhase.Fencing:
+            case FailoverEffect.Read when _state.Phase != FailoverPhase.Reading:
                 // Checks whether another worker has started a takeover meanwhile.
                 _register.Read();
                 break;
             case FailoverEffect.Read:
                 _register.Read();
-                ReportProgress("asking the managers for the primary", null);
+                ReportProgress(_state.ForgottenAfter is null ? "asking the managers for the primary" : "waiting for a newer primary, which the managers have forgotten", null);
                 break;
             case FailoverEffect.Change change:
                 _register.Change(change.Revision, change.Value);
                 break;
             case FailoverEffect.Fence fence:
-                ReportProgress($"waiting for {string.Join(", ", fence.Stores.Select(replica => replica.Node).Distinct())}", null);
-                foreach (var node in fence.Stores.Select(replica => replica.Node).Union(fence.AndOthers ? _peers.Keys : []))
-                {
-                    if (!_connections.TryGetValue(node, out var connection))
-                        Dial(node, _connections[node] = new ReplicaConnection());
-                    else if (!connection.Link.IsNobody())
-                        Fence(connection.Link);
-                }
-
+                Ask(fence.Stores.Select(replica => replica.Node).Union(fence.AndOthers ? _peers.Keys : []));
+                break;
+            case FailoverEffect.Probe probe:
+                Ask(probe.Nodes);
+                break;
+            case FailoverEffect.ListWorkers:
+                ReportProgress("asking the other workers for a replica", null);
+                _options.Gateway.Tell(new GatewayCommands.AskWorkers(0, _options.Origin), Self);
+                break;
+            case FailoverEffect.Extend extend:
+                _from = extend.From;
+                FetchLog(extend.After);
                 break;
             case FailoverEffect.Prepare prepare:
                 Prepare(prepare.From);
@@ -164,12 +188,16 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
                 Fetch(fetch.From);
                 break;
             case FailoverEffect.BecomePrimary own:
-                var fetched = _incoming;
-                _incoming = null;
+                var fetched = own.Source == FailoverSource.Fetched ? _incoming : null;
+                _incoming = fetched is null ? _incoming : null;
                 End(new FailoverEvents.Succeeded(own.Ownership, own.Source, fetched, own.MayLack, FailoverRules.PreferredReplicas(_state))
                 {
-                    FollowsLoss = _state is { Succession.IsPlanned: false, Register.Active: { } active } && !_state.Accepted.ContainsKey(active.Primary),
+                    FollowsLoss = _state is { Succession.IsPlanned: false, Register.Active: { } active } && !_state.Accepted.Any(store => store.Id == active.Primary),
+                    KeepsId = own.KeepsId,
                 });
+                break;
+            case FailoverEffect.Resume:
+                End(new FailoverEvents.Succeeded(null, FailoverSource.Kept, null, MayLack: false, []) { KeepsId = true, Tail = _tail });
                 break;
             case FailoverEffect.GiveUp given:
                 End(new FailoverEvents.Failed(given.Reason, given.Primary));
@@ -183,7 +211,46 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         Context.Stop(Self);
     }
 
-    private static void ReportProgress(string what, long? entries) => Context.Parent.Tell(new FailoverEvents.Progress(what, entries));
+    private void ReportProgress(string what, long? entries)
+    {
+        if (what != _progress || entries is not null)
+            Context.Parent.Tell(new FailoverEvents.Progress(_progress = what, entries));
+    }
+
+    /// <summary>Names the workers that are awaited and, once that takes longer than a lease explains, the way out.</summary>
+    private void ReportWaiting()
+    {
+        if (_state.Phase is not (FailoverPhase.Checking or FailoverPhase.Fencing))
+            return;
+        var awaited = string.Join(", ", _state.Witnesses.Awaited);
+        var force = _options.Origin == _options.Node ? $"backup restore {_options.Origin} --force" : $"backup adopt {_options.Origin} --by {_options.Node} --force";
+        ReportProgress(
+            _state.IsForced || Now < _state.AskingSince + _options.Rules.ForcedAfter ? $"waiting for {(awaited.Length > 0 ? awaited : "the newest store")}"
+            : awaited.Length > 0 ? $"waiting for {awaited}, which may have newer writes; start it, or accept the loss with '{force}'"
+            : $"no worker is sure to have all acknowledged writes; accept the loss with '{force}'",
+            null);
+    }
+
+    private void Ask(IEnumerable<string> nodes)
+    {
+        foreach (var node in nodes)
+        {
+            if (!_connections.TryGetValue(node, out var connection))
+                Dial(node, _connections[node] = new ReplicaConnection());
+            else if (!connection.Link.IsNobody())
+                Fence(connection.Link);
+        }
+    }
+
+    private void HandleWorkers(GatewayEvents.WorkersAnswered listed)
+    {
+        var peers = BackupPeer.Of(listed);
+        _peers = _peers.SetItems(peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
+
+        // This worker can have a replica too, even of its own store.
+        var nodes = BackupPeerOrder.Of(_options.Origin, _options.Host, peers, []).OrderByDescending(node => node == _options.Node);
+        Step(new FailoverInput.WorkersListed([.. _state.IsForced ? nodes : nodes.Take(MaxSurveyed)], listed.Settled));
+    }
 
     private void Dial(string node, ReplicaConnection connection)
     {
@@ -207,13 +274,13 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private void Drop()
     {
         _incoming?.Dispose();
-        (_incoming, _from, _entries, _checkpoint) = (null, default, 0, null);
+        (_incoming, _from, _entries, _checkpoint, _tail) = (null, default, 0, null, []);
     }
 
     private void Fence(IActorRef link)
     {
-        if (_state is { Phase: FailoverPhase.Fencing, Ownership: var ownership })
-            link.Tell(new PeerLinkCommands.Send(new BackupMessage.Fence(ownership)));
+        if (_state.Phase is FailoverPhase.Fencing or FailoverPhase.Checking or FailoverPhase.Surveying)
+            link.Tell(new PeerLinkCommands.Send(new BackupMessage.Fence(_state.Phase == FailoverPhase.Fencing ? _state.Ownership : Probe)));
     }
 
     private void HandleMessage(string node, PeerLinkEvents.Came received)
@@ -221,14 +288,13 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         switch (received.Message)
         {
             case BackupMessage.Fenced { WaitMs: { } wait }:
-                ReportProgress($"waiting for the old primary's lease at {node} to expire", null);
                 Timers.StartSingleTimer(received.Link, new RetryFence(received.Link), TimeSpan.FromMilliseconds(Math.Min(wait, _options.Rules.Lease.TotalMilliseconds)));
                 break;
-            case BackupMessage.Fenced { Refused: not null } refused:
-                Step(new FailoverInput.Outbid(refused.Promised.Ownership));
-                break;
             case BackupMessage.Fenced fenced:
-                Step(new FailoverInput.Accepted(new ReplicaId(node, fenced.Store), fenced.Last.ToLog(), fenced.Promised.Ownership));
+                Step(new FailoverInput.Replied(node, new Witness(new ReplicaId(node, fenced.Store), fenced.Promised.ToLog(), fenced.Last.ToLog(), fenced.Commit)));
+                break;
+            case BackupMessage.Fetched fetched when node == _from.Node && _state.Phase == FailoverPhase.Extending:
+                HandleTail(fetched);
                 break;
             case BackupMessage.Fetched fetched when node == _from.Node:
                 HandleFetched(fetched);
@@ -315,7 +381,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
     private void CheckFetchTimeout()
     {
         var timeout = _state.Phase == FailoverPhase.Preparing ? _options.Rules.PrepareTimeout : _options.Rules.FetchTimeout;
-        if (_state.Phase is not (FailoverPhase.Preparing or FailoverPhase.Fetching) || Now < _requestedAt + timeout)
+        if (_state.Phase is not (FailoverPhase.Preparing or FailoverPhase.Fetching or FailoverPhase.Extending) || Now < _requestedAt + timeout)
             return;
         _log.Warning("{Node} has not sent data of {Origin} for {Seconds} s. The takeover continues without that reply", _from.Node, _options.Origin, timeout.TotalSeconds);
         Reject($"{_from.Node} does not reply");
@@ -349,6 +415,22 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             Reject($"the records from {_from.Node} end at {last} instead of {fetched.Point}");
     }
 
+    private void HandleTail(BackupMessage.Fetched fetched)
+    {
+        var own = _state.Own!.Last;
+        if (fetched.Records.IsEmpty || !RecordGroup.TryRead(fetched.Records, out var records, out _) || records!.Last.Term != own.Term || _tail.Sum(group => group.Bytes.Length) > MaxTailBytes)
+        {
+            Reject($"the log of {_from.Node} does not continue closely after {own}");
+            return;
+        }
+
+        _tail = _tail.Add(records);
+        if (fetched.HasMore)
+            FetchLog(records.Last);
+        else
+            Step(FailoverInput.Fetched.Instance);
+    }
+
     private bool TryAppend(BackupMessage.Fetched fetched)
     {
         if (RecordGroup.TryRead(fetched.Records, out var batch, out var reason))
@@ -377,16 +459,22 @@ internal static class FailoverEvents
     public sealed record Progress(string What, long? Entries) : INoSerializationVerificationNeeded;
 
     /// <summary>This worker can become the primary.</summary>
-    /// <param name="Ownership">The ownership number issued to it.</param>
+    /// <param name="Ownership">The ownership number issued to it; null if it resumes with the one that it has.</param>
     /// <param name="Source">Where the data comes from.</param>
     /// <param name="Fetched">The fetched store, which the receiver completes; null if nothing was fetched.</param>
     /// <param name="MayLack">Whether acknowledged writes may be missing.</param>
     /// <param name="PreferredReplicas">Workers that already have the data, best first.</param>
-    public sealed record Succeeded(long Ownership, FailoverSource Source, IncomingStore? Fetched, bool MayLack, ImmutableArray<string> PreferredReplicas)
+    public sealed record Succeeded(long? Ownership, FailoverSource Source, IncomingStore? Fetched, bool MayLack, ImmutableArray<string> PreferredReplicas)
         : INoSerializationVerificationNeeded
     {
         /// <summary>See <see cref="BackupRules.FollowsLoss"/>.</summary>
         public bool FollowsLoss { get; init; }
+
+        /// <summary>See <see cref="FailoverEffect.BecomePrimary.KeepsId"/>.</summary>
+        public bool KeepsId { get; init; }
+
+        /// <summary>Records that the receiver appends to the log of the store that it keeps.</summary>
+        public ImmutableArray<RecordGroup> Tail { get; init; } = [];
     }
 
     /// <summary>The takeover is not possible.</summary>

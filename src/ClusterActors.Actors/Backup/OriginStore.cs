@@ -1,13 +1,9 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
-using Akka.Event;
-using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Store.Entries;
-using ClusterActors.Store.Files;
 using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup;
@@ -241,10 +237,7 @@ internal sealed class OpenOrigin : IDisposable
     /// <exception cref="IOException">A disk operation failed.</exception>
     public static OpenOrigin Begin(StoreDisk disk, long? ownership, TimeProvider time, TimeProvider clock)
     {
-        var file = disk.File;
-        disk.Save(ownership is { } issued
-            ? new StoreMetadata(file.Store, new LogTerm(issued, 1), issued, null, null)
-            : file with { Term = file.Term with { Start = file.Term.Start + 1 } });
+        disk.Save(disk.File.NextTerm(ownership, time.GetUtcNow().ToUnixTimeMilliseconds()));
         var origin = new OpenOrigin(disk, time, clock);
         var term = new GroupWriter(origin._term, disk.Log.Index.Last.Sequence + 1);
         term.BeginTerm();
@@ -281,86 +274,6 @@ internal sealed class OpenOrigin : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => Disk.Dispose();
-}
-
-/// <summary>
-/// The directory of an origin's store on this worker. Opens, replaces or clears the store in it. Not thread-safe; every
-/// method blocks on the disk.
-/// </summary>
-internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log)
-{
-    /// <summary>The store; null if it is missing or damaged.</summary>
-    public StoreDisk? Disk { get; private set; }
-
-    /// <summary>Describes the damage; null if there is none.</summary>
-    public string? Damage { get; private set; }
-
-    /// <summary>
-    /// Whether this worker can resume as primary without a failover: it was the primary when it stopped, has not been
-    /// fenced, and lacks nothing that replicas may have.
-    /// </summary>
-    [MemberNotNullWhen(true, nameof(Disk))]
-    public bool CanResume => Disk is { } disk && (options.Rules.IsStandalone || (disk.File is { Set: { } set, Promised: var promised, Term: var term }
-        && promised <= term.Ownership
-        && (!disk.IsTorn || set.Needed == 0)));
-
-    /// <summary>Opens the existing store. A standalone server without one creates an empty store.</summary>
-    /// <exception cref="StoreBrokenException">The store of a standalone server is damaged.</exception>
-    /// <exception cref="IOException">A disk operation failed.</exception>
-    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
-    public void Open()
-    {
-        try
-        {
-            Disk = StoreDisk.Open(options.Disk, log);
-            if (Disk is null && options.Rules.IsStandalone)
-                Disk = StoreDisk.Create(options.Disk, StoreFile.New());
-        }
-        catch (StoreBrokenException broken) when (!options.Rules.IsStandalone)
-        {
-            // The replicas may have all the data.
-            Damage = broken.Message;
-            log.Error("The store in {Directory} is damaged and will be restored from a replica if there is one: {Reason}", options.Disk.Directory, broken.Message);
-        }
-    }
-
-    /// <summary>Creates the initial state of a failover.</summary>
-    /// <param name="order">The operator's command, if any.</param>
-    public FailoverState CreateFailoverState(PrimaryCommands.TakeOver? order) => new()
-    {
-        Rules = options.Rules,
-        Node = options.Node,
-        Store = Disk?.File.Store,
-        IsTorn = Disk is { IsTorn: true },
-        IsOrdered = order is not null,
-        IsForced = order is { IsForced: true },
-        Succession = order?.Succession,
-        YieldsUntil = order is null && Disk?.File is { } file && file.Promised > file.Term.Ownership ? options.Clock.GetElapsedTime(0) + options.Rules.TakeoverTimeout : default,
-    };
-
-    /// <summary>Moves the store that a failover produced into place.</summary>
-    /// <exception cref="IOException">A disk operation failed.</exception>
-    public StoreDisk Place(FailoverEvents.Succeeded failover)
-    {
-        if (failover.Source == FailoverSource.Kept)
-            return Disk!;
-        Clear();
-        if (Damage is not null)
-            log.Warning("The damaged store was moved to {Aside}", DirectoryMove.SetAside(options.Disk.Directory));
-        Damage = null;
-        return Disk = failover.Fetched is { } fetched ? fetched.Complete(StoreFile.New()) : StoreDisk.Create(options.Disk, StoreFile.New());
-    }
-
-    /// <summary>Deletes the store, because its data is now elsewhere.</summary>
-    /// <exception cref="IOException">A disk operation failed.</exception>
-    public void Clear()
-    {
-        Disk?.Remove(options.Origin, log);
-        Disk = null;
-    }
-
-    /// <summary>Closes the store and keeps its files.</summary>
-    public void Close() => Disk?.Dispose();
 }
 
 /// <summary>The location and sizes of a store.</summary>

@@ -38,8 +38,7 @@ internal sealed class Primary
     private TimeSpan _scrubAt;
 
     /// <summary>
-    /// Starts a term. <paramref name="failover"/> is the result of the failover, or null if the store keeps its ownership
-    /// number.
+    /// Starts a term. <paramref name="failover"/> is the result of the failover, or null on a standalone server.
     /// </summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
     public Primary(
@@ -253,7 +252,7 @@ internal sealed class Primary
 
     private void FenceWhenSettled(IActorRef link, long ownership)
     {
-        if (_fence is { } earlier)
+        if (_fence is { } earlier && ownership > 0)
             Fence(earlier.Link, earlier.Ownership);
         if (!_writer.HasUncommitted || !Serves || ownership <= State.Term.Ownership)
         {
@@ -267,9 +266,10 @@ internal sealed class Primary
 
     private void Fence(IActorRef link, long ownership)
     {
-        _fence = null;
+        if (ownership > 0)
+            _fence = null;
         _replicas.Fence(ownership);
-        var isIn = State.Promised == ownership;
+        var isIn = State.IsFenced && State.Promised == ownership;
         if (isIn)
         {
             _options.Store.ServeUntil(TimeSpan.MinValue);
@@ -279,7 +279,7 @@ internal sealed class Primary
         }
 
         link.Tell(new PeerLinkCommands.Send(new BackupMessage.Fenced(
-            State.Self.Store, new LogTerm(Math.Max(State.Promised, State.Term.Ownership), 0).ToPeer(), State.Log.Last.ToPeer(), State.Committed)
+            State.Self.Store, (State.IsFenced ? new LogTerm(State.Promised, 0) : State.Term).ToPeer(), State.Log.Last.ToPeer(), Math.Max(1, State.Committed))
         {
             Refused = isIn ? null : $"ownership {Math.Max(State.Promised, State.Term.Ownership)} was already accepted",
         }));
@@ -302,44 +302,6 @@ internal sealed class Primary
 
         return null;
     }
-}
-
-/// <summary>Queries the register of one origin. Only the reply to the latest query counts. Not thread-safe.</summary>
-/// <param name="gateway">Forwards queries to the leader.</param>
-/// <param name="origin">The origin.</param>
-/// <param name="replyTo">Receives the replies.</param>
-internal sealed class RegisterClient(IActorRef gateway, string origin, IActorRef replyTo)
-{
-    private readonly string _name = OriginRegister.NameOf(origin);
-    private long _ticket;
-
-    public void Read() => Ask(new RegisterQuery.Read(++_ticket, _name));
-
-    /// <summary>Sets the register if it still has the given revision.</summary>
-    public void Change(long revision, OriginRegister value) => Ask(new RegisterQuery.CompareAndSet(++_ticket, _name, revision, value.Write()));
-
-    /// <summary>Parses the reply to the latest query; null for any other message.</summary>
-    public RegisterAnswer? ParseReply(object message)
-    {
-        if (message is not GatewayEvents.RegisterAnswered answered || answered.Ticket != _ticket)
-            return null;
-        try
-        {
-            return answered.Outcome switch
-            {
-                RegisterOutcome.Value value => new RegisterAnswer.Found(value.Revision, OriginRegister.Parse(value.Text)),
-                RegisterOutcome.Conflict conflict => new RegisterAnswer.Conflict(conflict.Revision, OriginRegister.Parse(conflict.Text)),
-                RegisterOutcome.Unavailable unavailable => new RegisterAnswer.Unavailable(unavailable.Reason),
-                _ => null,
-            };
-        }
-        catch (FormatException error)
-        {
-            return new RegisterAnswer.Unavailable($"this version cannot parse the register {_name}: {error.Message}");
-        }
-    }
-
-    private void Ask(RegisterQuery query) => gateway.Tell(new GatewayCommands.AskRegister(query), replyTo);
 }
 
 /// <summary>Builds the status of a primary for reports. Not thread-safe.</summary>

@@ -6,13 +6,15 @@ using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Store.Entries;
+using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup;
 
 /// <summary>
 /// The primary of an origin, and its only writer. It blocks on the disk, so it has its own thread or the reserved loop.
-/// States: Opening (reads the disk), FailingOver (finds the primary and fetches the data), Serving (until it is replaced or
-/// the store breaks), Idle (until an operator orders a takeover) and Broken (the server stops).
+/// States: Opening (reads the disk), FailingOver (checks the store, or finds the primary and fetches the data), Serving (until
+/// it is replaced or the store breaks), Idle (until an operator orders a takeover) and Broken (the server stops).
 /// </summary>
 internal sealed class PrimaryActor : UntypedActor, IWithTimers
 {
@@ -117,7 +119,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
                 break;
             case FailoverEvents.Failed failed:
                 _failover = ActorRefs.Nobody;
-                GiveUp(failed);
+                Try(() => GiveUp(failed));
                 break;
             default:
                 if (message is BackupEvents.BackupPeersKnown)
@@ -149,7 +151,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
                     HandleCommon(message);
                     break;
                 case PrimaryCommands.Break broken:
-                    Break(broken.Reason);
+                    HandleDamage(broken.Reason);
                     return;
                 case PeerLinkEvents.ServeAlone:
                     ServeAlone();
@@ -227,8 +229,8 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (_directory.CanResume)
-            Try(() => BecomePrimary(_directory.Disk, null));
+        if (_options.Rules.IsStandalone)
+            Try(() => BecomePrimary(_directory.Disk!, null));
         else
             HandleTakeOver(_options.Order);
     }
@@ -266,9 +268,9 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Starts a failover, which finds the primary and fetches the data if this worker is to take over.</summary>
-    private void HandleTakeOver(PrimaryCommands.TakeOver? order)
+    private void HandleTakeOver(PrimaryCommands.TakeOver? order, PrimaryState? ended = null)
     {
-        _failover = Context.ActorOf(FailoverActor.Props(_options, _directory.CreateFailoverState(order), _peers));
+        _failover = Context.ActorOf(FailoverActor.Props(_options, _directory.CreateFailoverState(order, ended), _peers));
         Timers.StartSingleTimer(nameof(LogSlowStart), LogSlowStart.Instance, SlowStartThreshold);
         Become(FailingOver);
     }
@@ -312,7 +314,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         if (primary.EndReason is PrimaryEffect.End ended)
             StepDown(ended.Primary);
         else
-            HandleTakeOver(_options.Rules.IsPlaced ? null : new PrimaryCommands.TakeOver(IsForced: false));
+            HandleTakeOver(_options.Rules.IsPlaced ? null : new PrimaryCommands.TakeOver(IsForced: false), primary.State);
     }
 
     private void ReportSet(Primary primary)
@@ -334,7 +336,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     /// <summary>Another worker is the primary. Sets aside records that may be unacknowledged, and deletes the rest.</summary>
     private void StepDown(Ownership ownership)
     {
-        _directory.Clear();
+        _directory.GiveUpTo(ownership);
         if (_options.Origin != _options.Node)
             _log.Info("The primary of {Origin} is now {Node}", _options.Origin, ownership.Primary.Node);
         else
@@ -349,22 +351,24 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 
     private void GiveUp(FailoverEvents.Failed failed)
     {
-        if (_directory.Damage is { } damage)
-        {
-            Break($"{damage}. It cannot be restored: {failed.Reason}");
-            return;
-        }
-
-        _log.Warning("The data of {Origin} is not served here: {Reason}", _options.Origin, failed.Reason);
         if (failed.Primary is { } ownership && ownership.Primary.Node != _options.Node)
         {
+            _log.Info("The data of {Origin} is not served here: {Reason}", _options.Origin, failed.Reason);
             StepDown(ownership);
             return;
         }
 
+        var reason = _directory.Damage is { } damage ? $"{damage}. It cannot be restored: {failed.Reason}" : failed.Reason;
+        if (_directory.Damage is not null && !_options.Rules.IsPlaced)
+        {
+            Break(reason);
+            return;
+        }
+
+        _log.Error("The data of {Origin} is not served: {Reason}", _options.Origin, reason);
         Refuse(
-            DataRefusal.NotReady($"the data of {_options.Origin} is not served: {failed.Reason}"),
-            new OriginView(_options.Origin, OriginState.Broken) { Why = failed.Reason, Wanted = _options.Rules.Replicas },
+            DataRefusal.NotReady($"the data of {_options.Origin} is not served: {reason}"),
+            new OriginView(_options.Origin, OriginState.Broken) { Why = reason, Wanted = _options.Rules.Replicas },
             isSettled: true);
         Become(Idle);
     }
@@ -375,10 +379,32 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
         {
             action();
         }
+        catch (Exception damage) when (damage is EntriesDamagedException or LogDamagedException && _primary is not null)
+        {
+            HandleDamage(damage.Message);
+        }
         catch (Exception failure)
         {
             Break(failure.Message);
         }
+    }
+
+    /// <summary>A damaged partition is restored from its replicas, and the others keep serving. A damaged local store stops the server.</summary>
+    private void HandleDamage(string reason)
+    {
+        if (!_options.Rules.IsPlaced || _options.Rules.IsStandalone)
+        {
+            Break(reason);
+            return;
+        }
+
+        _log.Error("The store in {Directory} is damaged and will be restored from a replica if there is one: {Reason}", _options.Disk.Directory, reason);
+        EndWatches();
+        _primary!.End(PrimaryWriter.NotWritten);
+        _primary = null;
+        _directory.MarkDamaged(reason);
+        Context.Parent.Tell(new PrimaryEvents.Closed(_options.Origin));
+        HandleTakeOver(null);
     }
 
     private void Break(string reason)
@@ -409,65 +435,6 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             subscriber.Tell(status);
         return true;
     }
-}
-
-/// <summary>Configures a <see cref="PrimaryActor"/>.</summary>
-internal sealed record PrimaryOptions
-{
-    /// <summary>The origin: the node id of the worker that created the store.</summary>
-    public required string Origin { get; init; }
-
-    /// <summary>Node id of this worker.</summary>
-    public required string Node { get; init; }
-
-    /// <summary>The host that this worker advertises. Replicas on other hosts are preferred.</summary>
-    public required string Host { get; init; }
-
-    public required StoreDiskOptions Disk { get; init; }
-
-    /// <summary>Puts are rejected when fewer bytes are free on the disk.</summary>
-    public required long ReserveBytes { get; init; }
-
-    /// <summary>Maximum bytes of log to retain for an unreachable replica. A replica that lags more gets a snapshot.</summary>
-    public required long KeepBytes { get; init; }
-
-    /// <summary>Interval between scrubs; null to scrub only on command.</summary>
-    public required TimeSpan? ScrubInterval { get; init; }
-
-    public required BackupRules Rules { get; init; }
-
-    /// <summary>Connects to other workers and the leader. Not set on a standalone server.</summary>
-    public IActorRef Gateway { get; init; } = ActorRefs.Nobody;
-
-    /// <summary>The store that handlers use.</summary>
-    public required OriginStore Store { get; init; }
-
-    /// <summary>Receives the status of the origin.</summary>
-    public required OriginStatusTable Origins { get; init; }
-
-    /// <summary>The event loop that runs the primary and its replica links; null for a dedicated thread.</summary>
-    public IStoreLoop? Loop { get; init; }
-
-    /// <summary>Passes <see cref="ReplicaCommands.Checkpoint"/> to the replica on this worker; null to fetch all entries instead.</summary>
-    public IActorRef? LocalReplicas { get; init; }
-
-    /// <summary>The command that started an adoption; null for the local store or one that was adopted earlier.</summary>
-    public PrimaryCommands.TakeOver? Order { get; init; }
-
-    /// <summary>Notified when the store prevents the server from starting; null if the server can start without it.</summary>
-    public Startup? Startup { get; init; }
-
-    /// <summary>Returns the free bytes on the disk of a directory.</summary>
-    public required Func<string, long> FreeBytes { get; init; }
-
-    /// <summary>Receives the sync duration of each batch.</summary>
-    public Action<TimeSpan> Synced { get; init; } = static _ => { };
-
-    /// <summary>Wall clock, for the expiry of entries that an earlier primary wrote.</summary>
-    public required TimeProvider Time { get; init; }
-
-    /// <summary>Monotonic clock for leases and lifetimes. It counts through suspend.</summary>
-    public required TimeProvider Clock { get; init; }
 }
 
 /// <summary>Commands for a <see cref="PrimaryActor"/>.</summary>

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;
@@ -35,7 +36,7 @@ internal sealed class PrimaryReplicas : IDisposable
     public PrimaryReplicas(PrimaryOptions options, StoreDisk disk, ImmutableDictionary<string, BackupPeer> peers, IActorRef self, ILoggingAdapter log, FailoverEvents.Succeeded? failover)
     {
         _peers = peers;
-        _register = new RegisterClient(options.Gateway, options.Origin, self);
+        _register = new RegisterClient(options.Gateway, options.Origin, self, options.Fleet);
         _options = options;
         _disk = disk;
         _self = self;
@@ -162,6 +163,8 @@ internal sealed class PrimaryReplicas : IDisposable
         _peers = _peers.SetItems(known.Peers.Select(peer => KeyValuePair.Create(peer.Node, peer)));
         if (known.MustConfirm && State.Rules.Acks == AckLevel.Local)
             State = State with { Rules = State.Rules with { Acks = AckLevel.One, Degrades = true } };
+        if (known.Redundancy is { } redundancy)
+            State = State with { Rules = State.Rules with { Replicas = redundancy.Replicas, KeepsReplica = redundancy.KeepsReplica } };
         var others = known.Peers.Where(peer => peer.Node != _options.Node);
         Step(new PrimaryInput.WorkersKnown(known.Holders?.Remove(_options.Node) ?? BackupPeerOrder.Of(_options.Origin, _options.Host, others, _preferred), known.IsSettled));
     }
@@ -177,14 +180,18 @@ internal sealed class PrimaryReplicas : IDisposable
             _ => ReplicaVerdict.Broken,
         };
         var sentAt = TimeSpan.FromTicks(ack.Sent);
-        if (verdict == ReplicaVerdict.Broken)
-            _log.Warning("The replica of {Origin} at {Node} rejects writes: {Reason}", _options.Origin, node, Wording.Quote(ack.Why ?? "", Wording.SentenceCharacters));
         var connection = _connections[node];
+        if (verdict == ReplicaVerdict.Broken && !connection.Rejects)
+            _log.Warning("The replica of {Origin} at {Node} rejects writes: {Reason}", _options.Origin, node, Wording.Quote(ack.Why ?? "", Wording.SentenceCharacters));
+        connection.Rejects = verdict == ReplicaVerdict.Broken;
+
+        // The replica has missed a part, so the snapshot must start again.
+        if (verdict is not (ReplicaVerdict.Accepted or ReplicaVerdict.Behind))
+            connection.EndSnapshot();
         if (connection.Snapshot is { EndedAt: { } endedAt } snapshot && sentAt >= endedAt && verdict == ReplicaVerdict.Accepted)
         {
             Step(new PrimaryInput.Loaded(node, snapshot.Point));
-            snapshot.Dispose();
-            connection.Snapshot = null;
+            connection.EndSnapshot();
         }
 
         Step(new PrimaryInput.Answered(node, new ReplicaAnswer(
@@ -221,6 +228,12 @@ internal sealed class PrimaryReplicas : IDisposable
                 _register.Read();
                 break;
             case PrimaryEffect.Change change:
+                if (change.Restores)
+                {
+                    _options.Repaired(StoreRepair.Register);
+                    _log.Warning("The voters have lost the newest register of {Origin}. It is restored from its primary", _options.Origin);
+                }
+
                 _register.Change(change.Revision, change.Value);
                 break;
             case PrimaryEffect.Dial dial:

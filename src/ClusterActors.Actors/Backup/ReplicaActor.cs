@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Backup.Rules;
@@ -35,7 +34,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private readonly Histogram<double> _syncs = NodeMetrics.Of(Context.System).SyncDuration;
+    private readonly NodeMetrics _metrics = NodeMetrics.Of(Context.System);
     private readonly ReplicaOptions _options;
     private readonly SnapshotReceiver _snapshot;
     private readonly ReplicaSpace _space;
@@ -149,9 +148,23 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _through = 0;
     }
 
-    private void SetAside(string reason) => _log.Error(
-        "The replica of {Origin} is unusable. It was moved to {Aside} and is being rebuilt from the primary: {Reason}",
-        _options.Origin, DirectoryMove.SetAside(_options.Disk.Directory), reason);
+    private void SetAside(string reason)
+    {
+        _metrics.CountRepair(StoreRepair.Damaged);
+        _log.Error(
+            "The replica of {Origin} is unusable. It was moved to {Aside} and is being rebuilt from the primary: {Reason}",
+            _options.Origin, DirectoryMove.SetAside(_options.Disk.Directory), reason);
+    }
+
+    private void LogDiverged(string? aside)
+    {
+        if (aside is null)
+            return;
+        _metrics.CountRepair(StoreRepair.Diverged);
+        _log.Error(
+            "The replica of {Origin} had records that its primary lacks. They were moved to {Aside}. They were never acknowledged, unless a disk is older than it was or a takeover was forced",
+            _options.Origin, aside);
+    }
 
     private void Use(StoreDisk disk)
     {
@@ -272,7 +285,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (state.Promised != _state.Promised)
         {
             Sync();
-            state = state with { Shared = _state.Shared, Committed = _state.Committed };
+            state = state with { Shared = _state.Shared, Committed = _state.Committed, IsConfirmed = _state.IsConfirmed };
             _disk.Save(_disk.File with { Term = state.Promised, Promised = state.Promised.Ownership });
         }
 
@@ -289,7 +302,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
         try
         {
-            ReplicaLog.Write(_disk.Log, _state, append.Term.ToLog(), batch);
+            LogDiverged(ReplicaLog.Write(_disk, _state, append.Term.ToLog(), batch));
             _through = batch.Last.Sequence;
             _unsyncedBytes += batch.Bytes.Length;
             return true;
@@ -307,10 +320,13 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (_unacknowledged is not { } append)
             return;
         _unacknowledged = null;
-        var begun = append.Records.IsEmpty ? 0 : _syncs.Begin();
+        var begun = append.Records.IsEmpty ? 0 : _metrics.SyncDuration.Begin();
         _disk.Log.Sync();
-        _syncs.End(begun);
+        _metrics.SyncDuration.End(begun);
         _state = ReplicaRules.Share(_state, append.Commit, _through);
+        if (!_state.IsConfirmed && IsNewest(_primaryLink))
+            _state = ReplicaRules.Confirm(_state, _disk.Log.Index, append.Commit);
+        _options.Pulse?.IsConfirmed = _state.IsConfirmed;
         _primaryLink.Tell(new PeerLinkCommands.Send(new BackupMessage.Ack(append.Term, _state.Store, _through, append.Sent)));
         _disk.KeepUpWith(_state.Committed, _unsyncedBytes);
         _unsyncedBytes = 0;
@@ -328,7 +344,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _snapshot.Dispose();
             if (ReplicaRules.NeedsSnapshot(_state, _disk.Log.Index, term, point))
             {
-                ReplicaLog.CheckKept(_state, term, point.Sequence);
+                if (point.Sequence < _disk.Log.Index.Last.Sequence)
+                    LogDiverged(ReplicaLog.Cut(_disk, _state, term, point.Sequence));
                 _snapshot.Begin();
             }
         }
@@ -343,9 +360,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     {
         _storeReader.Dispose();
         _disk.Dispose();
-        var bound = _state.LeaseUntil;
+        var before = _state;
         Use(incoming.Complete(_disk.File));
-        _state = ReplicaRules.Share(_state with { Promised = term, LeaseUntil = bound }, point.Sequence, point.Sequence);
+        _state = ReplicaRules.Share(_state with { Promised = term, LeaseUntil = before.LeaseUntil, IsConfirmed = before.IsConfirmed }, point.Sequence, point.Sequence);
         _log.Info("The replica of {Origin} has loaded a snapshot through {Point}", _options.Origin, point);
     }
 
@@ -410,6 +427,9 @@ internal sealed record ReplicaOptions
     /// <summary>The lease clock. It counts through suspend.</summary>
     public required TimeProvider Clock { get; init; }
 
+    /// <summary>The id of the fleet store that a partition belongs to; null for a local store.</summary>
+    public string? Fleet { get; init; }
+
     /// <summary>Receives the time of each message from the primary; null if that is not needed.</summary>
     public ReplicaPulse? Pulse { get; init; }
 }
@@ -425,6 +445,13 @@ internal sealed class ReplicaPulse
 
     /// <summary>The time on the lease clock.</summary>
     public TimeSpan At => TimeSpan.FromTicks(Volatile.Read(ref _ticks));
+
+    /// <inheritdoc cref="ReplicaState.IsConfirmed"/>
+    public bool IsConfirmed
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
 
     public void Beat(string store, TimeSpan now)
     {
@@ -481,7 +508,7 @@ internal static class ReplicaReplies
     /// <summary>Replies to a fence with the replica's state after it and its last record.</summary>
     public static BackupMessage.Fenced Fenced(ReplicaState state, ReplicaVerdict verdict, LogPoint last, TimeSpan now)
     {
-        var answer = new BackupMessage.Fenced(state.Store, state.Promised.ToPeer(), last.ToPeer(), state.Committed);
+        var answer = new BackupMessage.Fenced(state.Store, state.Promised.ToPeer(), last.ToPeer(), state.Vouched);
         return verdict switch
         {
             ReplicaVerdict.Waits => answer with { WaitMs = (long)Math.Ceiling((state.LeaseUntil - now).TotalMilliseconds) },

@@ -22,11 +22,19 @@ internal sealed class ReplicaConnection
     /// <summary>The snapshot that is being sent, if any.</summary>
     public SnapshotSender? Snapshot { get; set; }
 
-    /// <summary>Resets the connection and abandons any snapshot.</summary>
-    public void Clear()
+    /// <summary>Whether the replica's last reply said that it cannot write.</summary>
+    public bool Rejects { get; set; }
+
+    public void EndSnapshot()
     {
         Snapshot?.Dispose();
         Snapshot = null;
+    }
+
+    /// <summary>Resets the connection and abandons any snapshot.</summary>
+    public void Clear()
+    {
+        EndSnapshot();
         Link = ActorRefs.Nobody;
         IsDialing = false;
     }

@@ -12,24 +12,33 @@ namespace ClusterActors.Actors.Backup;
 internal static class ReplicaLog
 {
     /// <summary>
-    /// Appends the records of a batch that the log lacks, and truncates conflicting ones. The log must have the record
+    /// Appends the records of a batch that the log lacks, and sets conflicting ones aside. The log must have the record
     /// before the batch.
     /// </summary>
+    /// <returns>The file with the conflicting records; null if there were none.</returns>
     /// <exception cref="StoreBrokenException">See <see cref="CheckKept"/>.</exception>
     /// <exception cref="LogNoRoomException">There is no space for a new segment. Nothing was written.</exception>
     /// <exception cref="IOException">A disk operation failed.</exception>
-    public static void Write(OriginLog log, ReplicaState state, LogTerm term, RecordGroup batch)
+    public static string? Write(StoreDisk disk, ReplicaState state, LogTerm term, RecordGroup batch)
     {
+        var log = disk.Log;
         var first = ReplicaRules.FirstNew(log.Index, batch.Terms.AsSpan(), batch.Last);
         if (first > batch.Last.Sequence)
-            return;
-        if (first <= log.Index.Last.Sequence)
-        {
-            CheckKept(state, term, first - 1);
-            log.CutAfter(first - 1, null);
-        }
-
+            return null;
+        var aside = first <= log.Index.Last.Sequence ? Cut(disk, state, term, first - 1) : null;
         log.Append(batch.From(first));
+        return aside;
+    }
+
+    /// <summary>
+    /// Moves the records after <paramref name="kept"/> to a file. They were not acknowledged unless a disk has gone back in
+    /// time or a takeover was forced, but a replica cannot know that (rule B3).
+    /// </summary>
+    /// <inheritdoc cref="Write"/>
+    public static string? Cut(StoreDisk disk, ReplicaState state, LogTerm term, long kept)
+    {
+        CheckKept(state, term, kept);
+        return disk.Log.CutAfter(kept, $"{disk.Options.Directory}~{disk.Log.Index.Last.Term}.diverged");
     }
 
     /// <summary>
@@ -37,7 +46,7 @@ internal static class ReplicaLog
     /// old replica is then set aside, so that an operator can recover them.
     /// </summary>
     /// <exception cref="StoreBrokenException">The primary contradicts committed records.</exception>
-    public static void CheckKept(ReplicaState state, LogTerm term, long kept)
+    private static void CheckKept(ReplicaState state, LogTerm term, long kept)
     {
         if (ReplicaRules.IsContradicted(state, kept))
             throw new StoreBrokenException($"it has committed records through {state.Committed}, but the primary in term {term} has different records after {kept}");

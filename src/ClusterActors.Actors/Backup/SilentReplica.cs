@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Custody;
 using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol;
@@ -20,7 +19,7 @@ internal sealed class SilentReplica(ReplicaOptions plan, IActorRef self)
     /// <summary>How long the primary may be silent before a replica that the register does not name is deleted.</summary>
     public static readonly TimeSpan ForgottenAfter = TimeSpan.FromMinutes(10);
 
-    private readonly RegisterClient _register = new(plan.Gateway, plan.Origin, self);
+    private readonly RegisterClient _register = new(plan.Gateway, plan.Origin, self, plan.Fleet);
     private TimeSpan _askAt;
 
     private TimeSpan AskAfter => plan.AdoptAfter is { } after && after < ForgottenAfter ? after : ForgottenAfter;
@@ -37,11 +36,15 @@ internal sealed class SilentReplica(ReplicaOptions plan, IActorRef self)
     /// <summary>Handles the register's reply. Returns the event for the replica's supervisor, or null.</summary>
     public object? Judge(object answer, ReplicaState state, TimeSpan now)
     {
-        if (_register.ParseReply(answer) is not RegisterAnswer.Found { Value.Active: var active })
+        if (_register.ParseReply(answer) is not RegisterAnswer.Found { Value: { Active: var active, Issued: var issued } register })
             return null;
 
         // A register without a primary may have been lost, and the replica may then be the last copy.
-        if (active is null && !(answer is GatewayEvents.RegisterAnswered { Outcome: RegisterOutcome.Value value } && Retirement.IsMarked(value.Text)))
+        if (active is null && !register.IsRetired)
+            return null;
+
+        // So may one that has forgotten the replica's primary.
+        if (issued < state.Promised.Ownership)
             return null;
         var silence = SilenceOf(state, now);
         if (active is not null && active.Set.Has(new ReplicaId(plan.Node, state.Store)))

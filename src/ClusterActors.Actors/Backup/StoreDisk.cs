@@ -24,9 +24,8 @@ internal sealed class StoreDisk : IDisposable
     private bool _isFlushing;
     private long _unapplied;
 
-    private StoreDisk(StoreDiskOptions options, StoreMetadata file, OriginLog log, EntryStore entries, bool isTorn = false)
+    private StoreDisk(StoreDiskOptions options, StoreMetadata file, OriginLog log, EntryStore entries)
     {
-        IsTorn = isTorn;
         Options = options;
         _file = StoreFile.In(options.Directory);
         File = file;
@@ -37,12 +36,6 @@ internal sealed class StoreDisk : IDisposable
     }
 
     public StoreDiskOptions Options { get; }
-
-    /// <summary>
-    /// Whether a torn tail was truncated at opening. Normally it was never acknowledged. If the disk corrupted the last
-    /// batch later, it was acknowledged, and the replicas that confirmed it still have it.
-    /// </summary>
-    public bool IsTorn { get; }
 
     /// <summary>The store's metadata.</summary>
     public StoreMetadata File { get; private set; }
@@ -70,9 +63,9 @@ internal sealed class StoreDisk : IDisposable
         OriginLog? records = null;
         try
         {
-            (records, var isTorn) = OpenLog(options, entries.Applied, log);
+            records = OpenLog(options, entries.Applied, log);
             CheckConsistent(records.Index, entries.Applied);
-            return new StoreDisk(options, file, records, entries, isTorn);
+            return new StoreDisk(options, file, records, entries);
         }
         catch
         {
@@ -260,7 +253,7 @@ internal sealed class StoreDisk : IDisposable
         }
     }
 
-    private static (OriginLog Log, bool IsTorn) OpenLog(StoreDiskOptions options, LogPoint applied, ILoggingAdapter log)
+    private static OriginLog OpenLog(StoreDiskOptions options, LogPoint applied, ILoggingAdapter log)
     {
         var directory = StoreDiskOptions.LogIn(options.Directory);
         switch (OriginLog.Open(directory, options.Log, applied.Sequence))
@@ -268,7 +261,7 @@ internal sealed class StoreDisk : IDisposable
             case LogOpening.Opened opened:
                 if (opened.Cut is { } cut)
                     log.Warning("The end of the log was torn by a crash and has been truncated: {Tail}", cut);
-                return (opened.Log, opened.Cut is not null);
+                return opened.Log;
             case LogOpening.Damaged damaged:
                 throw new StoreBrokenException($"{damaged.Damage}. Acknowledged writes may be missing from there on, so the store is not served");
             default:

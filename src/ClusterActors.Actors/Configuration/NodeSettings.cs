@@ -258,11 +258,23 @@ public sealed record BackupSettings
     /// </summary>
     public required TimeSpan? AdoptAfter { get; init; }
 
+    /// <summary>Whether partitions get a second replica in a fleet of three workers, because <c>copies</c> is not set.</summary>
+    internal bool Grows => IsCopiesUnset && Copies == 1 && Acks == AckLevel.One;
+
+    /// <summary>Whether a write to a partition needs two disks in a fleet of three workers, because <c>whenShort</c> is not set.</summary>
+    internal bool KeepsReplica => IsWhenShortUnset && Copies > 0 && Acks != AckLevel.Local;
+
+    private bool IsCopiesUnset { get; init; }
+
+    private bool IsWhenShortUnset { get; init; }
+
     internal static BackupSettings Read(SettingsReader reader) => reader.Complete(new BackupSettings
     {
         Copies = reader.Integer("copies", 0, MaxReplicas),
         Acks = reader.Choice("acks", ("local", AckLevel.Local), ("one", AckLevel.One), ("all", AckLevel.All)),
         Degrades = reader.Choice("whenShort", ("degrade", true), ("refuse", false)),
+        IsCopiesUnset = reader.IsUnset("copies"),
+        IsWhenShortUnset = reader.IsUnset("whenShort"),
         Keep = reader.Size("keep", MinKeep, MaxKeep),
         ScrubEvery = reader.TimeOrOff("scrubEvery", TimeSpan.FromMinutes(1), TimeSpan.FromDays(365)),
         AdoptAfter = reader.TimeOrOff("adoptAfter", TimeSpan.FromSeconds(10), TimeSpan.FromDays(365)),

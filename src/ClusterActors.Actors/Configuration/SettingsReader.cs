@@ -125,6 +125,9 @@ internal sealed class SettingsReader(
         }
     }
 
+    /// <summary>Whether a key is left to its default, for keys whose default depends on the fleet.</summary>
+    public bool IsUnset(string name) => Written(name) == Default(name);
+
     /// <summary>Finishes the section and reports every key that was never read as unknown.</summary>
     public T Complete<T>(T settings)
     {

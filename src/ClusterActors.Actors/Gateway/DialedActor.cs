@@ -40,9 +40,12 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
         Context.WatchWith(dialer, new CloseRequest(CloseCode.GoingAway, "this server is leaving"));
     }
 
+    /// <inheritdoc cref="LinkEvents.Ended.RefusalCode"/>
+    protected string? RefusalCode { get; set; }
+
     protected override void PostStop()
     {
-        dialer.Tell(new LinkEvents.Ended(End, Handshake));
+        dialer.Tell(new LinkEvents.Ended(End, Handshake) { RefusalCode = RefusalCode });
         base.PostStop();
     }
 
@@ -75,7 +78,8 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
             return false;
         }
 
-        BeginFrames(FrameRules.Link with { MaxMessageBytes = Settings.MaxMessageBytes });
+        // A limit that was lowered for clients must not cut off the leader's placement table.
+        BeginFrames(FrameRules.Link with { MaxMessageBytes = Math.Max(Settings.MaxMessageBytes, GatewaySettings.DefaultMaxMessageBytes) });
         _awaitsProofReply = proof is not null;
         if (proof is not null)
             Connection.Output.WriteMessage(proof);

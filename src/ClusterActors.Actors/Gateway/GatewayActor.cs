@@ -120,6 +120,10 @@ internal sealed class GatewayActor : UntypedActor
             case GatewayCommands.ILeaderQuestion question:
                 _questions.Forward(new QuestionsActor.AskLeader(question, LeaderDial));
                 break;
+            case GatewayCommands.RedialManagers:
+                foreach (var dial in _dials.Values)
+                    dial.Tell(message);
+                break;
             case GatewayEvents.ClusterTold told:
                 _membership.Tell(told);
                 break;
@@ -192,7 +196,7 @@ internal sealed class GatewayActor : UntypedActor
             case GatewayCommands.ILeaderQuestion question:
                 _questions.Forward(new QuestionsActor.AskLeader(question, null));
                 break;
-            case LeadershipEvents.Dial or LeadershipEvents.HangUp or GatewayCommands.AskCluster or GatewayEvents.ClusterTold:
+            case LeadershipEvents.Dial or LeadershipEvents.HangUp or GatewayCommands.AskCluster or GatewayCommands.RedialManagers or GatewayEvents.ClusterTold:
                 // A node that is shutting down joins nothing.
                 break;
             default:

@@ -32,6 +32,15 @@ public static class GatewayCommands
     /// <param name="Known">The live members of this node's cluster, which are sent with the query.</param>
     public sealed record AskCluster(IReadOnlyList<string> Known) : INoSerializationVerificationNeeded;
 
+    /// <summary>
+    /// Ends the pause of the links to managers. A worker with data sends it while it has no leader, so that a manager which
+    /// returns with an empty disk learns of that data before it creates new stores.
+    /// </summary>
+    internal sealed record RedialManagers : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static RedialManagers Instance { get; } = new();
+    }
+
     /// <summary>A request to the current leader. It gets exactly one reply, within about 2 s.</summary>
     public interface ILeaderQuestion;
 
@@ -193,7 +202,11 @@ internal static class LinkEvents
     public sealed record Opened(IActorRef Link, bool IsCshBBrain) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>A dialed link has closed or failed to open.</summary>
-    public sealed record Ended(string Reason, HandshakeEnd Handshake) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record Ended(string Reason, HandshakeEnd Handshake) : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        /// <summary>The code with which the peer refused the link's request; null if it did not.</summary>
+        internal string? RefusalCode { get; init; }
+    }
 
     /// <summary>Sends a report on a dialed link.</summary>
     public sealed record SendReport(ServerReport Report) : INoSerializationVerificationNeeded, IDeadLetterSuppression;

@@ -18,6 +18,8 @@ namespace ClusterActors.Actors.Gateway;
 [EditorBrowsable(Never)]
 public sealed record GatewaySettings
 {
+    internal const int DefaultMaxMessageBytes = 1028 * 1024;
+
     /// <summary>
     /// How many links this node may dial for its stores: one per replica, and one to each worker that is the primary of a
     /// partition. More indicate a leak.
@@ -67,7 +69,7 @@ public sealed record GatewaySettings
     public int MaxHttpHeadBytes { get; init; } = WebSocketUpgrade.DefaultMaxBytes;
 
     /// <summary>Largest message in bytes. <c>connection.maxMessageBytes</c>.</summary>
-    public int MaxMessageBytes { get; init; } = 1028 * 1024;
+    public int MaxMessageBytes { get; init; } = DefaultMaxMessageBytes;
 
     /// <summary>Whether WebSocket clients may negotiate compression. <c>connection.compression</c>.</summary>
     public bool Compresses { get; init; }

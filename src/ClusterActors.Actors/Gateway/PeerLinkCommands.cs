@@ -88,7 +88,11 @@ public static class PeerLinkEvents
     /// <summary>A link could not be opened.</summary>
     /// <param name="Address">The dialed address.</param>
     /// <param name="Reason">A human-readable reason.</param>
-    public sealed record Failed(HostAndPort Address, string Reason) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record Failed(HostAndPort Address, string Reason) : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        /// <inheritdoc cref="LinkEvents.Ended.RefusalCode"/>
+        internal string? RefusalCode { get; init; }
+    }
 
     /// <summary>A message has arrived.</summary>
     /// <param name="Link">The link.</param>

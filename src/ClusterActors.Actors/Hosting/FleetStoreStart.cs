@@ -26,7 +26,8 @@ internal static class FleetStoreStart
 
     /// <summary>Starts the actor that places partitions while this node is the leader.</summary>
     public static IActorRef StartPlanner(StartContext node, IActorRef leadership) => node.System.ActorOf(
-        PlannerActor.Props(new PlannerRules(node.Settings.Authority.Lease, node.Settings.Backup.Copies), node.Gate, leadership, node.Board), "planner");
+        PlannerActor.Props(new PlannerRules(node.Settings.Authority.Lease, node.Settings.Backup.Copies) { Grows = node.Settings.Backup.Grows }, node.Gate, leadership, node.Board),
+        "planner");
 
     /// <summary>Starts the actor that supervises a worker's partitions.</summary>
     /// <param name="node">The starting node.</param>
@@ -44,6 +45,8 @@ internal static class FleetStoreStart
             Count = settings.FleetStore.Partitions,
             MemoryBytes = settings.FleetStore.Memory,
             Holds = settings.FleetStore.HoldsPartitions,
+            Grows = settings.Backup.Grows,
+            KeepsReplica = settings.Backup.KeepsReplica,
             HandOverTimeout = settings.FleetStore.HandOverTimeout,
             Router = router.Actor,
             Address = () => node.Gate.Newest?.State.Self.Node,

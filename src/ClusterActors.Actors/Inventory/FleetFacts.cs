@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Backup.Custody;
 using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Leadership.Registers;
@@ -66,7 +65,8 @@ internal sealed record FleetFacts(string Leader, ImmutableSortedDictionary<strin
         var store = new LocalStoreFacts(name, Registers.GetValueOrDefault(HomeRegisterOf(name))?.Value ?? name, reports);
         try
         {
-            return store with { Register = OriginRegister.Parse(text), IsRetired = Retirement.IsMarked(text) };
+            var register = OriginRegister.Parse(text);
+            return store with { Register = register, IsRetired = register.IsRetired };
         }
         catch (FormatException error)
         {

@@ -30,6 +30,8 @@ internal sealed class NodeMetrics : IExtension, IDisposable
     private static readonly double[] ShortTimes = [0.00001, 0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10];
     private static readonly double[] LongTimes = [0.1, 1, 10, 60, 300, 1800, 3600, 4 * 3600, 24 * 3600];
 
+    private readonly Counter<long> _repairs;
+
     private NodeMetrics(string node, ActorSystem system)
     {
         Meter = new Meter(new MeterOptions(MeterName) { Tags = [new("clusteractors.node", node)], Scope = system });
@@ -37,6 +39,7 @@ internal sealed class NodeMetrics : IExtension, IDisposable
         HandlerDuration = new HandlerTimer(Durations("clusteractors.handler.duration", "Time the handler took for the messages of one read from a client.", ShortTimes));
         TimeInQueue = Durations("clusteractors.handler.time_in_queue", "Time the messages of one read from a client waited for a worker thread.", ShortTimes);
         SyncDuration = Durations("clusteractors.data.sync.duration", "Time taken to sync a batch of writes to disk.", ShortTimes);
+        _repairs = Meter.CreateCounter<long>("clusteractors.data.repairs", "{repair}", "Repairs of stored data, by their cause.");
         Reloads = Meter.CreateCounter<long>("clusteractors.settings.reloads", "{reload}", "Reloads of the configuration or of changed secret files, by their result.");
         TokenKeyLoads = Meter.CreateCounter<long>("clusteractors.token_keys.loads", "{load}", "Attempts to load the keys that verify tokens, by their result.");
     }
@@ -61,11 +64,29 @@ internal sealed class NodeMetrics : IExtension, IDisposable
     /// <summary>Sets the node id of an actor system's meter. Call it before the meter is first used.</summary>
     public static NodeMetrics Install(ActorSystem system, string node) => new Id(node).Apply(system);
 
+    public void CountRepair(StoreRepair cause) => _repairs.Add(1, KeyValuePair.Create<string, object?>("clusteractors.cause", cause.ToString().ToLowerInvariant()));
+
     /// <inheritdoc/>
     public void Dispose() => Meter.Dispose();
 
     private Histogram<double> Durations(string name, string description, double[] bounds) =>
         Meter.CreateHistogram(name, "s", description, tags: null, new InstrumentAdvice<double> { HistogramBucketBoundaries = bounds });
+}
+
+/// <summary>Why stored data was repaired.</summary>
+internal enum StoreRepair
+{
+    /// <summary>Damaged files were set aside.</summary>
+    Damaged,
+
+    /// <summary>A primary lacked records that a replica had.</summary>
+    Outdated,
+
+    /// <summary>Records that the current primary lacks were set aside.</summary>
+    Diverged,
+
+    /// <summary>The voters had lost a register, or its newest value.</summary>
+    Register,
 }
 
 /// <summary>Measures durations while a listener is attached.</summary>

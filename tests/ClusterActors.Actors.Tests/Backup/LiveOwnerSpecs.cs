@@ -21,7 +21,7 @@ public class LiveOwnerSpecs
             {
                 Rules = new BackupRules { Lease = Lease, Replicas = 1, Acks = AckLevel.One, Degrades = true },
                 Node = "worker-3",
-                Store = null,
+                Own = null,
                 IsOrdered = true,
                 IsForced = false,
             },

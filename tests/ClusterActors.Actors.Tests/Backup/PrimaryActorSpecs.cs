@@ -43,10 +43,13 @@ public class PrimaryActorSpecs : TestKit
 
     private sealed class Clock : TimeProvider
     {
-        public DateTimeOffset Time { get; set; } = DateTimeOffset.UnixEpoch.AddDays(20_000);
+        public DateTimeOffset Time { get; set; } = DateTimeOffset.FromUnixTimeMilliseconds(Started);
 
         public override DateTimeOffset GetUtcNow() => Time;
     }
+
+    // The time of the first start, which is its start number.
+    private const long Started = 1_728_000_000_000;
 
     private readonly TemporaryFiles _files = new();
     private readonly Clock _clock = new();
@@ -125,19 +128,34 @@ public class PrimaryActorSpecs : TestKit
         store.Get(Encoding.UTF8.GetBytes(key)).Entry is { } entry ? $"{Encoding.UTF8.GetString(entry.Value.Span)} {entry.Version}" : null;
 
     [Fact]
+    public async Task A_store_that_starts_again_from_an_empty_disk_repeats_no_version()
+    {
+        var (store, actor) = await OpenAsync();
+        var first = (await PutAsync(store, "a", "1")).Version;
+        await StopAsync(actor);
+        Directory.Delete(Path.Combine(_files.Root, "origin"), recursive: true);
+        _clock.Time += TimeSpan.FromSeconds(1);
+
+        (store, _) = await OpenAsync();
+
+        Assert.Equal(new EntryVersion(0, Started, 2), first);
+        Assert.Equal(new EntryVersion(0, Started + 1000, 2), (await PutAsync(store, "a", "2")).Version);
+    }
+
+    [Fact]
     public async Task What_is_acknowledged_can_be_read_and_is_there_after_a_restart_in_a_newer_term()
     {
         var (store, actor) = await OpenAsync();
 
         var outcome = await PutAsync(store, "a", "1");
-        Assert.Equal(DataOutcome.Written(new EntryVersion(0, 1, 2), AckLevel.Local), outcome);
-        Assert.Equal("1 0.1.2", Get(store, "a"));
+        Assert.Equal(DataOutcome.Written(new EntryVersion(0, Started, 2), AckLevel.Local), outcome);
+        Assert.Equal($"1 0.{Started}.2", Get(store, "a"));
         await StopAsync(actor);
         Assert.Equal("not-ready", store.Get("a"u8).Refusal!.Code);
 
         var (again, _) = await OpenAsync();
-        Assert.Equal("1 0.1.2", Get(again, "a"));
-        Assert.Equal(new EntryVersion(0, 2, 4), (await PutAsync(again, "b", "2")).Version);
+        Assert.Equal($"1 0.{Started}.2", Get(again, "a"));
+        Assert.Equal(new EntryVersion(0, Started + 1, 4), (await PutAsync(again, "b", "2")).Version);
     }
 
     [Fact]
@@ -182,7 +200,7 @@ public class PrimaryActorSpecs : TestKit
         await WriteAsync(store, DataWriteKind.Remove, "a");
 
         await Eventually.EqualsAsync(3, () => changes.Told.Count, "changes told");
-        Assert.Equal(["Put a=1 0.1.2", "Put a=2 0.1.3", "Remove a= 0.1.4"], changes.Told);
+        Assert.Equal([$"Put a=1 0.{Started}.2", $"Put a=2 0.{Started}.3", $"Remove a= 0.{Started}.4"], changes.Told);
     }
 
     [Fact]
@@ -194,12 +212,12 @@ public class PrimaryActorSpecs : TestKit
         await Eventually.HoldsAsync(() => store.ReadRefusal is null, "the store is open");
         await PutAsync(store, "a", "1", seconds: 60);
         Pass(TimeSpan.FromSeconds(30));
-        Assert.Equal("1 0.1.2", Get(store, "a"));
+        Assert.Equal($"1 0.{Started}.2", Get(store, "a"));
 
         Pass(TimeSpan.FromSeconds(30));
 
         Assert.Null(Get(store, "a"));
-        await Eventually.HoldsAsync(() => changes.Told.Contains("Expire a= 0.1.3"), "it is removed");
+        await Eventually.HoldsAsync(() => changes.Told.Contains($"Expire a= 0.{Started}.3"), "it is removed");
     }
 
     [Fact]
@@ -257,7 +275,7 @@ public class PrimaryActorSpecs : TestKit
         var full = await ExpectMsgAsync<PrimaryEvents.Status>(Eventually.Limit);
         Assert.Equal("the disk of this server is full: 999 bytes are free and 1000 are needed (store.reserve)", full.Refusal);
         Assert.Equal(DataOutcome.Refused(DataRefusal.Unavailable(full.Refusal!)), await PutAsync(store, "a", "2"));
-        Assert.Equal("1 0.1.2", Get(store, "a"));
+        Assert.Equal($"1 0.{Started}.2", Get(store, "a"));
         await Eventually.HoldsAsync(() => Published is { State: OriginState.Waiting, Acks: null } view && view.Why == full.Refusal, "reports say so");
 
         Volatile.Write(ref _free, 1000);
@@ -330,8 +348,8 @@ public class PrimaryActorSpecs : TestKit
 
         var outcomes = await Task.WhenAll(Enumerable.Range(0, 500).Select(i => PutAsync(store, $"k{i % 50}", $"{i}")));
 
-        Assert.Equal(Enumerable.Range(0, 500).Select(i => new EntryVersion(0, 1, i + 2)), outcomes.Select(outcome => outcome.Version!.Value));
-        Assert.Equal($"499 {new EntryVersion(0, 1, 501)}", Get(store, "k49"));
+        Assert.Equal(Enumerable.Range(0, 500).Select(i => new EntryVersion(0, Started, i + 2)), outcomes.Select(outcome => outcome.Version!.Value));
+        Assert.Equal($"499 {new EntryVersion(0, Started, 501)}", Get(store, "k49"));
     }
 
     public class WhatIsDamaged : PrimaryActorSpecs
@@ -385,7 +403,7 @@ public class PrimaryActorSpecs : TestKit
             var message = await BreakAsync(directory =>
             {
                 var file = Path.Combine(directory, "origin.json");
-                File.WriteAllText(file, File.ReadAllText(file).Replace("\"start\": 1", "\"start\": 0", StringComparison.Ordinal));
+                File.WriteAllText(file, File.ReadAllText(file).Replace($"\"start\": {Started}", "\"start\": 0", StringComparison.Ordinal));
             });
 
             Assert.Contains("origin.json cannot be used: its sha256 does not match its content", message, StringComparison.Ordinal);
@@ -421,7 +439,7 @@ public class PrimaryActorSpecs : TestKit
 
             var (again, _) = await OpenAsync();
 
-            Assert.Equal("1 0.1.2", Get(again, "a"));
+            Assert.Equal($"1 0.{Started}.2", Get(again, "a"));
         }
     }
 }

@@ -94,7 +94,7 @@ public sealed class ReplicaActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task What_an_older_owner_had_not_committed_gives_way_to_a_newer_one_and_he_is_refused()
+    public async Task Records_that_a_newer_primary_lacks_are_set_aside_and_the_older_primary_is_refused()
     {
         var (log, copy) = (Written(Term, 1, 20), Start());
         await AskAsync(copy, Append(Term, log, 1, 20) with { Commit = 10 });
@@ -107,6 +107,7 @@ public sealed class ReplicaActorSpecs : TestKit
         Assert.Equal((null, 15), ((await AskAsync(copy, append)) is var answer ? answer.Refused : null, answer.Through));
         Assert.Equal(AckRefusal.Fenced, (await AskAsync(copy, Append(Term, log, 11, 20))).Refused);
         Assert.Equal(others.Bytes.ToArray(), await ReadAsync(copy, 10));
+        Assert.Equal(log.From(11).Bytes.ToArray(), await File.ReadAllBytesAsync($"{Folder}~{Term}.diverged"));
     }
 
     [Fact]

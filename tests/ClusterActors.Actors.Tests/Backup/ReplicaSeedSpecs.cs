@@ -61,13 +61,13 @@ public sealed class ReplicaSeedSpecs : IDisposable
         {
             Rules = new BackupRules { Lease = TimeSpan.FromSeconds(5), Replicas = 1, Acks = AckLevel.One, Degrades = true },
             Node = "new-primary",
-            Store = null,
+            Own = null,
             IsOrdered = true,
             IsForced = false,
             Register = new OriginRegister(2, new Ownership(1, primary, new ReplicaSet(1, 1, [new ReplicaId("replica", "b")]))),
         };
 
-        Assert.Equal(holders, FailoverRules.PreferredReplicas(hasAnswered ? state with { Accepted = state.Accepted.Add(primary, default) } : state));
+        Assert.Equal(holders, FailoverRules.PreferredReplicas(hasAnswered ? state.With(primary.Node, new Witness(primary, default, default, 1)) : state));
     }
 
     [Fact]

@@ -64,8 +64,9 @@ public class ReferenceDefaultsSpecs
         Assert.Equal(new AuthorityLeaseSettings { Lease = TimeSpan.FromSeconds(5) }, _settings.Authority);
         Assert.Equal(new StoreSettings { SegmentSize = 64 << 20, Memory = 64 << 20, Reserve = 256 << 20, StallTimeout = TimeSpan.FromSeconds(10) }, _settings.Store);
         Assert.Equal(
-            new BackupSettings { Copies = 1, Acks = AckLevel.One, Degrades = true, Keep = 1 << 30, ScrubEvery = TimeSpan.FromDays(1), AdoptAfter = null },
+            _settings.Backup with { Copies = 1, Acks = AckLevel.One, Degrades = true, Keep = 1 << 30, ScrubEvery = TimeSpan.FromDays(1), AdoptAfter = null },
             _settings.Backup);
+        Assert.Equal((true, true), (_settings.Backup.Grows, _settings.Backup.KeepsReplica));
         Assert.Equal(new AllocationSettings { LeaseTime = TimeSpan.FromSeconds(10) }, _settings.Allocation);
         Assert.Equal(
             new ManagerSettings

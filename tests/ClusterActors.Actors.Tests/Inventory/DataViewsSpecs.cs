@@ -81,7 +81,7 @@ public class DataViewsSpecs
     {
         var retired = Retirement.Mark(new OriginRegister(3, null));
 
-        Assert.Equal(new OriginRegister(4, null), OriginRegister.Parse(retired));
+        Assert.Equal(new OriginRegister(4, null) { IsRetired = true }, OriginRegister.Parse(retired));
         Assert.Equal(["b"], DataViews.Of(Of(Live("b", Custody)).With("origin/a", retired)).LocalStores.Select(store => store.Name));
         Assert.True(A(Of(Live("a")).With("origin/a", retired)).IsServed);
     }

@@ -51,6 +51,10 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
     private ReplicaPulse _pulse = new();
     private bool _isReleased;
     private bool _isSeeding;
+    private bool _isClosed;
+
+    // The primary's store is on the disk, and has not been opened yet.
+    private bool _mustOpen;
 
     // The successor's link, while it waits for the replica to be seeded.
     private PeerLinkEvents.Offered? _waiting;
@@ -66,31 +70,49 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
     /// <summary>Whether this worker has a replica whose primary has fallen silent.</summary>
     public bool IsWithoutPrimary => ReportReplica()?.SilentMs > options.Rules.DeadAfter.TotalMilliseconds;
 
+    /// <summary>What the register has last confirmed to the primary on this worker.</summary>
+    public Ownership? Ownership => _ownership;
+
     private TimeSpan Now => options.Stores.Clock.GetElapsedTime(0);
 
     private int Count => options.Partitions.Table.Rows.Length;
 
-    /// <summary>Opens what is on the disk.</summary>
+    /// <summary>Opens the replica on the disk. The primary's store is opened when the table is followed.</summary>
     public void Open()
     {
-        if (options.Stores.Rules.IsStandalone || PartitionFiles.HasStore(files.PrimaryOf(number)))
-            StartPrimary(null);
+        _mustOpen = options.Stores.Rules.IsStandalone || PartitionFiles.HasStore(files.PrimaryOf(number));
         if (PartitionFiles.HasStore(files.ReplicaOf(number)))
             StartReplica();
     }
 
-    /// <summary>Passes the planner's choice of replicas to the primary, and starts a takeover if it is ordered.</summary>
-    public void Follow(PartitionRow row, ImmutableArray<BackupPeer> peers, OriginView? status)
+    /// <summary>Stops both actors for good, and keeps their files.</summary>
+    public void Close()
     {
-        if (!row.Holders.SequenceEqual(_known.Holders!.Value) || !peers.SequenceEqual(_known.Peers))
+        _isClosed = true;
+        if (_primary is not null)
+            StopPrimary();
+        if (_replica is not null)
+            context.Stop(_replica);
+    }
+
+    /// <summary>Passes the planner's choice of replicas to the primary, and starts a takeover if it is ordered.</summary>
+    public void Follow(PartitionRow row, ImmutableArray<BackupPeer> peers, Redundancy redundancy, OriginView? status)
+    {
+        var holders = row.IsRecovering ? _known.Holders!.Value : row.Holders;
+        if (!holders.SequenceEqual(_known.Holders!.Value) || !peers.SequenceEqual(_known.Peers) || redundancy != _known.Redundancy)
         {
-            _known = _known with { Peers = peers, Holders = row.Holders };
+            _known = _known with { Peers = peers, Holders = holders, Redundancy = redundancy };
             _primary?.Tell(_known);
         }
 
+        // A former primary must not meet a register that has gone back to its time.
+        if (row.IsRecovering)
+            return;
         var isOrdered = row.Successor == options.Stores.Node;
         if (_primary is not null && status is { State: OriginState.Broken } && row.Primary != options.Stores.Node)
             StopPrimary();
+        else if (_mustOpen)
+            StartPrimary(null);
         else if (_primary is null && isOrdered && Now >= _startAt)
             StartPrimary(row.Primary is { } from ? new PrimaryCommands.TakeOver(IsForced: false) { Succession = new Succession(from, row.IsPlanned) } : null);
     }
@@ -115,12 +137,24 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
     /// <summary>Routes a link to the primary or the replica. A replication link creates the replica if there is none.</summary>
     public void HandleOffer(PeerLinkEvents.Offered offered, bool maySeed = true)
     {
+        // A replica that has failed opens again.
+        if (offered.Use == StreamUse.Read && !IsHeld && !_isClosed && PartitionFiles.HasStore(files.ReplicaOf(number)))
+            StartReplica();
         var replica = _isReleased ? null : _replica;
 
         // Until the register names a new primary, a takeover may need the replica that it came from.
         var readable = _primary is not null && (_role is Role.Registered or Role.Fenced || (_role == Role.Promoted && replica is null)) ? _primary : replica;
-        if (offered.Use == StreamUse.Read && readable is not null)
+
+        // A leftover replica must not suggest that the primary's store is gone while it is being checked.
+        var isOpening = (_mustOpen || _primary is not null) && offered.Node != options.Stores.Node;
+        if (isOpening && _role == Role.Starting && options.Partitions.Table.Rows[number].Primary == options.Stores.Node)
+            readable = null;
+        if (_isClosed)
+            Refuse(FailureCode.Unreachable, $"{options.Stores.Node} is closing its store");
+        else if (offered.Use == StreamUse.Read && readable is not null)
             Accept(readable);
+        else if (offered.Use == StreamUse.Read && isOpening)
+            Refuse(FailureCode.Unreachable, $"{options.Stores.Node} is opening its store of {_origin}; try again in a moment");
         else if (offered.Use == StreamUse.Read)
             Refuse(FailureCode.UnknownNode, $"{options.Stores.Node} has no data of {_origin}");
         else if (_isReleased || _waiting is not null)
@@ -200,7 +234,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
         };
 
     public ReplicaReport? ReportReplica() => _replica is not null && !_isReleased && _pulse is { Store: { } store, At: var at }
-        ? new ReplicaReport(number, store, Math.Max(0, (long)(Now - at).TotalMilliseconds))
+        ? new ReplicaReport(number, store, Math.Max(0, (long)(Now - at).TotalMilliseconds)) { IsUnconfirmed = !_pulse.IsConfirmed }
         : null;
 
     private StoreDiskOptions Disk(string directory) =>
@@ -208,7 +242,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
 
     private void StartPrimary(PrimaryCommands.TakeOver? order)
     {
-        var (stores, syncs) = (options.Stores, NodeMetrics.Of(context.System).SyncDuration);
+        var (stores, metrics) = (options.Stores, NodeMetrics.Of(context.System));
         var props = PrimaryActor.Props(new PrimaryOptions
         {
             Origin = _origin,
@@ -225,12 +259,14 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
             Order = order,
             LocalReplicas = context.Self,
             FreeBytes = stores.FreeBytes,
-            Synced = duration => syncs.Record(duration.TotalSeconds),
+            Synced = duration => metrics.SyncDuration.Record(duration.TotalSeconds),
+            Repaired = metrics.CountRepair,
+            Fleet = options.Partitions.Table.Store!.Id,
             Time = stores.Time,
             Clock = stores.Clock,
         });
         _primary = Start(props.WithDispatcher(options.PrimaryDispatcher(number)), "primary", isPrimary: true);
-        (_role, _ownership) = (Role.Starting, null);
+        (_role, _ownership, _mustOpen) = (Role.Starting, null, false);
         options.Partitions[number].Bind(_primary);
         _primary.Tell(_known);
     }
@@ -248,6 +284,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
             ReserveBytes = options.Stores.ReserveBytes,
             FreeBytes = options.Stores.FreeBytes,
             Clock = options.Stores.Clock,
+            Fleet = options.Partitions.Table.Store!.Id,
             Pulse = _pulse = new ReplicaPulse(),
         });
         return _replica = Start(props.WithDispatcher(options.ReplicaDispatcher(number)), "replica", isPrimary: false);
@@ -292,7 +329,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
         (_isSeeding, _waiting) = (false, null);
         if (offered is not null)
             HandleOffer(offered, maySeed: false);
-        else if (PartitionFiles.HasStore(files.ReplicaOf(number)))
+        else if (!_isClosed && PartitionFiles.HasStore(files.ReplicaOf(number)))
             StartReplica();
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Partitions;
@@ -42,6 +43,13 @@ internal sealed class PartitionStores(string node, TimeProvider clock)
         get => _hasHeld;
         set => _hasHeld = value;
     }
+
+    /// <summary>The workers with partitions that the router has been unable to reach, and since when. Only the router sets it.</summary>
+    public ImmutableDictionary<string, TimeSpan> Unreachable
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = ImmutableDictionary<string, TimeSpan>.Empty;
 
     public OriginStore this[int partition] => Volatile.Read(ref _stores[partition]) ?? Create(partition);
 

@@ -6,12 +6,14 @@ using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Store.Entries;
+using ClusterActors.Store.Files;
 
 namespace ClusterActors.Actors.Backup.Partitions;
 
@@ -32,6 +34,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly PartitionsOptions _options;
     private readonly PartitionFiles _files;
+    private readonly RememberedRegisters _registers = new();
     private IActorRef _gateway = ActorRefs.Nobody;
     private PartitionSlot[] _slots = [];
     private PlacementTable? _saved;
@@ -46,6 +49,9 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
     private bool _isWanted;
     private bool _isEvacuating;
     private bool _isReady;
+
+    // The leader's table while the files here cannot be used for its store; otherwise null.
+    private PlacementTable? _refused;
 
     public PartitionsActor(PartitionsOptions options)
     {
@@ -81,7 +87,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
         Stash.UnstashAll();
         if (_options.Rules.IsStandalone)
             return;
-        TryFiles(() => _saved = _files.Load());
+        TryFiles(() => _registers.Add(_saved = _files.Load()));
         SendReport();
     }
 
@@ -127,6 +133,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
                 break;
             case var change when SlotOf(change) is { } slot:
                 slot.Handle(change);
+                _registers.Add(Array.IndexOf(_slots, slot), slot.Ownership);
                 Hurry();
                 break;
             default:
@@ -187,11 +194,19 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
         }
 
         var (statuses, free) = (Statuses(), _slots.Length > 0 ? FreeBytes() : null);
+        var claims = _registers.ClaimsFor(Table);
+        string[] unreachable = [.. _options.Partitions.Unreachable.Where(peer => Now - peer.Value >= _options.Planner.CutAfter).Select(peer => peer.Key)];
         _gateway.Tell(new GatewayCommands.AskPlacement(PlacementJson.Write(new PartitionsReport(_options.Stores.Node, address)
         {
             Store = _saved?.Store,
             Wants = _isWanted && _saved is null ? _options.Count : 0,
             IsLeaving = IsLeaving,
+            IsStopping = IsLeaving && !_isEvacuating && _options.Holds,
+            Grows = _options.Grows,
+            Unreachable = unreachable.Length > 0 ? unreachable : null,
+            Ranks = _registers.Ranks(_placed.IsRefused ? 0 : _saved?.Rows.Length ?? 0),
+            Claims = claims.Length > 0 ? claims : null,
+            Named = claims.Length > 0 || _refused is not null ? _registers.Workers : null,
             IsFull = free < _options.Stores.ReserveBytes,
             FreeBytes = free,
             Table = _tableHash,
@@ -226,14 +241,14 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
     {
         try
         {
-            var table = json is null ? Table : PlacementJson.ReadTable(json);
+            var table = json is null ? _refused ?? Table : PlacementJson.ReadTable(json);
             _tableHash = json is null ? _tableHash : PlacementJson.HashOf(json);
 
             // The leader is about to register the store that this worker reported.
             if (table.Store is null && _saved is not null)
                 _tableHash = null;
-            else if (!_placed.IsRefused)
-                TryFiles(() => Apply(table, null));
+            else if (!_placed.IsRefused || _refused is not null || _files.HasLostTable)
+                TryFiles(() => ApplyIfOwn(table));
             return null;
         }
         catch (JsonException error)
@@ -247,36 +262,60 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
     {
         if (_placed.IsRefused)
             return;
+        if (_slots.Any(slot => slot.IsHeld))
+            _gateway.Tell(GatewayCommands.RedialManagers.Instance);
         if (_slots.Length == 0 && _saved is { Addresses.Count: > 0 } saved && Now - _answeredAt > _options.Planner.LiveFor)
             TryFiles(() => Apply(saved, problem));
         else
             Publish(_placed with { Problem = problem });
     }
 
+    /// <summary>Applies a table if the files here belong to its store. They are set aside only if the table shows that no partition needs them.</summary>
+    private void ApplyIfOwn(PlacementTable table)
+    {
+        var isForeign = table.Store is not null && _saved is { Store: var own } && own != table.Store;
+        var isUnknown = _saved is null && _files.HasLostTable && !_files.IsNamedBy(table);
+        _refused = isForeign || isUnknown ? table : null;
+        if (isForeign && table.Replaces != _saved!.Store!.Id)
+            throw new InvalidDataException($"{_files.Directory} belongs to another fleet store than this fleet's. Its files are untouched. Move the directory away, and restart");
+        if (isUnknown && (table.Store is null || table.Rows.Any(row => row.Register is null)))
+            return;
+        if (_refused is null || TrySetAside(isForeign ? "it is part of a store that was created while the managers had lost this fleet's store" : "its placement.json is damaged"))
+            Apply(table, null);
+    }
+
+    /// <summary>Moves the directory away. Returns false while its partitions are closing.</summary>
+    private bool TrySetAside(string reason)
+    {
+        foreach (var slot in _slots)
+            slot.Close();
+        if (_slots.Any(slot => slot.IsHeld))
+            return false;
+        NodeMetrics.Of(Context.System).CountRepair(_saved is null ? StoreRepair.Damaged : StoreRepair.Diverged);
+        _log.Error("{Directory} was moved to {Aside}, because {Reason}", _files.Directory, DirectoryMove.SetAside(_files.Directory), reason);
+        (_slots, _saved, _refused) = ([], _files.Load(), null);
+        _registers.Clear();
+        return true;
+    }
+
     private void Apply(PlacementTable table, string? problem)
     {
-        if (table.Store is not null && _saved is { Store: var own } && own != table.Store)
-            throw new InvalidDataException($"{_files.Directory} belongs to another fleet store than this fleet's. Its files are untouched. Move the directory away, and restart");
         var isFirst = table.Store is not null && _slots.Length == 0;
         if (isFirst)
             EntryStore.CheckLibrary();
         if (table.Store is not null && !ReferenceEquals(table, Table))
             Save(table);
         _options.Partitions.Table = table;
+        if (_placed.IsRefused)
+            _options.SetReadiness(null);
         Publish(new PartitionEvents.Placed(table, problem, IsRefused: false));
         if (isFirst)
         {
             _slots = [.. Enumerable.Range(0, table.Rows.Length).Select(number => new PartitionSlot(number, _options, _files, _gateway, Context, _log))];
-            Follow(table, mayTakeOver: false);
             foreach (var slot in _slots)
                 slot.Open();
         }
 
-        Follow(table, mayTakeOver: true);
-    }
-
-    private void Follow(PlacementTable table, bool mayTakeOver)
-    {
         ImmutableArray<BackupPeer> peers =
         [
             .. from worker in table.Addresses.OrderBy(worker => worker.Key, StringComparer.Ordinal)
@@ -284,20 +323,22 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
                where peer is not null
                select peer,
         ];
-        var statuses = Statuses();
+        var (statuses, redundancy) = (Statuses(), _options.RedundancyOf(table.Rows.Any(row => row.IsRecovering) ? _saved : table));
         for (var number = 0; number < _slots.Length; number++)
-            _slots[number].Follow(mayTakeOver ? table.Rows[number] : table.Rows[number] with { Successor = null }, peers, statuses.GetValueOrDefault(number));
+            _slots[number].Follow(table.Rows[number], peers, redundancy, statuses.GetValueOrDefault(number));
     }
 
     /// <summary>The first save names the store, and must precede its partitions. Later ones only help after a restart.</summary>
     private void Save(PlacementTable table)
     {
-        // A table with orders is about to change again, and the sync would delay them.
-        if (_saved is not null && table.Rows.Any(row => row.Successor is not null))
+        _registers.Add(table);
+
+        // A table with planned moves is about to change again, and the sync would lengthen their pause.
+        if (_saved is not null && table.Rows.Any(row => row.IsRecovering || (row.Successor is not null && row.IsPlanned)))
             return;
         try
         {
-            _files.Save(table);
+            _files.Save(_registers.Into(table));
             _saved = table;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException && _saved is not null)
@@ -314,8 +355,10 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
         }
         catch (Exception failure) when (failure is IOException or InvalidDataException or UnauthorizedAccessException or StartupException or EntriesLibraryException)
         {
-            _log.Error("This server cannot use the fleet store: {Reason}", failure.Message);
-            Publish(new PartitionEvents.Placed(Table, $"{_options.Stores.Node} cannot use the fleet store: {failure.Message}", IsRefused: true));
+            var problem = $"{_options.Stores.Node} cannot use the fleet store: {failure.Message}";
+            if (problem != _placed.Problem)
+                _log.Error("This server cannot use the fleet store: {Reason}", failure.Message);
+            Publish(new PartitionEvents.Placed(Table, problem, IsRefused: true));
             _options.SetReadiness(_options.Partitions.IsUsed ? _placed.Problem : null);
         }
     }

@@ -44,9 +44,20 @@ internal sealed record PartitionsOptions
     /// <summary>Returns the dispatcher for the replica of a partition.</summary>
     public required Func<int, string> ReplicaDispatcher { get; init; }
 
+    /// <summary>Whether <c>backup.copies</c> is not set, so that partitions get a second replica in a fleet of three workers.</summary>
+    public required bool Grows { get; init; }
+
+    /// <summary>Whether <c>backup.whenShort</c> is not set, so that a write needs two disks in a fleet of three workers.</summary>
+    public required bool KeepsReplica { get; init; }
+
     public BackupRules Rules => Stores.Rules with { IsPlaced = true };
 
     public PlannerRules Planner => new(Stores.Rules.Lease, Stores.Rules.Replicas);
+
+    /// <summary>Returns what this worker's settings leave of the planner's aim. A leader of version 0.7 has none.</summary>
+    public Redundancy RedundancyOf(PlacementTable? table) => table?.Redundancy is { } planned
+        ? new Redundancy(Grows ? Math.Clamp(planned.Replicas, 1, ReplicaSet.MaxReplicas) : Stores.Rules.Replicas, KeepsReplica && planned.KeepsReplica)
+        : new Redundancy(Stores.Rules.Replicas, KeepsReplica: false);
 }
 
 /// <summary>Commands for the <see cref="PartitionsActor"/>.</summary>

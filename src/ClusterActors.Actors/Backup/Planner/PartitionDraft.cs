@@ -9,11 +9,12 @@ internal sealed class PartitionDraft
 {
     private readonly PlannerFacts _facts;
 
-    public PartitionDraft(PlannerFacts facts, int number)
+    public PartitionDraft(PlannerFacts facts, int number, bool isRecovering)
     {
         _facts = facts;
         Number = number;
-        Register = facts.Registers[number];
+        IsRecovering = isRecovering;
+        Register = isRecovering ? OriginRegister.Empty : facts.Registers[number];
         Primary = Register.Active?.Primary.Node;
         InSync = [.. Register.Active?.Set.Replicas.Select(replica => replica.Node) ?? []];
         Members = Primary is null ? [] : [Primary, .. InSync];
@@ -21,6 +22,9 @@ internal sealed class PartitionDraft
     }
 
     public int Number { get; }
+
+    /// <summary>Whether the voters have lost the newest entry. <see cref="Register"/> is then empty, and nothing is ordered.</summary>
+    public bool IsRecovering { get; }
 
     public OriginRegister Register { get; }
 
@@ -46,7 +50,7 @@ internal sealed class PartitionDraft
     /// <summary>Why a change that is due has not started.</summary>
     public string? Waits { get; set; }
 
-    public bool IsServed => Report is { State: OriginState.Serving or OriginState.Degraded };
+    public bool IsServed => Report is { IsServed: true };
 
     /// <summary>Whether the primary is running, even if it rejects writes for lack of replicas or space.</summary>
     public bool HasRunningPrimary => IsServed || Report is { State: OriginState.Waiting };

@@ -12,9 +12,9 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
 {
     public static PartitionPlan Empty { get; } = new([], [], false);
 
-    public static PartitionPlan Of(PlannerFacts facts, PartitionDraft[] drafts, string[] eligible) => new(
-        [.. drafts.Select(draft => RowOf(facts, draft, eligible))],
-        [.. drafts.Select(draft => StatusOf(facts, draft, eligible))],
+    public static PartitionPlan Of(PlannerFacts facts, RegisterRecovery recovery, PartitionDraft[] drafts, string[] eligible) => new(
+        [.. drafts.Select(draft => RowOf(facts, draft, eligible) with { Register = recovery.Confirmed(draft.Number) })],
+        [.. drafts.Select(draft => draft.IsRecovering ? RecoveringStatus(draft, recovery, eligible) : StatusOf(facts, draft, eligible))],
         Array.Exists(drafts, draft => draft.Members.Count(facts.IsLive) <= facts.Rules.Copies && (draft.IsChanging || draft.Waits is not null)));
 
     private static PartitionRow RowOf(PlannerFacts facts, PartitionDraft draft, string[] eligible) => new()
@@ -23,6 +23,7 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
         Holders = [.. draft.Holders],
         Successor = draft.Successor,
         IsPlanned = draft.IsPlanned,
+        IsRecovering = draft.IsRecovering,
         Relieves = [.. draft.Members.Append(draft.Successor).OfType<string>().Distinct().Where(node => facts.IsLeaving(node) && CanRelieve(draft, node, eligible))],
     };
 
@@ -50,6 +51,16 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
         Why = draft.Successor is { } successor ? facts.PrimaryAt(successor, draft.Number)?.Why : draft.Report is null ? WhyLost(facts, draft, eligible) : WhyShort(facts, draft),
     };
 
+    private static PartitionStatus RecoveringStatus(PartitionDraft draft, RegisterRecovery recovery, string[] eligible) => new(draft.Number, OriginState.Waiting)
+    {
+        Why = recovery.Awaited(draft.Number) is { Length: > 0 } awaited
+            ? $"the managers have lost its register, and absent workers may have newer data; start {string.Join(" or ", awaited)}, or {AcceptLoss(draft, eligible.FirstOrDefault())}"
+            : "the managers have lost its register, which is being restored from the workers",
+    };
+
+    private static string AcceptLoss(PartitionDraft draft, string? successor) =>
+        $"accept the loss with 'backup adopt {FleetPartitions.NameOf(draft.Number)} --by {successor ?? "NODE"} --force'";
+
     private static OriginState StateOf(PartitionDraft draft) =>
         draft.Successor is not null && !draft.IsServed ? OriginState.Restoring : draft.Report?.State ?? OriginState.Waiting;
 
@@ -65,7 +76,9 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
     /// <summary>Explains a partition whose primary reports.</summary>
     private static string? WhyShort(PlannerFacts facts, PartitionDraft draft)
     {
-        if ((draft.Report!.Why ?? draft.Waits) is { } why)
+        if (draft.Report!.State == OriginState.Broken)
+            return $"{draft.Report.Why}; {AcceptLoss(draft, draft.Primary)}";
+        if ((draft.Report.Why ?? draft.Waits) is { } why)
             return why;
         if (draft.Filling.FirstOrDefault(node => draft.Report.Copies.Any(copy => copy.Node == node && !copy.IsThere)) is { } refusing)
             return $"the new replica at {refusing} does not respond to {draft.Primary}; see the logs of both";
@@ -75,7 +88,7 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
             return $"{absent} is absent; its replica is rebuilt elsewhere unless it returns within a few seconds";
         if (draft.Members.FirstOrDefault(facts.IsLeaving) is { } leaving)
             return $"{leaving} is leaving, but no other worker can take its part; add a worker";
-        return draft.InSync.Length < facts.Rules.Copies ? "no other worker can hold the missing replica; add a worker, or lower backup.copies" : null;
+        return draft.InSync.Length < facts.Rules.Copies ? "no other worker can hold the missing replica; start or add a worker, or lower backup.copies" : null;
     }
 
     /// <summary>Explains a partition that has neither a primary nor a successor.</summary>
@@ -87,14 +100,13 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
             return "no worker is running";
         if (draft.Primary is null && !facts.IsRecovered && eligible.Length == 0)
             return "no worker can hold it: all are leaving, have a full disk, or have fleetStore.holdPartitions = off";
-        var heir = facts.Workers.Keys.FirstOrDefault(node => facts.ReplicaAt(node, draft.Number) is not null) ?? eligible.FirstOrDefault() ?? "NODE";
+        var successor = facts.Workers.Keys.FirstOrDefault(node => facts.ReplicaAt(node, draft.Number) is not null) ?? eligible.FirstOrDefault();
         var needed = draft.Register.Active switch
         {
             null => "the worker that was its primary",
             { Set.Needed: 0 } => draft.Primary,
             _ => string.Join(" or ", draft.Members.Where(node => !draft.Survivors.Any(replica => replica.Node == node))),
         };
-        return $"no running worker is sure to have all acknowledged writes; start {needed} with its disk, "
-            + $"or accept the loss with 'backup adopt {FleetPartitions.NameOf(draft.Number)} --by {heir} --force'";
+        return $"no running worker is sure to have all acknowledged writes; start {needed} with its disk, or {AcceptLoss(draft, successor)}";
     }
 }

@@ -13,13 +13,15 @@ namespace ClusterActors.Actors.Backup.Planner;
 internal sealed class PartitionPlanner
 {
     private readonly PlannerFacts _facts;
+    private readonly RegisterRecovery _recovery;
     private readonly PartitionDraft[] _drafts;
     private readonly string[] _eligible;
 
     private PartitionPlanner(PlannerFacts facts)
     {
         _facts = facts;
-        _drafts = [.. Enumerable.Range(0, facts.Registers.Length).Select(number => new PartitionDraft(facts, number))];
+        _recovery = new RegisterRecovery(facts);
+        _drafts = [.. Enumerable.Range(0, facts.Registers.Length).Select(number => new PartitionDraft(facts, number, _recovery.IsLost(number)))];
         _eligible = [.. facts.Workers.Keys.Where(facts.IsEligible)];
     }
 
@@ -27,16 +29,19 @@ internal sealed class PartitionPlanner
 
     private PartitionPlan Run(ImmutableArray<PartitionRow> before)
     {
-        foreach (var draft in _drafts)
+        foreach (var draft in _drafts.Where(draft => !draft.IsRecovering))
             Continue(draft, before.ElementAtOrDefault(draft.Number) ?? new PartitionRow());
 
         // All primaries are chosen before any replica, so that the replicas can even out what remains.
-        foreach (var draft in _drafts.Where(draft => draft.Successor is null))
+        foreach (var draft in _drafts.Where(draft => draft is { Successor: null, IsRecovering: false }))
             ChoosePrimary(draft);
         foreach (var draft in _drafts.OrderBy(draft => draft.Members.Count(_facts.IsEligible)))
             AddReplicas(draft);
-        new PartitionBalancer(_facts, _drafts, _eligible).Run();
-        return PartitionPlan.Of(_facts, _drafts, _eligible);
+
+        // Evening the load would undo the moves that avoid a cut link.
+        if (_facts.Cuts.IsEmpty && !_drafts.Any(draft => draft.IsRecovering))
+            new PartitionBalancer(_facts, _drafts, _eligible).Run();
+        return PartitionPlan.Of(_facts, _recovery, _drafts, _eligible);
     }
 
     /// <summary>Keeps the earlier decisions that still make sense.</summary>
@@ -56,6 +61,8 @@ internal sealed class PartitionPlanner
             return true;
         if (draft.Primary is null)
             return _facts.IsEligible(successor);
+        if (isPlanned && IsOutOfReach(draft))
+            return _facts.IsEligible(successor);
         return isPlanned
             ? draft.HasRunningPrimary && _facts.IsEligible(successor) && (_facts.Rules.Copies == 0 || Responds(draft, successor))
             : IsLost(draft) && draft.Survivors.Any(replica => replica.Node == successor);
@@ -70,13 +77,23 @@ internal sealed class PartitionPlanner
 
     // A leaving primary cannot wait for a replica that may be restarting.
     private bool Keeps(PartitionDraft draft, string node) => !_facts.IsLeaving(node)
+        && !(_facts.IsCut(draft.Primary, node) && _eligible.Any(other => !draft.Members.Contains(other) && !_facts.IsCut(draft.Primary, other)))
         && (_facts.IsEligible(node) || (_facts.IsLive(node) ? draft.Members.Contains(node) : _facts.IsBrieflyAbsent(node) && !_facts.IsLeaving(draft.Primary!)));
 
     private static bool Responds(PartitionDraft draft, string node) =>
         draft.InSync.Contains(node) && draft.Report?.Copies.Any(copy => copy.Node == node && copy.IsThere) == true;
 
-    private bool IsLost(PartitionDraft draft) => draft.CanFailOver && draft.Survivors.Min(replica => replica.Silence)
-        >= (draft.Report is null or { State: OriginState.Broken } ? _facts.Rules.FailOverAfter : _facts.Rules.FailOverStalledAfter);
+    // An unconfirmed replica would wait for the store of a primary that is checking itself against that replica.
+    private bool IsLost(PartitionDraft draft) => draft.CanFailOver
+        && !(draft.Report is { State: OriginState.Restoring } && draft.Survivors.Any(replica => _facts.ReplicaAt(replica.Node, draft.Number)!.IsUnconfirmed))
+        && draft.Survivors.Min(replica => replica.Silence) >= (draft.Report is null or { State: OriginState.Broken } ? _facts.Rules.FailOverAfter : _facts.Rules.FailOverStalledAfter);
+
+    /// <summary>Whether a replica still hears the primary, but neither the leader nor some other worker can reach it.</summary>
+    private bool IsOutOfReach(PartitionDraft draft) => draft.Primary is { } primary && _facts.AbsentFor(primary) >= _facts.Rules.ReplaceAfter
+        && Hearing(draft).Any() && _eligible.Any(node => _facts.Workers[node].Report.Unreachable?.Contains(primary) == true);
+
+    private IEnumerable<string> Hearing(PartitionDraft draft) =>
+        draft.Survivors.Where(replica => replica.Silence < _facts.Rules.FailOverAfter && !_facts.ReplicaAt(replica.Node, draft.Number)!.IsUnconfirmed).Select(replica => replica.Node);
 
     private void ChoosePrimary(PartitionDraft draft)
     {
@@ -92,7 +109,15 @@ internal sealed class PartitionPlanner
         }
         else if (draft.HasRunningPrimary && !_facts.IsEligible(draft.Primary))
         {
-            HandOver(draft);
+            HandOver(draft, _eligible.Where(node => _facts.Rules.Copies == 0 || Responds(draft, node)));
+        }
+        else if (draft.HasRunningPrimary && _facts.CutsOf(draft.Primary) is > 0 and var cuts)
+        {
+            HandOver(draft, _eligible.Where(node => Responds(draft, node) && _facts.CutsOf(node) < cuts));
+        }
+        else if (IsOutOfReach(draft))
+        {
+            HandOver(draft, Hearing(draft).Where(_facts.IsEligible));
         }
     }
 
@@ -100,9 +125,9 @@ internal sealed class PartitionPlanner
     private bool IsNew(PartitionDraft draft) => !_facts.IsRecovered && (draft.Register.Issued > 0
         || !_facts.Workers.Keys.Any(node => _facts.PrimaryAt(node, draft.Number) is not null || _facts.ReplicaAt(node, draft.Number) is not null));
 
-    private void HandOver(PartitionDraft draft)
+    private void HandOver(PartitionDraft draft, IEnumerable<string> successors)
     {
-        if (FewestPrimaries(draft, _eligible.Where(node => _facts.Rules.Copies == 0 || Responds(draft, node))) is not { } successor)
+        if (FewestPrimaries(draft, successors) is not { } successor)
             return;
         if (_drafts.Count(other => other.IsPlanned && other.Primary == draft.Primary) < PlannerRules.MaxHandOvers)
             draft.MovePrimaryTo(successor);
@@ -127,10 +152,11 @@ internal sealed class PartitionPlanner
         }
     }
 
-    // A primary that is being replaced may still report, but it has just failed to serve this partition.
+    // A primary that is being replaced may still report, but it has just failed to serve this partition. It is the last resort.
     private string? BestReplica(PartitionDraft draft) => _eligible
-        .Where(node => !draft.Holders.Contains(node) && node != draft.Primary)
-        .OrderByDescending(draft.InSync.Contains)
+        .Where(node => !draft.Holders.Contains(node) && (node != draft.Primary || (_facts.Rules.KeepsReplica && draft.Holders.Count == 1)))
+        .OrderBy(node => node == draft.Primary || _facts.IsCut(draft.Holders[0], node))
+        .ThenByDescending(draft.InSync.Contains)
         .ThenBy(node => draft.Holders.Exists(holder => _facts.HostOf(holder) == _facts.HostOf(node)))
         .ThenBy(CopiesAt)
         .ThenByDescending(node => _facts.ReplicaAt(node, draft.Number) is not null)
@@ -138,7 +164,7 @@ internal sealed class PartitionPlanner
         .FirstOrDefault();
 
     private string? FewestPrimaries(PartitionDraft draft, IEnumerable<string> nodes) =>
-        nodes.OrderBy(node => _drafts.Count(other => other.Holders.FirstOrDefault() == node)).ThenBy(node => Lot(draft, node)).FirstOrDefault();
+        nodes.OrderBy(_facts.CutsOf).ThenBy(node => _drafts.Count(other => other.Holders.FirstOrDefault() == node)).ThenBy(node => Lot(draft, node)).FirstOrDefault();
 
     private int CopiesAt(string node) => _drafts.Count(draft => draft.Holders.Contains(node));
 

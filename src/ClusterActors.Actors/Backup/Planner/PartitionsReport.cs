@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 
@@ -18,6 +20,24 @@ internal sealed record PartitionsReport(string Node, string Address)
     /// <summary>Whether it is stopping or being decommissioned, or must hold no partitions.</summary>
     public bool IsLeaving { get; init; }
 
+    /// <summary>Whether it leaves only because it stops, so that it may return.</summary>
+    public bool IsStopping { get; init; }
+
+    /// <summary>Whether its version and settings allow a second replica although <c>backup.copies</c> is 1.</summary>
+    public bool Grows { get; init; }
+
+    /// <summary>The workers that it has been unable to reach for a while.</summary>
+    public string[]? Unreachable { get; init; }
+
+    /// <summary>The <see cref="Ownership.Rank"/> of the newest entry that it knows of each partition; null from version 0.7.</summary>
+    public long[]? Ranks { get; init; }
+
+    /// <summary>Those entries, for the partitions whose registers the voters have lost.</summary>
+    public RegisterClaim[]? Claims { get; init; }
+
+    /// <summary>The workers that its entries name. Sent with claims, and while the leader has another store.</summary>
+    public string[]? Named { get; init; }
+
     /// <summary>Whether its disk is below the reserve.</summary>
     public bool IsFull { get; init; }
 
@@ -32,6 +52,11 @@ internal sealed record PartitionsReport(string Node, string Address)
 
     /// <summary>The partitions of which it has a replica.</summary>
     public ImmutableArray<ReplicaReport> Replicas { get; init; } = [];
+
+    /// <summary>Returns the report as it counts for a store. The files of another store must not pass for its partitions.</summary>
+    public PartitionsReport For(StoreIdentity? store) => store is null || Store is null || Store == store
+        ? this
+        : this with { IsLeaving = true, Primaries = [], Replicas = [], Ranks = [], Claims = null, Unreachable = null };
 }
 
 /// <summary>The state of a partition at its primary.</summary>
@@ -62,10 +87,20 @@ internal sealed record PrimaryReport(int Partition, OriginState State)
 
     /// <summary>What the register said when the primary last changed it. Sent only if the table shows that the voters have lost it.</summary>
     public string? Register { get; init; }
+
+    [JsonIgnore]
+    public bool IsServed => State is OriginState.Serving or OriginState.Degraded;
 }
+
+/// <summary>The newest entry of a partition's register that a worker knows.</summary>
+internal sealed record RegisterClaim(int Partition, Ownership Entry);
 
 /// <summary>The state of a partition at a replica.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="Store">The id of the replica's store.</param>
 /// <param name="SilentMs">Milliseconds since it last accepted a message from a primary, or since it was opened.</param>
-internal sealed record ReplicaReport(int Partition, string Store, long SilentMs);
+internal sealed record ReplicaReport(int Partition, string Store, long SilentMs)
+{
+    /// <summary>Whether it has not caught up with a primary since its worker started.</summary>
+    public bool IsUnconfirmed { get; init; }
+}

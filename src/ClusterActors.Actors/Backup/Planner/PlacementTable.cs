@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
+using ClusterActors.Actors.Backup.Rules;
 
 namespace ClusterActors.Actors.Backup.Planner;
 
@@ -23,6 +24,12 @@ internal sealed record PlacementTable
 
     /// <summary>Whether missing replicas are being rebuilt.</summary>
     public bool IsRepairing { get; init; }
+
+    /// <summary>The number of replicas per partition, and whether the fleet has three workers by plan; null if that is not known.</summary>
+    public Redundancy? Redundancy { get; init; }
+
+    /// <summary>The id of a store that was created by mistake, because the voters had lost this one; otherwise null.</summary>
+    public string? Replaces { get; init; }
 }
 
 /// <summary>Identifies a fleet store, so that partitions of different stores are never mixed.</summary>
@@ -50,4 +57,10 @@ internal sealed record PartitionRow
 
     /// <summary>The leaving workers whose part is being moved elsewhere. Other leaving workers have nothing to wait for.</summary>
     public ImmutableArray<string> Relieves { get; init; } = [];
+
+    /// <summary>The register's entry, for the workers to remember; null until its primary has confirmed it.</summary>
+    public Ownership? Register { get; init; }
+
+    /// <summary>Whether the voters have lost the newest entry, so that the workers should send theirs.</summary>
+    public bool IsRecovering { get; init; }
 }

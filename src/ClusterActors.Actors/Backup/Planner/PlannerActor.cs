@@ -6,6 +6,7 @@ using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Registers;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Telemetry;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 
@@ -33,6 +34,9 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
 
         public StoreIdentity? Store { get; init; }
 
+        /// <summary>The latest roster. The register follows it.</summary>
+        public FleetRoster? Roster { get; init; }
+
         /// <summary>The table as JSON and its hash; null before the first plan.</summary>
         public (string Json, string Hash)? Table { get; init; }
 
@@ -51,6 +55,12 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
     // Registers that this actor is writing. Their values are visible before they are durable.
     private readonly HashSet<string> _writing = [];
     private Term? _term;
+
+    // The registers that the current plan is based on.
+    private ImmutableSortedDictionary<string, Register>? _planned;
+
+    // The store that this node has created, and when.
+    private (StoreIdentity Store, TimeSpan At)? _created;
 
     public PlannerActor(PlannerRules rules, LeadershipGate gate, IActorRef authority, PlacementBoard board) =>
         (_rules, _gate, _authority, _board) = (rules, gate, authority, board);
@@ -95,21 +105,19 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
     private Reply HandleReport(string json)
     {
         PartitionsReport report;
+        PartitionsReport? before;
         try
         {
             report = PlacementJson.ReadReport(json);
+            before = _term!.Facts.Workers.GetValueOrDefault(report.Node)?.Report;
+            _term = _term with { Facts = (_term.Facts with { Now = _gate.Now }).With(report.For(_term.Store)) };
         }
-        catch (JsonException error)
+        catch (Exception error) when (error is JsonException or FormatException)
         {
             return Reply.Failed(FailureCode.BadRequest, $"the report is invalid: {error.Message}");
         }
 
-        // The files of another store must not pass for partitions of this one.
-        if (_term!.Store is { } store && report.Store is { } other && other != store)
-            report = report with { IsLeaving = true, Primaries = [], Replicas = [] };
-        var before = _term.Facts.Workers.GetValueOrDefault(report.Node)?.Report;
-        _term = _term with { Facts = (_term.Facts with { Now = _gate.Now }).With(report) };
-        if (_term.Table is null || IsNews(before, report) || _term.Registers != _gate.Registers || _gate.Now - _term.PlannedAt > _rules.ReportInterval / 2)
+        if (_term.Table is null || IsNews(before, report.For(_term.Store)) || _term.Registers != _gate.Registers || _gate.Now - _term.PlannedAt > _rules.ReportInterval / 2)
             Replan();
         return _term switch
         {
@@ -122,12 +130,14 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
     private static bool IsNews(PartitionsReport? before, PartitionsReport report) =>
         before is null
         || (before.IsLeaving, before.Wants) != (report.IsLeaving, report.Wants)
+        || report.Claims is { Length: > 0 }
         || !before.Primaries.Select(one => (one.Partition, one.State)).SequenceEqual(report.Primaries.Select(one => (one.Partition, one.State)));
 
     private void Replan()
     {
         if (_term is not { } term || _gate.Registers is not { } registers || _gate.Now - term.Facts.StartedAt < _rules.SettleTime || _writing.Contains(StoreRegister.Name))
             return;
+        _planned = registers;
         try
         {
             _term = Plan(term with { Facts = term.Facts.At(_gate.Now), PlannedAt = _gate.Now, Fault = null }, registers);
@@ -141,7 +151,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         }
 
         LogChanges(term.Plan, _term.Plan);
-        _board.Current = new PlacementStatus(_term.Store, _rules.Copies, _term.Plan.Statuses, [.. _term.Facts.Workers.Values.Select(StatusOf)]);
+        _board.Current = new PlacementStatus(_term.Store, _term.Facts.Rules.Copies, _term.Plan.Statuses, [.. _term.Facts.Workers.Values.Select(StatusOf)]);
     }
 
     private Term Plan(Term term, ImmutableSortedDictionary<string, Register> registers)
@@ -152,21 +162,58 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
             return WithTable(term with { Registers = registers }, PlacementTable.Unused);
         }
 
-        var (store, isRecovered) = PlacementJson.ReadRegister(value);
-        var facts = term.Facts with { IsRecovered = isRecovered };
+        var register = PlacementJson.ReadRegister(value);
+        var (store, facts) = (register.Store, term.Facts with { IsRecovered = register.IsRecovered });
+        if (term.Store != store)
+            facts = facts.For(store);
         if (term.Registers != registers || term.Store != store)
-            facts = facts with { Registers = [.. Enumerable.Range(0, store.Partitions).Select(number => OriginRegister.Parse(registers.GetValueOrDefault(RegisterOf(number))?.Value))] };
+            facts = facts with { Registers = [.. Enumerable.Range(0, store.Partitions).Select(number => ReadRegister(registers, store, number))] };
+        YieldToOlderStore(facts, store);
         RestoreRegisters(facts, store);
+        var roster = UpdateRoster(term.Roster, facts, registers);
+        var grows = _rules.Grows && roster.IsLarge() && facts.Workers.Values.All(worker => worker.Report.Grows || worker.Report.IsLeaving);
+        facts = facts with { Rules = _rules with { Copies = grows ? FleetRoster.Large - 1 : _rules.Copies, KeepsReplica = roster.IsLarge() } };
         var plan = PartitionPlanner.Plan(facts, term.Plan.Rows);
+        return WithTable(term with { Facts = facts, Plan = plan, Store = store, Roster = roster, Registers = registers }, TableOf(facts, plan, register));
+    }
+
+    private static PlacementTable TableOf(PlannerFacts facts, PartitionPlan plan, StoreRegister register)
+    {
         var named = plan.Rows.SelectMany(row => row.Holders.Append(row.Primary)).ToHashSet();
-        return WithTable(term with { Facts = facts, Plan = plan, Store = store, Registers = registers }, new PlacementTable
+        return new PlacementTable
         {
-            Store = store,
-            Rows = plan.Rows,
-            Addresses = facts.Workers.Where(worker => named.Contains(worker.Key) || worker.Value.Replicas.Count > 0)
+            Store = register.Store,
+            Replaces = register.Replaces,
+
+            // Version 0.7 has no use for the registers, and limits the table to the size of a client's message.
+            Rows = facts.Workers.Values.All(worker => worker.Report.Ranks is not null || worker.Report.IsLeaving) ? plan.Rows : [.. plan.Rows.Select(row => row with { Register = null })],
+            Addresses = facts.Workers.Where(worker => named.Contains(worker.Key) || worker.Value.Replicas.Count > 0 || worker.Value.Primaries.Count > 0)
                 .ToImmutableSortedDictionary(worker => worker.Key, worker => worker.Value.Report.Address, StringComparer.Ordinal),
             IsRepairing = plan.IsRepairing,
-        });
+            Redundancy = plan.Rows.Any(row => row.IsRecovering) ? null : new Redundancy(facts.Rules.Copies, facts.Rules.KeepsReplica),
+        };
+    }
+
+    /// <summary>Reads a partition's register, and empties it if it belongs to another store.</summary>
+    private OriginRegister ReadRegister(ImmutableSortedDictionary<string, Register> registers, StoreIdentity store, int partition)
+    {
+        var register = OriginRegister.Parse(registers.GetValueOrDefault(RegisterOf(partition))?.Value);
+        if (register.Fleet is null || register.Fleet == store.Id)
+            return register;
+        Write(RegisterOf(partition), (OriginRegister.Empty with { Fleet = store.Id }).Write());
+        return OriginRegister.Empty;
+    }
+
+    private FleetRoster UpdateRoster(FleetRoster? before, PlannerFacts facts, ImmutableSortedDictionary<string, Register> registers)
+    {
+        var stored = registers.GetValueOrDefault(FleetRoster.Name)?.Value;
+        before ??= stored is null ? FleetRoster.Small : PlacementJson.ReadRoster(stored);
+        var roster = before.Next(facts);
+        if (roster.IsLarge() != before.IsLarge())
+            _log.Info("The fleet store is now planned for {Workers} workers", roster.IsLarge() ? "three or more" : "one or two");
+        if ((stored is not null || roster.IsLarge()) && PlacementJson.Write(roster) is var value && value != stored)
+            Write(FleetRoster.Name, value);
+        return roster;
     }
 
     private static Term WithTable(Term term, PlacementTable table) =>
@@ -184,31 +231,49 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         else if (Array.Find(reports, report => report.Wants > 0) is { } caller)
         {
             _log.Info("Creating the fleet store with {Count} partitions, for its first use at {Node}", caller.Wants, caller.Node);
-            Write(StoreRegister.Name, PlacementJson.Write(new StoreRegister(StoreIdentity.New(caller.Wants), IsRecovered: false)));
+            _created = (StoreIdentity.New(caller.Wants), facts.Now);
+            Write(StoreRegister.Name, PlacementJson.Write(new StoreRegister(_created.Value.Store, IsRecovered: false)));
         }
     }
 
-    /// <summary>Writes the registers that the voters have lost, from what the running primaries remember.</summary>
+    /// <summary>
+    /// A manager that has lost its disk cannot tell that the fleet is not new, and creates a store if it is asked before the
+    /// workers with the data have reported. That store yields to theirs.
+    /// </summary>
+    private void YieldToOlderStore(PlannerFacts facts, StoreIdentity store)
+    {
+        if (_created is not { } created || created.Store != store || facts.Now - created.At > _rules.YieldFor)
+            return;
+        var reports = facts.Workers.Values.Select(worker => worker.Report).Where(report => facts.IsLive(report.Node)).ToLookup(report => report.Store);
+        var older = reports.FirstOrDefault(group => group.Key is { } other && other != store && other.Partitions == store.Partitions
+            && group.Count(report => report.Named is { Length: > 0 }) >= Math.Max(1, reports[store].Count()));
+        if (older is null || !Write(StoreRegister.Name, PlacementJson.Write(new StoreRegister(older.Key!, IsRecovered: true) { Replaces = store.Id })))
+            return;
+        _log.Error(
+            "The voters had lost the fleet store that {Nodes} have, and a new one was created {Seconds} s ago. The fleet returns to the older store. The writes to the new one are set aside",
+            string.Join(", ", older.Select(report => report.Node)), (long)(facts.Now - created.At).TotalSeconds);
+    }
+
+    /// <summary>Writes the registers that the voters have lost, from what the workers remember.</summary>
     private void RestoreRegisters(PlannerFacts facts, StoreIdentity store)
     {
-        var claims = from worker in facts.Workers.Values
-                     where worker.Report.Store == store && facts.IsLive(worker.Report.Node)
-                     from primary in worker.Primaries.Values
-                     where primary.Register is not null && facts.Registers.ElementAtOrDefault(primary.Partition) == OriginRegister.Empty
-                     let register = OriginRegister.Parse(primary.Register)
-                     orderby register.Issued descending
-                     select (Name: RegisterOf(primary.Partition), Value: register.Write());
-        foreach (var (name, value) in claims.Where(claim => !_writing.Contains(claim.Name)))
+        var recovery = new RegisterRecovery(facts);
+        for (var partition = 0; partition < store.Partitions; partition++)
         {
-            _log.Warning("The voters have lost the register {Name}. It is restored from its primary", name);
-            Write(name, value);
+            if (recovery.Restore(partition) is not { } value || !Write(RegisterOf(partition), (value with { Fleet = store.Id }).Write()) || value.Active == facts.Registers[partition].Active)
+                continue;
+            NodeMetrics.Of(Context.System).CountRepair(StoreRepair.Register);
+            _log.Warning("The voters have lost the newest register of {Origin}. It is restored from the workers", FleetPartitions.NameOf(partition));
         }
     }
 
-    private void Write(string name, string value)
+    /// <summary>Changes a register unless it has changed since this plan began. Returns false if a change is pending already.</summary>
+    private bool Write(string name, string value)
     {
-        _writing.Add(name);
-        _authority.Tell(new LeadershipQueries.Register(new RegisterRequest(name) { Revision = 0, Value = value, Seq = name }));
+        if (!_writing.Add(name))
+            return false;
+        _authority.Tell(new LeadershipQueries.Register(new RegisterRequest(name) { Revision = _planned!.GetValueOrDefault(name)?.Revision ?? 0, Value = value, Seq = name }));
+        return true;
     }
 
     private void LogChanges(PartitionPlan before, PartitionPlan now)

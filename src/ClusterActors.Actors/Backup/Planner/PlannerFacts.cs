@@ -23,18 +23,47 @@ internal sealed record PlannerFacts
     /// <summary>Whether the store is older than the registers, so that a partition without a register is not a new one.</summary>
     public bool IsRecovered { get; init; }
 
-    /// <summary>Adds a report that has just arrived.</summary>
-    public PlannerFacts With(PartitionsReport report) =>
-        this with { Workers = Workers.SetItem(report.Node, new SeenWorker(report, Now, IsLive(report.Node) ? Workers[report.Node].LiveSince : Now)) };
+    /// <summary>The pairs of running workers that cannot reach each other, in both orders, and when that was last seen.</summary>
+    public ImmutableDictionary<(string From, string To), TimeSpan> Cuts { get; private init; } = ImmutableDictionary<(string, string), TimeSpan>.Empty;
 
-    /// <summary>Advances the time, and forgets workers that have long been silent.</summary>
-    public PlannerFacts At(TimeSpan now) =>
-        this with { Now = now, Workers = Workers.RemoveRange(Workers.Where(worker => now - worker.Value.At > PlannerRules.ForgetAfter).Select(worker => worker.Key)) };
+    /// <summary>Adds a report that has just arrived.</summary>
+    public PlannerFacts With(PartitionsReport report)
+    {
+        var facts = this with { Workers = Workers.SetItem(report.Node, new SeenWorker(report, Now, IsLive(report.Node) ? Workers[report.Node].LiveSince : Now)) };
+        var silent = from primary in report.Primaries
+                     from copy in primary.Copies
+                     where copy is { Counts: true, IsThere: false } && ReplicaAt(copy.Node, primary.Partition)?.SilentMs >= Rules.CutAfter.TotalMilliseconds
+                     select copy.Node;
+        var cut = silent.Union(report.Unreachable ?? []).Where(node => facts.IsSteady(report.Node) && facts.IsSteady(node));
+        return facts with { Cuts = cut.Aggregate(Cuts, (cuts, node) => cuts.SetItem((report.Node, node), Now).SetItem((node, report.Node), Now)) };
+    }
+
+    /// <summary>Applies <see cref="PartitionsReport.For"/> to the reports that arrived before the store was known.</summary>
+    public PlannerFacts For(StoreIdentity store) => this with
+    {
+        Workers = Workers.SetItems(Workers.Values.Select(worker => KeyValuePair.Create(worker.Report.Node, new SeenWorker(worker.Report.For(store), worker.At, worker.LiveSince)))),
+    };
+
+    /// <summary>Advances the time, and forgets workers that have long been silent and links that work again.</summary>
+    public PlannerFacts At(TimeSpan now) => this with
+    {
+        Now = now,
+        Workers = Workers.RemoveRange(Workers.Where(worker => now - worker.Value.At > PlannerRules.ForgetAfter).Select(worker => worker.Key)),
+        Cuts = Cuts.RemoveRange(Cuts.Where(cut => now - cut.Value > Rules.CutFor || !IsEligible(cut.Key.From) || !IsEligible(cut.Key.To)).Select(cut => cut.Key)),
+    };
+
+    public bool IsCut(string? from, string to) => from is not null && Cuts.ContainsKey((from, to));
+
+    /// <summary>Returns how many running workers cannot reach a worker.</summary>
+    public int CutsOf(string node) => Cuts.Keys.Count(cut => cut.From == node);
+
+    /// <summary>Returns how long a worker has not reported to this leader.</summary>
+    public TimeSpan AbsentFor(string node) => Now - (Workers.GetValueOrDefault(node)?.At ?? StartedAt);
 
     public bool IsLive(string node) => Workers.TryGetValue(node, out var worker) && Now - worker.At < Rules.LiveFor;
 
     /// <summary>Whether a worker is absent, but may only be restarting.</summary>
-    public bool IsBrieflyAbsent(string node) => !IsLive(node) && Now - (Workers.GetValueOrDefault(node)?.At ?? StartedAt) < Rules.ReplaceAfter;
+    public bool IsBrieflyAbsent(string node) => !IsLive(node) && AbsentFor(node) < Rules.ReplaceAfter;
 
     public bool IsLeaving(string node) => Workers.GetValueOrDefault(node) is { Report.IsLeaving: true };
 
@@ -49,6 +78,9 @@ internal sealed record PlannerFacts
 
     /// <summary>Returns what a live worker reports as a replica of a partition.</summary>
     public ReplicaReport? ReplicaAt(string node, int partition) => IsLive(node) ? Workers[node].Replicas.GetValueOrDefault(partition) : null;
+
+    // A worker that has just started or is stopping is unreachable without a cut link.
+    private bool IsSteady(string node) => IsEligible(node) && Now - Workers[node].LiveSince >= Rules.CutAfter;
 }
 
 /// <summary>A worker's latest report, indexed by partition.</summary>
@@ -62,6 +94,16 @@ internal sealed record SeenWorker(PartitionsReport Report, TimeSpan At, TimeSpan
     public IReadOnlyDictionary<int, PrimaryReport> Primaries { get; } = Report.Primaries.DistinctBy(one => one.Partition).ToDictionary(one => one.Partition);
 
     public IReadOnlyDictionary<int, ReplicaReport> Replicas { get; } = Report.Replicas.DistinctBy(one => one.Partition).ToDictionary(one => one.Partition);
+
+    /// <summary>The entries that it offers for lost registers. Version 0.7 offers only those of its running primaries.</summary>
+    /// <exception cref="FormatException">One of those is invalid.</exception>
+    public IReadOnlyDictionary<int, Ownership> Claims { get; } = (Report.Claims ?? [])
+        .Concat(Report.Primaries.Select(one => OriginRegister.Parse(one.Register).Active is { } entry ? new RegisterClaim(one.Partition, entry) : null).OfType<RegisterClaim>())
+        .DistinctBy(claim => claim.Partition)
+        .ToDictionary(claim => claim.Partition, claim => claim.Entry);
+
+    /// <summary>Returns the rank of the newest entry that it knows; 0 if it knows none.</summary>
+    public long RankOf(int partition) => Math.Max(Report.Ranks?.ElementAtOrDefault(partition) ?? 0, Claims.GetValueOrDefault(partition)?.Rank ?? 0);
 }
 
 /// <summary>The planner's limits, and its timeouts as parts of the lease L.</summary>
@@ -80,6 +122,12 @@ internal sealed record PlannerRules(TimeSpan Lease, int Copies)
 
     /// <summary>How long a silent worker is still listed.</summary>
     public static readonly TimeSpan ForgetAfter = TimeSpan.FromMinutes(15);
+
+    /// <summary>Whether <see cref="Copies"/> is the default, which rises to two replicas in a fleet of three workers (rule B15).</summary>
+    public bool Grows { get; init; }
+
+    /// <summary>Whether the fleet has three workers by plan, so that a new primary serves only with a replica.</summary>
+    public bool KeepsReplica { get; init; }
 
     /// <summary>The interval between the reports of a worker.</summary>
     public TimeSpan ReportInterval => Lease / 10;
@@ -101,6 +149,18 @@ internal sealed record PlannerRules(TimeSpan Lease, int Copies)
 
     /// <summary>How long a worker may be absent before its replicas are rebuilt elsewhere. Its partitions lack a replica meanwhile.</summary>
     public TimeSpan ReplaceAfter => Lease * 1.2;
+
+    /// <summary>How long two running workers must fail to reach each other before their link counts as cut.</summary>
+    public TimeSpan CutAfter => Lease * 0.6;
+
+    /// <summary>How long a link counts as cut after the last report of it. The routers notice a cut later than the primaries.</summary>
+    public TimeSpan CutFor => Lease * 3;
+
+    /// <summary>How long one of three workers may stay shut down before the fleet counts as one of two.</summary>
+    public TimeSpan ShrinkAfter => Lease * 60;
+
+    /// <summary>How long after its creation a store yields to an older one that the voters had lost.</summary>
+    public TimeSpan YieldFor => Lease * 120;
 
     /// <summary>How long a worker must be live before partitions move to it to even the load.</summary>
     public TimeSpan BalanceAfter => Lease / 2;

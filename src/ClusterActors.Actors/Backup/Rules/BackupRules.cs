@@ -24,6 +24,9 @@ internal sealed record BackupRules
     /// <summary>Whether writes continue with fewer replicas than configured. Otherwise they are refused.</summary>
     public required bool Degrades { get; init; }
 
+    /// <summary>Whether the primary refuses writes rather than give up its last replica, although it <see cref="Degrades"/>.</summary>
+    public bool KeepsReplica { get; init; }
+
     /// <summary>Whether the server is standalone, so that there are no replicas and no other primary.</summary>
     public bool IsStandalone { get; init; }
 
@@ -49,6 +52,18 @@ internal sealed record BackupRules
 
     /// <summary>The interval between register reads.</summary>
     public TimeSpan RegisterPollInterval => Lease / 5;
+
+    /// <summary>The interval at which a primary with replicas checks that the voters still have its register.</summary>
+    public TimeSpan RegisterCheckInterval => Lease * 4;
+
+    /// <summary>How long a restarted primary waits for a leader before it asks only its replicas.</summary>
+    public TimeSpan LeaderlessAfter => Lease * 0.4;
+
+    /// <summary>How long two unconfirmed stores wait for the others, which may be newer.</summary>
+    public TimeSpan WitnessTimeout => Lease;
+
+    /// <summary>How long a new origin waits for workers that may have a replica to connect to a manager that has just started.</summary>
+    public TimeSpan SurveyDelay => Lease / 5;
 
     /// <summary>
     /// The backoff after a failed register query. It starts short, because a new fleet elects a leader quickly.

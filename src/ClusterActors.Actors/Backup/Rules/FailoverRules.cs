@@ -10,23 +10,28 @@ namespace ClusterActors.Actors.Backup.Rules;
 /// </summary>
 internal static class FailoverRules
 {
-    public static FailoverStep Start(FailoverState state, TimeSpan now) => Pass(FailoverStep.Of(state), now);
+    public static FailoverStep Start(FailoverState state, TimeSpan now) => Pass(FailoverStep.Of(state with { StartedAt = now, SeenAt = now }), now);
 
     /// <summary>Handles one input. Read <paramref name="now"/> before the call.</summary>
     public static FailoverStep Step(FailoverState state, FailoverInput input, TimeSpan now) => (state.Phase, input) switch
     {
         (FailoverPhase.Finished, _) => FailoverStep.Of(state),
         (_, FailoverInput.RegisterAnswered answered) => HandleRegisterAnswer(state, answered.Answer, now),
-        (FailoverPhase.Reading or FailoverPhase.Fencing, FailoverInput.Forced) when !state.IsForced => Force(state, now),
-        (FailoverPhase.Fencing, FailoverInput.Accepted accepted) when accepted.Ownership == state.Ownership =>
-            Choose(state with { Accepted = state.Accepted.SetItem(accepted.Replica, accepted.Last) }, now),
-        (FailoverPhase.Fencing, FailoverInput.Outbid outbid) when outbid.Promised > state.Ownership => Yield(state, now),
-        (FailoverPhase.Preparing, FailoverInput.NotFetched failed) when state is { Succession.IsPlanned: true, Store: null } =>
+        (FailoverPhase.Reading or FailoverPhase.Checking or FailoverPhase.Fencing, FailoverInput.Forced) when !state.IsForced => Force(state, now),
+        (FailoverPhase.Checking or FailoverPhase.Surveying, FailoverInput.Replied replied) => Decide(state.With(replied.Node, replied.Store).Seeing(replied.Store, now), now),
+        (FailoverPhase.Fencing, FailoverInput.Replied replied) when replied.Store is null || replied.Store.Promised == new LogTerm(state.Ownership, 0) =>
+            Decide(state.With(replied.Node, replied.Store), now),
+        (FailoverPhase.Fencing, FailoverInput.Replied replied) when replied.Store!.Promised.Ownership >= state.Ownership =>
+            Wait(state.Seeing(replied.Store, now), now),
+        (FailoverPhase.Surveying, FailoverInput.WorkersListed listed) when state.Surveyed is null => RestartRules.HandleWorkers(state, listed, now),
+        (FailoverPhase.Preparing, FailoverInput.NotFetched failed) when state is { Succession.IsPlanned: true, Own: null } =>
             GiveUp(state, $"the move was abandoned: {failed.Reason}", state.Register.Active),
         (FailoverPhase.Preparing, FailoverInput.Fetched or FailoverInput.NotFetched) => Pass(FailoverStep.Of(state with { Phase = FailoverPhase.Reading, DueAt = now }), now),
         (FailoverPhase.Fetching, FailoverInput.Fetched) => BecomePrimary(FailoverStep.Of(state), FailoverSource.Fetched),
         (FailoverPhase.Fetching, FailoverInput.NotFetched) => Retry(state, now),
-        (FailoverPhase.Fencing, FailoverInput.Tick) when now >= state.DueAt => Wait(state, now),
+        (FailoverPhase.Extending, FailoverInput.Fetched) => RestartRules.Resume(FailoverStep.Of(state)),
+        (FailoverPhase.Extending, FailoverInput.NotFetched) => Retry(state with { MayResume = false }, now, TimeSpan.Zero),
+        (FailoverPhase.Checking or FailoverPhase.Surveying or FailoverPhase.Fencing, FailoverInput.Tick) when now >= state.DueAt => Wait(state, now),
         _ => Pass(FailoverStep.Of(state), now),
     };
 
@@ -35,7 +40,7 @@ internal static class FailoverRules
     /// A new primary that replicates to them does not have to send all entries before it serves.
     /// </summary>
     public static ImmutableArray<string> PreferredReplicas(FailoverState state) => state.Register.Active is { } active
-        ? [.. active.Set.Replicas.Concat(state.Accepted.Keys.Where(store => store == active.Primary)).Select(store => store.Node)]
+        ? [.. active.Set.Replicas.Concat(state.Accepted.Select(store => store.Id).Where(store => store == active.Primary)).Select(store => store.Node)]
         : [];
 
     /// <summary>
@@ -45,39 +50,56 @@ internal static class FailoverRules
     public static ReplicaId? LocalBase(FailoverState state) =>
         state is { IsForced: false, Register.Active.Set: var set } && set.Has(state.Node) ? set.Replicas.First(replica => replica.Node == state.Node) : null;
 
-    private static FailoverStep Pass(FailoverStep step, TimeSpan now) =>
-        step.State is { Phase: FailoverPhase.Reading, IsQueryInFlight: false } state && now >= state.DueAt
-            ? new FailoverStep(state with { IsQueryInFlight = true }, step.Effects).Then(FailoverEffect.Read.Instance)
-            : step;
-
-    // A takeover that waits for stores keeps its number, and now asks all workers.
-    private static FailoverStep Force(FailoverState state, TimeSpan now)
-    {
-        state = state with { IsOrdered = true, IsForced = true, Succession = null, YieldsUntil = default };
-        return state.Phase == FailoverPhase.Fencing ? Fence(state, now) : Pass(FailoverStep.Of(state), now);
-    }
-
-    // Do not disturb a later takeover by issuing yet another number.
-    private static FailoverStep Yield(FailoverState state, TimeSpan now) => state.IsOrdered
-        ? GiveUp(state, "another worker has since started a takeover", state.Register.Active!)
-        : Retry(state with { YieldsUntil = now + state.Rules.YieldTimeout }, now);
-
-    private static FailoverStep Wait(FailoverState state, TimeSpan now)
-    {
-        var step = Choose(state with { DueAt = now + state.Rules.RegisterPollInterval }, now);
-        return step.State is { Phase: FailoverPhase.Fencing, IsQueryInFlight: false } ? step.With(step.State with { IsQueryInFlight = true }).Then(FailoverEffect.Read.Instance) : step;
-    }
-
-    private static FailoverStep Retry(FailoverState state, TimeSpan now) => Pass(
+    /// <summary>Starts again by reading the register, by default after a pause.</summary>
+    public static FailoverStep Retry(FailoverState state, TimeSpan now, TimeSpan? delay = null) => Pass(
         FailoverStep.Of(state with
         {
             Phase = FailoverPhase.Reading,
             Ownership = 0,
             MayLack = false,
-            Accepted = ImmutableDictionary<ReplicaId, LogPoint>.Empty,
-            DueAt = now + (state.Failures > 0 ? state.Rules.RetryDelay(state.Failures) : state.Rules.RegisterPollInterval),
+            IsLeaderless = false,
+            WasBehind = state.IsBehind,
+            Replies = state.Replies.Clear(),
+            DueAt = now + (delay ?? (state.Failures > 0 ? state.Rules.RetryDelay(state.Failures) : state.Rules.RegisterPollInterval)),
         }),
         now);
+
+    private static FailoverStep Pass(FailoverStep step, TimeSpan now) =>
+        step.State is { Phase: FailoverPhase.Reading, IsQueryInFlight: false } state && now >= state.DueAt ? Read(step) : step;
+
+    private static FailoverStep Read(FailoverStep step) => step.With(step.State with { IsQueryInFlight = true }).Then(FailoverEffect.Read.Instance);
+
+    // A takeover that waits for stores keeps its number, and now asks all workers.
+    private static FailoverStep Force(FailoverState state, TimeSpan now)
+    {
+        state = state with { IsOrdered = true, IsForced = true, MayResume = false, Succession = null, YieldsUntil = default };
+        return state.Phase == FailoverPhase.Fencing ? Fence(state, now) : Retry(state, now, TimeSpan.Zero);
+    }
+
+    // Do not disturb a later takeover by issuing yet another number. The register's primary tries again, because that takeover
+    // may be waiting for its store.
+    private static FailoverStep Yield(FailoverState state, TimeSpan now) => state.IsOrdered && state.Register.Active?.Primary.Node != state.Node
+        ? GiveUp(state, "another worker has since started a takeover", state.Register.Active)
+        : Retry(state with { IsOrdered = false, IsForced = false, YieldsUntil = now + state.Rules.YieldTimeout }, now);
+
+    private static FailoverStep Decide(FailoverState state, TimeSpan now) => state.Phase switch
+    {
+        FailoverPhase.Checking => RestartRules.Compare(FailoverStep.Of(state), now),
+        FailoverPhase.Surveying => RestartRules.EndSurvey(FailoverStep.Of(state), now),
+        _ => Choose(FailoverStep.Of(state), now),
+    };
+
+    // While stores are awaited, the register shows whether another worker has started a takeover.
+    private static FailoverStep Wait(FailoverState state, TimeSpan now)
+    {
+        var step = Decide(state with { DueAt = now + state.Rules.RegisterPollInterval }, now);
+        return step.State switch
+        {
+            { Phase: FailoverPhase.Surveying, Surveyed: null } => step.Then(FailoverEffect.ListWorkers.Instance),
+            { Phase: FailoverPhase.Checking or FailoverPhase.Fencing, IsQueryInFlight: false } => Read(step),
+            _ => step,
+        };
+    }
 
     private static FailoverStep HandleRegisterAnswer(FailoverState state, RegisterAnswer answer, TimeSpan now)
     {
@@ -86,84 +108,98 @@ internal static class FailoverRules
         state = state with { IsQueryInFlight = false, Failures = answer is RegisterAnswer.Unavailable ? state.Failures + 1 : 0 };
         return (state.Phase, answer) switch
         {
-            (FailoverPhase.Reading, RegisterAnswer.Found found) => Issue(state, found, now),
-            (FailoverPhase.Leaving, RegisterAnswer.Found found) => GiveUp(state, WhyNot(state, found.Value.Active!)!, found.Value.Active!),
-            (FailoverPhase.Issuing, RegisterAnswer.Found found) => Fence(state with { Register = found.Value, Ownership = found.Value.Issued }, now),
-            (FailoverPhase.Fencing, RegisterAnswer.Found found) when found.Value.Issued != state.Ownership => Yield(state with { Register = found.Value }, now),
-            (FailoverPhase.Fencing or FailoverPhase.Fetching, _) => FailoverStep.Of(state),
+            (FailoverPhase.Reading, RegisterAnswer.Found found) => Begin(state with { Register = state.Restore(found.Value) }, found, now),
+            (FailoverPhase.Reading, _) => RestartRules.CheckWithoutLeader(state, now) ?? Retry(state, now),
+            (FailoverPhase.Checking, RegisterAnswer.Found found) when state.IsLeaderless || state.Restore(found.Value) != state.Register => Retry(state, now, TimeSpan.Zero),
+            (FailoverPhase.Leaving, RegisterAnswer.Found) => GiveUp(state, WhyNot(state, state.Register.Active!)!, state.Register.Active),
+            (FailoverPhase.Issuing, RegisterAnswer.Found found) => Fence(state with { Register = state.Restore(found.Value), Ownership = found.Value.Issued }, now),
+            (FailoverPhase.Fencing, RegisterAnswer.Found found) when found.Value.Issued > state.Ownership => Yield(state with { Register = found.Value }, now),
 
-            // The number may or may not have been issued. Either way, no attempt will use it.
-            _ => Retry(state, now),
+            // The register has gone back, or was restored meanwhile.
+            (FailoverPhase.Fencing, RegisterAnswer.Found found) when state.Restore(found.Value) != state.Register => Retry(state, now),
+            (FailoverPhase.Fencing, RegisterAnswer.Found) when state.Seen >= state.Ownership => Retry(state with { ForgottenAfter = state.ForgottenAfter ?? state.Ownership - 1 }, now),
+            (FailoverPhase.Issuing or FailoverPhase.Leaving, _) => Retry(state, now), // A number that may have been issued is never used.
+            _ => FailoverStep.Of(state),
         };
     }
 
+    private static FailoverStep Begin(FailoverState state, RegisterAnswer.Found found, TimeSpan now) =>
+        RestartRules.Check(state, now) ?? RestartRules.Survey(state, now) ?? Issue(state with { MayResume = false }, found, now);
+
     private static FailoverStep Issue(FailoverState state, RegisterAnswer.Found found, TimeSpan now)
     {
-        state = state with { Register = found.Value };
-        if (found.Value.Active is { } active && WhyNot(state, active) is { } reason)
+        if (state.Register.Active is { } active && WhyNot(state, active) is { } reason)
         {
             // A change that names this store may still be in flight from before a crash. Rewriting the current value makes
             // that change fail.
-            return state.Store is null
+            return state.Own is not { } own || active.Number > own.File.Term.Ownership
                 ? GiveUp(state, reason, active)
-                : FailoverStep.Of(state with { Phase = FailoverPhase.Leaving, IsQueryInFlight = true }).Then(new FailoverEffect.Change(found.Revision, found.Value));
+                : Change(state, FailoverPhase.Leaving, found.Revision, found.Value);
         }
 
         if (state is { Succession: not null, Register.Active: null })
             return GiveUp(state, "its register names no primary to take over from", null);
-        if (!state.IsPrepared && state.Succession is not { IsPlanned: false } && found.Value.Active is { Primary: var owner } && owner.Node != state.Node)
+        if (!state.IsPrepared && state.Succession is not { IsPlanned: false } && state.Register.Active is { Primary: var owner } && owner.Node != state.Node)
             return FailoverStep.Of(state with { Phase = FailoverPhase.Preparing, IsPrepared = true }).Then(new FailoverEffect.Prepare(owner));
-        return now < state.YieldsUntil
-            ? Retry(state, now)
-            : FailoverStep.Of(state with { Phase = FailoverPhase.Issuing, IsQueryInFlight = true }).Then(new FailoverEffect.Change(found.Revision, found.Value.Issue()));
+
+        // The register has forgotten a number. Give the primary that holds it time to restore the register.
+        if (state.Seen > state.Register.Issued)
+            state = state with { ForgottenAfter = state.ForgottenAfter ?? state.Register.Issued };
+        if (now < state.YieldsUntil || (state is { ForgottenAfter: not null, IsForced: false } && now < state.SeenAt + state.Rules.TakeoverTimeout))
+            return Retry(state, now);
+
+        // What a survey has found is not written, because it may be the leftover of an attempt that never served.
+        var register = state.IsSurveyed ? found.Value : state.Register;
+        return Change(state, FailoverPhase.Issuing, found.Revision, (register with { Issued = Math.Max(state.Register.Issued, state.Seen) }).Issue());
     }
+
+    private static FailoverStep Change(FailoverState state, FailoverPhase phase, long revision, OriginRegister value) =>
+        FailoverStep.Of(state with { Phase = phase, IsQueryInFlight = true }).Then(new FailoverEffect.Change(revision, value));
 
     private static FailoverStep Fence(FailoverState state, TimeSpan now)
     {
-        // The current primary's own store has everything, so there is nothing to fence or fetch.
-        if (state.HasAll || state is { HasPrimaryStore: true, IsForced: true })
-            return BecomePrimary(FailoverStep.Of(state with { MayLack = !state.HasAll }), FailoverSource.Kept);
         if (state.Register.Active is not { } active)
-            return BecomePrimary(FailoverStep.Of(state), FailoverSource.Nothing);
-        var asked = active.Set.Replicas.Append(active.Primary).Where(replica => replica.Node != state.Node || replica != active.Primary).ToImmutableArray();
-        return Choose(state with { Phase = FailoverPhase.Fencing, FencingSince = now, DueAt = now + state.Rules.RegisterPollInterval }, now, new FailoverEffect.Fence(state.Ownership, asked, state.IsForced));
+            return BecomePrimary(FailoverStep.Of(state), state.Own is null ? FailoverSource.Nothing : FailoverSource.Kept);
+        var step = Choose(FailoverStep.Of(state with { Phase = FailoverPhase.Fencing, AskingSince = now, DueAt = now + state.Rules.RegisterPollInterval }), now);
+        var asked = active.Members.Where(member => member.Node != state.Node || member != active.Primary).ToImmutableArray();
+        return step.State.Phase == FailoverPhase.Fencing ? step.Then(new FailoverEffect.Fence(state.Ownership, asked, state.IsForced)) : step;
     }
 
     /// <summary>Chooses the newest log as soon as enough stores have replied.</summary>
-    private static FailoverStep Choose(FailoverState state, TimeSpan now, FailoverEffect? before = null)
+    private static FailoverStep Choose(FailoverStep step, TimeSpan now)
     {
-        var step = before is null ? FailoverStep.Of(state) : FailoverStep.Of(state).Then(before);
-        var active = state.Register.Active!;
+        var (state, witnesses) = (step.State, step.State.Witnesses);
+        var (active, waited) = (witnesses.Active, now - state.AskingSince);
+        if (witnesses.Suffice(waited >= state.Rules.WitnessTimeout))
+        {
+            // A primary that has served has every committed record, unless the register has forgotten its successor.
+            var stores = witnesses.Stores.Concat(state.Accepted.Where(store => store.Last.Term.Ownership > state.ForgottenAfter));
+            var primary = state.ForgottenAfter is null ? witnesses.Stores.FirstOrDefault(store => store.Id == active.Primary && store.IsConfirmed) : null;
+            return Use(step, primary ?? Witnesses.Newest(stores, active.Primary), mayLack: false);
+        }
 
-        // The current primary's store has every committed record. After a failed forced takeover, a replica may have a newer
-        // term and still lack some.
-        if (state.Accepted.ContainsKey(active.Primary))
-            return Fetch(step, active.Primary, false);
-        var replicas = state.Accepted.Where(store => active.Set.Has(store.Key)).ToArray();
-        if (active.Set.Needed > 0 && replicas.Length >= active.Set.FencesNeeded)
-            return Fetch(step, Newest(replicas), false);
-        if (!state.IsForced || now < state.FencingSince + (state.Accepted.IsEmpty ? state.Rules.NothingAfter : state.Rules.ForcedAfter))
+        if (state is { IsSurveyed: true, IsForced: false } && !witnesses.Awaited.Any())
+            return Retry(state with { Found = null, Surveyed = null }, now);
+        Witness[] all = [.. state.Accepted, .. state.HasPrimaryStore ? [state.Own!.Witness] : Array.Empty<Witness>()];
+        if (!state.IsForced || waited < (all.Length == 0 ? state.Rules.NothingAfter : state.Rules.ForcedAfter))
             return step;
-        if (state.Accepted.IsEmpty)
+        if (all.Length == 0)
             return BecomePrimary(step.With(state with { MayLack = true }), FailoverSource.Nothing);
 
         // Stores from an attempt that never became active come last, because they may have started empty.
-        var proven = state.Accepted.Where(store => store.Value.Term.Ownership <= active.Number).ToArray();
-        return Fetch(step, Newest(proven.Length > 0 ? proven : [.. state.Accepted]), true);
+        var proven = Array.FindAll(all, store => store.Last.Term.Ownership <= active.Number || store.Last.Term.Ownership > state.ForgottenAfter);
+        return Use(step, Witnesses.Newest(proven.Length > 0 ? proven : all, active.Primary), mayLack: true);
     }
 
-    // Compare terms first: a longer log of an older term may hold uncommitted records.
-    private static ReplicaId Newest(KeyValuePair<ReplicaId, LogPoint>[] stores) => stores
-        .OrderByDescending(store => store.Value.Term)
-        .ThenByDescending(store => store.Value.Sequence)
-        .ThenBy(store => store.Key.Node, StringComparer.Ordinal)
-        .First().Key;
+    private static FailoverStep Use(FailoverStep step, Witness source, bool mayLack)
+    {
+        step = step.With(step.State with { Phase = FailoverPhase.Fetching, MayLack = mayLack });
+        return source.Id == step.State.Own?.Id ? BecomePrimary(step, FailoverSource.Kept) : step.Then(new FailoverEffect.Fetch(source.Id));
+    }
 
-    private static FailoverStep Fetch(FailoverStep step, ReplicaId from, bool mayLack) =>
-        step.With(step.State with { Phase = FailoverPhase.Fetching, MayLack = mayLack }).Then(new FailoverEffect.Fetch(from));
-
-    private static FailoverStep BecomePrimary(FailoverStep step, FailoverSource source) =>
-        step.With(step.State with { Phase = FailoverPhase.Finished }).Then(new FailoverEffect.BecomePrimary(step.State.Ownership, source, step.State.MayLack));
+    private static FailoverStep BecomePrimary(FailoverStep step, FailoverSource source) => step
+        .With(step.State with { Phase = FailoverPhase.Finished })
+        .Then(new FailoverEffect.BecomePrimary(step.State.Ownership, source, step.State.MayLack) { KeepsId = step.State is { HasPrimaryStore: true, MayLack: false } });
 
     private static FailoverStep GiveUp(FailoverState state, string reason, Ownership? owner) =>
         FailoverStep.Of(state with { Phase = FailoverPhase.Finished }).Then(new FailoverEffect.GiveUp(reason, owner));
@@ -178,8 +214,10 @@ internal static class FailoverRules
 
         if (active.Primary.Node != state.Node)
             return state.IsOrdered ? null : $"{active.Primary.Node} is the primary{(state.Rules.IsPlaced ? "" : " for the data of this server")}";
-        return active.Set.Needed > 0 || state.HasAll || state.IsForced
-            ? null
-            : $"its writes were confirmed only by the disk of {active.Primary.Node}, and that store is gone. A replica may lack the last writes, so using one requires --force. If another server is also named {state.Node}, rename this one (node)";
+        if (active.Set.Needed > 0 || state.IsForced || state is { HasPrimaryStore: true, IsBehind: false })
+            return null;
+        return state.HasPrimaryStore
+            ? $"its writes were confirmed only by the disk of {state.Node}, which is now older than it was. Using it, or a replica, requires --force"
+            : $"its writes were confirmed only by the disk of {state.Node}, and that store is gone. A replica may lack the last writes, so using one requires --force. If another server is also named {state.Node}, rename this one (node)";
     }
 }

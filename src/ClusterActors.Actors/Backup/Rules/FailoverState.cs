@@ -11,11 +11,11 @@ internal sealed record FailoverState
     /// <summary>This worker.</summary>
     public required string Node { get; init; }
 
-    /// <summary>The id of the intact store on this worker; null if there is none.</summary>
-    public required string? Store { get; init; }
+    /// <summary>The intact primary's store on this worker; null if there is none.</summary>
+    public required OwnStore? Own { get; init; }
 
-    /// <summary>Whether that store had a torn tail. Replicas that had to confirm writes may then have more (rule B9).</summary>
-    public bool IsTorn { get; init; }
+    /// <summary>Whether that store may continue with its ownership number, as far as is known (rule B6).</summary>
+    public bool MayResume { get; init; }
 
     /// <summary>
     /// Whether an operator ordered the takeover. Otherwise a worker only reclaims an origin that names it as primary.
@@ -48,8 +48,32 @@ internal sealed record FailoverState
     /// <summary>The number that was issued for this attempt; 0 before.</summary>
     public long Ownership { get; init; }
 
-    /// <summary>The stores that accepted the fence, and their last records.</summary>
-    public ImmutableDictionary<ReplicaId, LogPoint> Accepted { get; init; } = ImmutableDictionary<ReplicaId, LogPoint>.Empty;
+    /// <summary>The replies to the probe, or the stores that accepted the fence, by worker. Null means that it has no store.</summary>
+    public ImmutableSortedDictionary<string, Witness?> Replies { get; init; } = ImmutableSortedDictionary.Create<string, Witness?>(StringComparer.Ordinal);
+
+    /// <summary>Whether <see cref="Register"/> comes from the own store, because no leader replies.</summary>
+    public bool IsLeaderless { get; init; }
+
+    /// <summary>The workers that are searched for replicas; null until they are known.</summary>
+    public ImmutableArray<string>? Surveyed { get; init; }
+
+    /// <summary>What that search has found, in place of the register; null before.</summary>
+    public OriginRegister? Found { get; init; }
+
+    /// <summary>Whether the entry of <see cref="Register"/> comes from that search.</summary>
+    public bool IsSurveyed => Found?.Active is { } entry && entry == Register.Active;
+
+    /// <summary>The highest ownership number that a store has accepted from another takeover.</summary>
+    public long Seen { get; init; }
+
+    /// <summary>When <see cref="Seen"/> last rose.</summary>
+    public TimeSpan SeenAt { get; init; }
+
+    /// <summary>The last number that the register remembered, if stores know later ones; otherwise null.</summary>
+    public long? ForgottenAfter { get; init; }
+
+    /// <summary>Whether <see cref="IsBehind"/> held in an earlier attempt.</summary>
+    public bool WasBehind { get; init; }
 
     /// <summary>Whether the source was chosen by force, so that acknowledged writes may be missing.</summary>
     public bool MayLack { get; init; }
@@ -63,13 +87,45 @@ internal sealed record FailoverState
     /// <summary>When the next timed step is due.</summary>
     public TimeSpan DueAt { get; init; }
 
-    public TimeSpan FencingSince { get; init; }
+    public TimeSpan StartedAt { get; init; }
+
+    /// <summary>When the probe or fence was first sent.</summary>
+    public TimeSpan AskingSince { get; init; }
+
+    public IEnumerable<Witness> Accepted => Replies.Values.OfType<Witness>();
 
     /// <summary>Whether the store on this worker is the current primary's store.</summary>
-    public bool HasPrimaryStore => Store is { } store && (Register.Active is not { } active || active.Primary == new ReplicaId(Node, store));
+    public bool HasPrimaryStore => Own is { } own && (Register.Active is not { } active || active.Primary == own.Id);
 
-    /// <summary>Whether the store on this worker has every acknowledged write.</summary>
-    public bool HasAll => HasPrimaryStore && !(IsTorn && Register.Active is { Set.Needed: > 0 });
+    /// <summary>Whether the register or a replica proves that the own store is older than it was (rule B13).</summary>
+    public bool IsBehind => WasBehind || (this is { HasPrimaryStore: true, Own: { } own, Register.Active: { } active }
+        && (own.File.IsOlderThan(active) || Accepted.Any(store => active.Set.Has(store.Id) && own.IsOlderThan(store))));
+
+    /// <summary>The stores of the register's members that have replied. The own store counts unless it is known to be too old.</summary>
+    public Witnesses Witnesses
+    {
+        get
+        {
+            var active = Register.Active!;
+            var (stores, replied) = (Accepted.Where(store => active.Members.Contains(store.Id)), Replies.Keys.ToHashSet());
+            if (active.Primary.Node == Node)
+                replied.Add(Node);
+            if (HasPrimaryStore && !IsBehind)
+                stores = stores.Append((Own! with { IsConfirmed = Own.IsConfirmed && ForgottenAfter is null }).Witness);
+            return new Witnesses(active, [.. stores], replied);
+        }
+    }
+
+    /// <summary>Adds a reply. A store that has replied is not forgotten when its worker later has none.</summary>
+    public FailoverState With(string node, Witness? store) =>
+        store is null && Replies.ContainsKey(node) ? this : this with { Replies = Replies.SetItem(node, store) };
+
+    public FailoverState Seeing(Witness? store, TimeSpan now) => store?.Promised.Ownership > Seen ? this with { Seen = store.Promised.Ownership, SeenAt = now } : this;
+
+    /// <summary>Returns the register with what this worker knows and the voters have lost (rule B14).</summary>
+    public OriginRegister Restore(OriginRegister register) => Own is { File.Set: not null } own
+        ? register.RestoredFrom(own.Id, own.File)
+        : register.Active is null && Found is { Active: not null } found ? found with { Issued = Math.Max(found.Issued, register.Issued) } : register;
 }
 
 /// <summary>The planner's order to take over a partition. It lapses if the register shows that its reason is gone (rule B12).</summary>
@@ -99,6 +155,24 @@ internal abstract record FailoverEffect
     /// <param name="AndOthers">Whether to ask all other workers too, because a forced takeover uses any data it can find.</param>
     public sealed record Fence(long Ownership, ImmutableArray<ReplicaId> Stores, bool AndOthers) : FailoverEffect;
 
+    /// <summary>Ask these workers for the state of their stores until they reply.</summary>
+    public sealed record Probe(ImmutableArray<string> Nodes) : FailoverEffect;
+
+    /// <summary>Ask the leader for the workers that could have a replica.</summary>
+    public sealed record ListWorkers : FailoverEffect
+    {
+        public static readonly ListWorkers Instance = new();
+    }
+
+    /// <summary>Fetch the records that follow the own log in its last term.</summary>
+    public sealed record Extend(ReplicaId From, LogPoint After) : FailoverEffect;
+
+    /// <summary>Continue as the primary with the own store and its ownership number.</summary>
+    public sealed record Resume : FailoverEffect
+    {
+        public static readonly Resume Instance = new();
+    }
+
     /// <summary>Prefetch the store of the current primary, which is still serving, into a new directory.</summary>
     public sealed record Prepare(ReplicaId From) : FailoverEffect;
 
@@ -109,7 +183,11 @@ internal abstract record FailoverEffect
     /// <param name="Ownership">The number that was issued.</param>
     /// <param name="Source">Where the data comes from.</param>
     /// <param name="MayLack">Whether acknowledged writes may be missing. Passed to <see cref="PrimaryRules.Start"/>.</param>
-    public sealed record BecomePrimary(long Ownership, FailoverSource Source, bool MayLack) : FailoverEffect;
+    public sealed record BecomePrimary(long Ownership, FailoverSource Source, bool MayLack) : FailoverEffect
+    {
+        /// <summary>Whether the result takes the id of the own store, because it has everything that the register expects there.</summary>
+        public bool KeepsId { get; init; }
+    }
 
     /// <summary>The takeover is not possible. Nothing has changed except for the numbers issued.</summary>
     /// <param name="Reason">A human-readable reason and remedy.</param>
@@ -131,11 +209,11 @@ internal abstract record FailoverInput
 
     public sealed record RegisterAnswered(RegisterAnswer Answer) : FailoverInput;
 
-    /// <summary>A store has accepted the ownership and now refuses older ones. <c>Last</c> is its last record.</summary>
-    public sealed record Accepted(ReplicaId Replica, LogPoint Last, long Ownership) : FailoverInput;
+    /// <summary>A worker has replied to a probe or fence. <c>Store</c> is null if it has no store of the origin.</summary>
+    public sealed record Replied(string Node, Witness? Store) : FailoverInput;
 
-    /// <summary>A store has accepted a newer ownership, so another worker is taking over.</summary>
-    public sealed record Outbid(long Promised) : FailoverInput;
+    /// <summary>The workers that could have a replica, and whether all have had time to register.</summary>
+    public sealed record WorkersListed(ImmutableArray<string> Nodes, bool IsSettled) : FailoverInput;
 
     /// <summary>An operator accepts the loss of acknowledged writes, after the takeover has started.</summary>
     public sealed record Forced : FailoverInput
@@ -158,6 +236,15 @@ internal enum FailoverPhase
 {
     /// <summary>Reading the register.</summary>
     Reading,
+
+    /// <summary>Comparing the own store with its replicas.</summary>
+    Checking,
+
+    /// <summary>Fetching the records that the own log lacks.</summary>
+    Extending,
+
+    /// <summary>Searching other workers for replicas that the register does not know.</summary>
+    Surveying,
 
     /// <summary>Prefetching while the current primary still serves, so that it stops only for the remainder.</summary>
     Preparing,

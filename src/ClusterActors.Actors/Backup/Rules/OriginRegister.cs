@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ClusterActors.Store.Files;
 
 namespace ClusterActors.Actors.Backup.Rules;
@@ -11,6 +12,12 @@ namespace ClusterActors.Actors.Backup.Rules;
 /// <param name="Active">The current primary and its replicas; null before the first.</param>
 internal sealed record OriginRegister(long Issued, Ownership? Active)
 {
+    /// <summary>The id of the fleet store that a partition belongs to; null for a local store, or if version 0.7 wrote the value.</summary>
+    public string? Fleet { get; init; }
+
+    /// <summary>Whether an operator has given the store up. The next change removes the mark (see <see cref="Custody.Retirement"/>).</summary>
+    public bool IsRetired { get; init; }
+
     /// <summary>The register of an origin that never had a primary.</summary>
     public static OriginRegister Empty { get; } = new(0, null);
 
@@ -27,7 +34,11 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
         {
             using var document = JsonDocument.Parse(text);
             var root = document.RootElement;
-            return new OriginRegister(root.Whole("issued", 0, long.MaxValue), root.OrNull("active") is { } active ? ReadOwnership(active) : null);
+            return new OriginRegister(root.Whole("issued", 0, long.MaxValue), root.OrNull("active") is { } active ? ReadOwnership(active) : null)
+            {
+                Fleet = root.TryGetProperty("fleet", out _) ? root.Text("fleet") : null,
+                IsRetired = root.TryGetProperty("retired", out var mark) && mark.ValueKind == JsonValueKind.True,
+            };
         }
         catch (JsonException error)
         {
@@ -38,6 +49,17 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
     /// <summary>Returns the register with the next number issued.</summary>
     public OriginRegister Issue() => this with { Issued = Issued + 1 };
 
+    /// <summary>
+    /// Returns the register with the entry that it once confirmed to a primary, if the voters have lost that since (rule B14).
+    /// A register without a primary that has issued a later number was retired, not lost.
+    /// </summary>
+    public OriginRegister RestoredFrom(ReplicaId primary, StoreMetadata file) =>
+        file.Set is { } set && (Active is not null || Issued <= file.Term.Ownership) ? RestoredFrom(new Ownership(file.Term.Ownership, primary, set)) : this;
+
+    /// <summary>Returns the register with an entry that it once confirmed, if that is newer than its own.</summary>
+    public OriginRegister RestoredFrom(Ownership known) =>
+        known.Rank > (Active?.Rank ?? 0) ? this with { Issued = Math.Max(Issued, known.Number), Active = known } : this;
+
     /// <summary>Serializes the register to JSON.</summary>
     public string Write()
     {
@@ -46,6 +68,8 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
         {
             json.WriteStartObject();
             json.WriteNumber("issued", Issued);
+            if (Fleet is not null)
+                json.WriteString("fleet", Fleet);
             if (Active is null)
             {
                 json.WriteNull("active");
@@ -76,7 +100,16 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
 /// <param name="Number">The ownership number, issued to this primary only.</param>
 /// <param name="Primary">The primary's worker and store.</param>
 /// <param name="Set">The in-sync replicas.</param>
-internal sealed record Ownership(long Number, ReplicaId Primary, ReplicaSet Set);
+internal sealed record Ownership(long Number, ReplicaId Primary, ReplicaSet Set)
+{
+    /// <summary>Orders the entries of one register: by ownership number, and then by the version of the set.</summary>
+    [JsonIgnore]
+    public long Rank => (Number << 32) + Set.Version;
+
+    /// <summary>The in-sync replicas and the primary.</summary>
+    [JsonIgnore]
+    public IEnumerable<ReplicaId> Members => Set.Replicas.Append(Primary);
+}
 
 /// <summary>The result of a register query.</summary>
 internal abstract record RegisterAnswer

@@ -62,7 +62,7 @@ internal static class PrimaryRules
             case PrimaryInput.WorkersKnown known:
                 return Pass(PrimaryStep.Of(Placement.Choose(state, known, now)), now);
             case PrimaryInput.Fenced fenced when fenced.Ownership > Math.Max(state.Promised, state.Term.Ownership):
-                return PrimaryStep.Of(state).Save(state with { Promised = fenced.Ownership, ContestedSince = now });
+                return PrimaryStep.Of(state).Save(state with { Promised = fenced.Ownership, Outbid = Math.Max(state.Outbid, fenced.Ownership), ContestedSince = now });
             default:
                 return Pass(PrimaryStep.Of(state), now);
         }
@@ -114,10 +114,11 @@ internal static class PrimaryRules
                 return state.With(Streaming.Held(stream, state.Log, answer.SentAt, now + state.Rules.RegisterPollInterval)) with
                 {
                     ContestedSince = answer.Promised.Ownership > state.Term.Ownership ? state.ContestedSince ?? now : state.ContestedSince,
+                    Outbid = Math.Max(state.Outbid, answer.Promised.Ownership),
                     Register = null,
                 };
             default:
-                return state.With(Streaming.Lost(stream, now) with { Store = null });
+                return state.With(Streaming.Rejected(stream, state.Log, answer.SentAt, now, state.Rules));
         }
     }
 }

@@ -38,6 +38,9 @@ internal sealed record PrimaryState
     /// <summary>The highest ownership number that this store has accepted.</summary>
     public long Promised { get; init; }
 
+    /// <summary>The highest ownership number that this store or a replica has accepted.</summary>
+    public long Outbid { get; init; }
+
     /// <summary>The in-sync replicas; null until the register names this primary.</summary>
     public ReplicaSet? Set { get; init; }
 
@@ -144,7 +147,11 @@ internal abstract record PrimaryEffect
     }
 
     /// <summary>Set the register if it still has the given revision.</summary>
-    public sealed record Change(long Revision, OriginRegister Value) : PrimaryEffect;
+    public sealed record Change(long Revision, OriginRegister Value) : PrimaryEffect
+    {
+        /// <summary>Whether the voters have lost the entry that this change writes.</summary>
+        public bool Restores { get; init; }
+    }
 
     /// <summary>Open and maintain a link to a worker.</summary>
     public sealed record Dial(string Node) : PrimaryEffect;
@@ -225,7 +232,28 @@ internal readonly record struct PrimaryStep(PrimaryState State, ImmutableArray<P
 /// <param name="Promised">The highest ownership accepted. If it is above the term's, the store is fenced.</param>
 /// <param name="Set">The in-sync replicas; null if the register never named this primary.</param>
 /// <param name="Next">The proposed replica set, until the register confirms it.</param>
-internal sealed record StoreMetadata(string Store, LogTerm Term, long Promised, ReplicaSet? Set, ReplicaSet? Next);
+internal sealed record StoreMetadata(string Store, LogTerm Term, long Promised, ReplicaSet? Set, ReplicaSet? Next)
+{
+    /// <summary>Whether the store was the primary when it stopped, and has not been fenced.</summary>
+    public bool MayResume => Set is not null && Promised <= Term.Ownership;
+
+    /// <summary>
+    /// Whether a register entry of this store is newer than any that it has proposed, so that its disk has gone back in time.
+    /// A withdrawn proposal takes the version after its own.
+    /// </summary>
+    public bool IsOlderThan(Ownership entry) =>
+        entry.Number > Term.Ownership || (entry.Number == Term.Ownership && entry.Set.Version > (Next?.Version + 1 ?? Set?.Version ?? 0));
+
+    /// <summary>
+    /// Returns the metadata of the next term. Its start number is the time, so that a disk that has gone back in time, or a
+    /// new fleet that a backup is restored into, repeats no term and no version (rule B1).
+    /// </summary>
+    /// <param name="ownership">A newly issued ownership number; null to keep the current one.</param>
+    /// <param name="unixMilliseconds">The wall clock.</param>
+    public StoreMetadata NextTerm(long? ownership, long unixMilliseconds) => ownership is { } issued
+        ? new StoreMetadata(Store, new LogTerm(issued, Math.Max(1, unixMilliseconds)), issued, null, null)
+        : this with { Term = Term with { Start = Math.Max(Term.Start + 1, unixMilliseconds) } };
+}
 
 /// <summary>A message that a replica has not acknowledged yet.</summary>
 /// <param name="At">When it was sent. Unique within a stream.</param>

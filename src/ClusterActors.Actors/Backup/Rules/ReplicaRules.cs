@@ -104,6 +104,13 @@ internal static class ReplicaRules
         var shared = state.Shared.Term == state.Promised ? Math.Max(through, state.Shared.Sequence) : through;
         return state with { Shared = new LogPoint(state.Promised, shared), Committed = Math.Max(state.Committed, Math.Min(commit, shared)) };
     }
+
+    /// <summary>
+    /// Confirms a replica that has the first record of the primary's term and everything that the primary has committed. Call
+    /// it after <see cref="Share"/>, and only for the primary's newest link.
+    /// </summary>
+    public static ReplicaState Confirm(ReplicaState state, LogIndex log, long commit) =>
+        !state.IsConfirmed && state.Shared.Sequence >= commit && log.TermAt(state.Shared.Sequence) == state.Promised ? state with { IsConfirmed = true } : state;
 }
 
 /// <summary>A replica's reply to an append or a snapshot part (PROTOCOL.md, action 42).</summary>
@@ -126,6 +133,12 @@ internal sealed record ReplicaState(string Store, LogTerm Promised, long Committ
 {
     /// <summary>The term of the latest primary, and the last sequence that matches its log.</summary>
     public LogPoint Shared { get; init; }
+
+    /// <summary>Whether it has caught up with a primary since it was opened. Until then its disk may be older than it was (rule B13).</summary>
+    public bool IsConfirmed { get; init; }
+
+    /// <summary>The commit point to report to a takeover, for which 0 means that the store is not confirmed.</summary>
+    public long Vouched => IsConfirmed ? Math.Max(1, Committed) : 0;
 
     /// <summary>
     /// Creates the state from the stored term and the last applied record. It assumes a full lease, because a primary may

@@ -67,6 +67,9 @@ internal static class Streaming
         if (sentAt < known.ProbedAt || known.Phase == StreamPhase.Snapshot)
             return known;
 
+        // A disk that has gone back in time lacks records that it has acknowledged.
+        known = known with { Through = Math.Min(known.Through, last.Sequence) };
+
         // Probing the same point again means that the two logs share no retained record.
         return Common(log, last) is { } common && common != known.Sent
             ? Probe(known, common, known.SentAt + TimeSpan.FromTicks(1))
@@ -76,6 +79,10 @@ internal static class Streaming
     /// <summary>The replica cannot accept this term yet.</summary>
     public static ReplicaStream Held(ReplicaStream stream, LogIndex log, TimeSpan sentAt, TimeSpan until) =>
         Probe(Answered(stream, sentAt), log.Last, stream.SentAt + TimeSpan.FromTicks(1)) with { HoldUntil = until };
+
+    /// <summary>The replica cannot write, for example because its disk is full. It counts as away, and is probed until it can.</summary>
+    public static ReplicaStream Rejected(ReplicaStream stream, LogIndex log, TimeSpan sentAt, TimeSpan now, BackupRules rules) =>
+        Held(stream, log, sentAt, now + rules.HeartbeatInterval) with { Store = null, AwaySince = stream.AwaySince ?? now };
 
     /// <summary>A complete snapshot through <paramref name="point"/> was sent.</summary>
     public static ReplicaStream Loaded(ReplicaStream stream, LogPoint point) => stream with { Phase = StreamPhase.Sending, Sent = point };

@@ -151,8 +151,8 @@ internal sealed class PeerLinksActor : UntypedActor
 
     private readonly GatewayOptions _options;
 
-    // What to do with the reason if a link does not open; null once it is open.
-    private readonly Dictionary<IActorRef, Action<string>?> _links = [];
+    // What to do with the reason and the code of a refusal if a link does not open; null once it is open.
+    private readonly Dictionary<IActorRef, Action<string, string?>?> _links = [];
 
     public PeerLinksActor(GatewayOptions options) => _options = options;
 
@@ -165,7 +165,7 @@ internal sealed class PeerLinksActor : UntypedActor
     protected override void PostStop()
     {
         foreach (var fail in _links.Values)
-            fail?.Invoke("this server is leaving");
+            fail?.Invoke("this server is leaving", null);
     }
 
     protected override void OnReceive(object message)
@@ -177,7 +177,7 @@ internal sealed class PeerLinksActor : UntypedActor
                 Dial(
                     dial.Address,
                     (connection, dialer) => PeerLinkActor.Props(connection, settings, dial, owner, dialer),
-                    reason => owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason)),
+                    (reason, code) => owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason) { RefusalCode = code }),
                     settings.MaxStoreLinks,
                     dial.IsForReserved);
                 break;
@@ -185,7 +185,7 @@ internal sealed class PeerLinksActor : UntypedActor
                 Dial(
                     dial.Address,
                     (connection, dialer) => ExchangeLinkActor.Props(connection, settings, dial.To, owner, dialer),
-                    reason => owner.Tell(new ExchangeLinkEvents.Failed(dial.To, reason)),
+                    (reason, _) => owner.Tell(new ExchangeLinkEvents.Failed(dial.To, reason)),
                     MaxExchangeLinks);
                 break;
             case LinkEvents.Opened:
@@ -193,7 +193,7 @@ internal sealed class PeerLinksActor : UntypedActor
                 break;
             case LinkEvents.Ended ended:
                 if (_links.Remove(Sender, out var fail))
-                    fail?.Invoke(ended.Reason);
+                    fail?.Invoke(ended.Reason, ended.RefusalCode);
                 break;
             default:
                 Unhandled(message);
@@ -201,10 +201,10 @@ internal sealed class PeerLinksActor : UntypedActor
         }
     }
 
-    private void Dial(HostAndPort address, Func<Connection, IActorRef, Props> link, Action<string> fail, int maxLinks, bool isForReserved = false)
+    private void Dial(HostAndPort address, Func<Connection, IActorRef, Props> link, Action<string, string?> fail, int maxLinks, bool isForReserved = false)
     {
         if (_links.Count >= maxLinks)
-            fail($"this server has dialed {maxLinks} links to other workers already, which is the limit");
+            fail($"this server has dialed {maxLinks} links to other workers already, which is the limit", null);
         else
             _links.Add(Context.ActorOf(DialActor.Props(address, link, _options, isForReserved)), fail);
     }

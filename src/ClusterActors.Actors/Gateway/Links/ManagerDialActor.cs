@@ -29,6 +29,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     private bool _isCshBBrain;
     private DialProtocol _protocol = DialProtocol.First;
     private IActorRef _link = ActorRefs.Nobody;
+    private long _dialedAt;
     private long _linkedAt;
     private string? _lastFailure;
     private int _firstAddress;
@@ -113,6 +114,10 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
             case Redial:
                 Dial();
                 break;
+            case GatewayCommands.RedialManagers when _options.Time.GetElapsedTime(_dialedAt) >= _settings.RedialMin:
+                Timers.Cancel(nameof(Redial));
+                Dial();
+                break;
             case LinkEvents.Leave:
                 Context.Stop(Self);
                 break;
@@ -139,7 +144,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
             case LinkEvents.Ask ask:
                 ask.ReplyTo.Tell(new LinkEvents.Answered(ask.Request.Seq!, null));
                 break;
-            case LinkEvents.SendReport:
+            case LinkEvents.SendReport or GatewayCommands.RedialManagers:
                 break;
             default:
                 Unhandled(message);
@@ -150,6 +155,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     private void Dial()
     {
         var (options, protocol, name) = (_options, _protocol, _address.ToString());
+        _dialedAt = options.Time.GetTimestamp();
         Context.ActorOf(DialActor.Props(
             _address, (connection, dialer) => DialedLinkActor.Props(connection, options.Settings, protocol, dialer, options.Authority, name), options, firstAddress: _firstAddress));
         Become(Dialing);

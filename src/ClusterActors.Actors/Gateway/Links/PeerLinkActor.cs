@@ -54,7 +54,7 @@ internal sealed class PeerLinkActor : DialedActor
         if (kind != FrameEventKind.Text || !MessageReader.TryRead(payload, out var message, out _) || message is not Reply reply)
             CloseWith(CloseCode.ProtocolError, "the request for a backup stream must be answered first");
         else if (!reply.IsDone)
-            CloseWith(CloseCode.Normal, $"{reply.Code}: {Wording.Quote(reply.Msg ?? "", Wording.SentenceCharacters)}");
+            HandleRefusal(reply);
         else if (reply.Find("node") is not { } node || !CommandRequest.IsName(node))
             CloseWith(CloseCode.ProtocolError, "the answer to a request for a backup stream must name the node");
         else
@@ -67,6 +67,12 @@ internal sealed class PeerLinkActor : DialedActor
             CloseWith(CloseCode.GoingAway, $"the request for a backup stream was not answered within {Settings.HandshakeTimeout.TotalSeconds:0.#} s");
         else
             base.OnDeadline();
+    }
+
+    private void HandleRefusal(Reply reply)
+    {
+        RefusalCode = reply.Code;
+        CloseWith(CloseCode.Normal, $"{reply.Code}: {Wording.Quote(reply.Msg ?? "", Wording.SentenceCharacters)}");
     }
 
     private void OpenStream(string node)

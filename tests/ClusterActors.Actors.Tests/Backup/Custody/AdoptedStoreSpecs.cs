@@ -17,7 +17,7 @@ namespace ClusterActors.Actors.Tests.Backup.Custody;
 /// <summary>The <see cref="BackupActor"/> of worker <c>b</c> with real stores, as it takes over the store <c>a</c>.</summary>
 public sealed class AdoptedStoreSpecs : IAsyncLifetime, IDisposable
 {
-    /// <summary>A leader that has only registers. It can refuse the changes that name a primary.</summary>
+    /// <summary>A leader that has registers, and knows no other worker. It can refuse the changes that name a primary.</summary>
     private sealed class Leader(Func<bool> namesPrimaries) : UntypedActor
     {
         private readonly Dictionary<string, RegisterOutcome.Value> _registers = [];
@@ -26,6 +26,8 @@ public sealed class AdoptedStoreSpecs : IAsyncLifetime, IDisposable
         {
             if (message is GatewayCommands.AskRegister { Query: var query })
                 Sender.Tell(new GatewayEvents.RegisterAnswered(query.Ticket, Execute(query)));
+            else if (message is GatewayCommands.AskWorkers ask)
+                Sender.Tell(new GatewayEvents.WorkersAnswered(ask.Ticket, Settled: true, []));
         }
 
         private RegisterOutcome Execute(RegisterQuery query) => query switch

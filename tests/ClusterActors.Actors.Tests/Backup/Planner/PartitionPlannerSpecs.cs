@@ -62,6 +62,25 @@ public class PartitionPlannerSpecs
         Assert.All(fleet.Members, members => Assert.Equal(2, members.DistinctBy(fleet.HostOf).Count()));
     }
 
+    [Theory]
+    [InlineData(3, 2)]
+    [InlineData(3, 1)]
+    [InlineData(6, 2)]
+    public void Primaries_leave_two_workers_that_cannot_reach_each_other_and_return_afterwards(int workers, int copies)
+    {
+        var fleet = new PlannedFleet(seed: 1, partitions: 16, copies, workers);
+        fleet.Settle();
+
+        fleet.Cut = ["w1", "w2"];
+        fleet.Settle();
+        Assert.All(fleet.Members, members => Assert.True(members.Length == copies + 1 && !fleet.Cut.Contains(members[0]), string.Join(' ', members)));
+
+        fleet.Cut = [];
+        fleet.Run(PlannedFleet.Lease * 3);
+        fleet.Settle();
+        AssertEven(fleet, copies, "after the cut");
+    }
+
     [Fact]
     public void A_quick_restart_and_a_new_leader_move_no_primary_and_no_replica_elsewhere()
     {

@@ -36,6 +36,9 @@ internal sealed class PlannedFleet
 
     public HashSet<string> Leaving { get; } = [];
 
+    /// <summary>Two workers that cannot reach each other.</summary>
+    public string[] Cut { get; set; } = [];
+
     public PartitionPlan Plan { get; private set; } = PartitionPlan.Empty;
 
     /// <summary>How many replicas were built and primaries changed.</summary>
@@ -75,6 +78,8 @@ internal sealed class PlannedFleet
 
     private static string[] MembersOf(Ownership active) => [active.Primary.Node, .. active.Set.Replicas.Select(replica => replica.Node)];
 
+    private bool Reaches(string node, string other) => node == other || !Cut.Contains(node) || !Cut.Contains(other);
+
     private void Step()
     {
         _now += Lease / 10;
@@ -95,11 +100,12 @@ internal sealed class PlannedFleet
         return new PartitionsReport(node, $"{_hosts[node]}:{7000 + int.Parse(node[1..], System.Globalization.CultureInfo.InvariantCulture)}")
         {
             IsLeaving = Leaving.Contains(node),
+            Unreachable = [.. Cut.Where(other => !Reaches(node, other))],
             Primaries =
             [
                 .. actives.Where(one => one.Active!.Primary.Node == node).Select(one => new PrimaryReport(one.Number, OriginState.Serving)
                 {
-                    Copies = [.. one.Active!.Set.Replicas.Select(replica => new CopyView(replica.Node, true, 0, 0, Running.Contains(replica.Node)))],
+                    Copies = [.. one.Active!.Set.Replicas.Select(replica => new CopyView(replica.Node, true, 0, 0, Running.Contains(replica.Node) && Reaches(node, replica.Node)))],
                 }),
             ],
             Replicas = [.. actives.Where(one => one.Active!.Set.Has(node)).Select(one => new ReplicaReport(one.Number, node, (long)(_now - _heardAt[one.Number]).TotalMilliseconds))],

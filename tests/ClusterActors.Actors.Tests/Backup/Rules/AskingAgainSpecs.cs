@@ -9,7 +9,7 @@ public class AskingAgainSpecs
     private static readonly BackupRules Rules = new() { Lease = TimeSpan.FromSeconds(5), Replicas = 1, Acks = AckLevel.One, Degrades = true };
     private static readonly FailoverInput Nobody = new FailoverInput.RegisterAnswered(new RegisterAnswer.Unavailable("no holder is known"));
 
-    private static FailoverState Begin() => new() { Rules = Rules, Node = "worker-1", Store = null, IsOrdered = false, IsForced = false };
+    private static FailoverState Begin() => new() { Rules = Rules, Node = "worker-1", Own = null, IsOrdered = false, IsForced = false };
 
     [Fact]
     public void It_asks_soon_at_first_and_then_as_often_as_it_always_does()

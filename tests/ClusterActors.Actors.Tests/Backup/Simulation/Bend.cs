@@ -80,4 +80,11 @@ internal sealed record Bend(string Name)
     public bool IsPartition { get; init; }
 
     public bool PromotesUncommittedRecords { get; init; }
+
+    /// <summary>Bends no rule: disks of workers and voters go back in time, one at a time, and no disk is lost.</summary>
+    public bool DisksGoBack { get; init; }
+
+    public bool TrustsItsOwnDisk { get; init; }
+
+    public bool TrustsRestartedReplicas { get; init; }
 }

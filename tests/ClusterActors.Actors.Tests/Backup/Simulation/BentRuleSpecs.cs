@@ -40,6 +40,8 @@ public class BentRuleSpecs(ITestOutputHelper output)
         new("a tail that was found is not synced") { FoundTailIsNotSynced = true },
         new("a fenced primary seeds a replica with uncommitted records") { SeedsUncommittedRecords = true },
         new("a replica is promoted with its uncommitted records") { IsPartition = true, PromotesUncommittedRecords = true },
+        new("a restarted primary trusts its own disk") { DisksGoBack = true, TrustsItsOwnDisk = true },
+        new("a restarted replica is trusted alone") { DisksGoBack = true, TrustsRestartedReplicas = true },
     ];
 
     public static TheoryData<string> Names => [.. Bends.Select(bend => bend.Name)];

@@ -29,6 +29,13 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
             return;
         }
 
+        if (world.Time < worker.FullUntil)
+        {
+            _ = Open();
+            Answer(link, append, ReplicaVerdict.Broken, default);
+            return;
+        }
+
         var (store, state) = Open();
         var (verdict, heard) = ReplicaRules.AcceptTerm(state, append.Term, world.Rules.Lease, Now);
         if (verdict != ReplicaVerdict.Accepted)
@@ -50,7 +57,7 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
     }
 
     /// <summary>Somebody wants to own the data, and asks this store.</summary>
-    public void Fence(long ownership, Action<LogPoint?, long> answer, LogTerm? by = null)
+    public void Fence(long ownership, Action<Witness> answer, LogTerm? by = null)
     {
         var (store, state) = Open();
         if (world.Bend.LetsInAtOnce)
@@ -58,7 +65,7 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
         var (verdict, next) = ReplicaRules.Fence(state, ownership, Now, by);
         if (verdict == ReplicaVerdict.Waits || !TryPromise(store, next))
             return;
-        answer(verdict == ReplicaVerdict.Accepted ? store.Log.Index.Last : null, next.Promised.Ownership);
+        answer(new Witness(new ReplicaId(worker.Name, store.Id), next.Promised, store.Log.Index.Last, _state!.Vouched));
     }
 
     /// <summary>The owner does not need the copy any more.</summary>
@@ -69,7 +76,7 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
         if (!ReplicaRules.IsReleased(Open().State, term, store))
             return;
         world.Story?.Tell(world.Time, worker.Name, $"deletes its copy {copied.Id}");
-        if (world.Register.Value.Active?.Set.Has(new ReplicaId(worker.Name, copied.Id)) == true)
+        if (!world.IsRegisterLost && world.Register.Value.Active?.Set.Has(new ReplicaId(worker.Name, copied.Id)) == true)
             throw new Violation($"{worker.Name} deletes {copied.Id}, which counts");
         (_state, _unanswered, worker.Copied) = (null, null, null);
     }
@@ -99,7 +106,7 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
         if (next.Promised != _state!.Promised && !world.Bend.AnswersAfterPromise)
         {
             Sync();
-            next = next with { Shared = _state.Shared, Committed = _state.Committed };
+            next = next with { Shared = _state.Shared, Committed = _state.Committed, IsConfirmed = _state.IsConfirmed };
         }
 
         _state = next;
@@ -143,6 +150,8 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
             store.Log.Sync(long.MaxValue);
         var committed = _state!.Committed;
         _state = ReplicaRules.Share(_state, append.Commit, world.Bend.AcknowledgesItsOwnEnd ? store.Log.Index.Last.Sequence : append.Last.Sequence);
+        if (IsNewest(link))
+            _state = ReplicaRules.Confirm(_state, store.Log.Index, append.Commit);
         if (_state.Committed < committed)
             throw new Violation($"{worker.Name} takes the commit mark of its copy back");
         store.Log.Apply(_state.Committed);

@@ -26,7 +26,7 @@ internal sealed class OwnerRole(Simulation world, SimulatedWorker worker, Simula
         if (!world.Bend.FoundTailIsNotSynced)
             Log.Sync(long.MaxValue);
         if (!world.Bend.StartsTheSameTerm || store.File.Term.Start == 0)
-            store.File = store.File with { Term = new LogTerm(store.File.Term.Ownership, store.File.Term.Start + 1) };
+            store.File = store.File.NextTerm(null, world.Time / 1000);
         if (world.Dies(worker))
             return;
         Log.Append(store.File.Term, world.NextWrite());
@@ -66,19 +66,19 @@ internal sealed class OwnerRole(Simulation world, SimulatedWorker worker, Simula
             world.Judge.Read(worker, Log.Through(Log.Applied));
     }
 
-    public void Fence(long ownership, Action<LogPoint?, long> answer)
+    public void Fence(long ownership, Action<Witness> answer)
     {
         if (!world.Bend.StopsInWordsOnly)
             Give(new PrimaryInput.Fenced(ownership));
         var term = _state.Term;
-        if (worker.Owner == this && (_state.Promised == ownership || world.Bend.StopsInWordsOnly))
+        if (worker.Owner == this && ownership > 0 && ((_state.IsFenced && _state.Promised == ownership) || world.Bend.StopsInWordsOnly))
         {
             foreach (var link in _links.Values)
-                world.Links.Late(link, () => link.Copy.Copy?.Fence(ownership, (_, _) => { }, term));
+                world.Links.Late(link, () => link.Copy.Copy?.Fence(ownership, _ => { }, term));
         }
 
         if (worker.Owner == this)
-            answer(_state.Promised == ownership ? Log.Index.Last : null, _state.Promised);
+            answer(new Witness(_state.Self, _state.IsFenced ? new LogTerm(_state.Promised, 0) : term, Log.Index.Last, Math.Max(1, _state.Committed)));
     }
 
     public void Give(PrimaryInput input)
@@ -177,7 +177,7 @@ internal sealed class OwnerRole(Simulation world, SimulatedWorker worker, Simula
                 break;
             case PrimaryEffect.RenewOwnership:
                 worker.Owner = null;
-                world.At(worker, 1, () => world.Take(worker, !world.Rules.IsPlaced, false));
+                world.At(worker, 1, () => world.Take(worker, !world.Rules.IsPlaced, false, _state));
                 break;
             case PrimaryEffect.End:
                 (worker.Owner, worker.Owned) = (null, null);

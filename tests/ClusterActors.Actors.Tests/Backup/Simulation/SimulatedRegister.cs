@@ -8,6 +8,7 @@ internal sealed class SimulatedRegister(Simulation world, Bend bend, Random rand
     private const long AnswersWithin = Simulation.Lease / 2;
 
     private long _revision;
+    private int _life;
 
     public OriginRegister Value { get; private set; } = OriginRegister.Empty;
 
@@ -19,9 +20,16 @@ internal sealed class SimulatedRegister(Simulation world, Bend bend, Random rand
     /// <summary>The ownership that an operator forced last.</summary>
     public long Forced { get; set; }
 
+    /// <summary>The voters return with an earlier value, or empty. Changes that were on their way are lost with the leader.</summary>
+    public void GoBack(OriginRegister value)
+    {
+        (Value, _revision, _life) = (value, _revision + 1, _life + 1);
+        world.Story?.Tell(world.Time, "register", $"GOES BACK to issued {value.Issued}, active {value.Active?.Number} {value.Active?.Primary}, {value.Active?.Set}");
+    }
+
     public void Ask(SimulatedWorker worker, (long Revision, OriginRegister Value)? change, Action<RegisterAnswer> answer)
     {
-        var isAnswered = false;
+        var (isAnswered, life) = (false, _life);
         void Answer(RegisterAnswer what)
         {
             if (isAnswered)
@@ -36,7 +44,7 @@ internal sealed class SimulatedRegister(Simulation world, Bend bend, Random rand
         {
             if (change is { } wanted)
                 _ = OnTheWay.Remove(wanted.Value);
-            if (world.Time < DownUntil)
+            if (world.Time < DownUntil || life != _life)
                 return;
             var result = change is null ? new RegisterAnswer.Found(_revision, Value) : Change(worker, change.Value.Revision, change.Value.Value);
             if (world.IsQuiet || random.Next(20) > 0)

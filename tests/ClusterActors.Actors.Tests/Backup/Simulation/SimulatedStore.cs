@@ -15,4 +15,7 @@ internal sealed class SimulatedStore(string id, SimulatedLog log)
 
     /// <summary>What a copy has promised.</summary>
     public LogTerm Promised { get; set; }
+
+    /// <summary>Returns the store as a snapshot of the disk has it.</summary>
+    public SimulatedStore Snapshot() => new(Id, Log.Copy()) { File = File, Promised = Promised };
 }

@@ -14,6 +14,9 @@ internal sealed class SimulatedWorker(int index, long offset, double rate)
 
     public long PausedUntil { get; set; }
 
+    /// <summary>Until when its disk is too full for a replica's records.</summary>
+    public long FullUntil { get; set; }
+
     /// <summary>On its disk: the data that it owns, or did.</summary>
     public SimulatedStore? Owned { get; set; }
 

@@ -60,6 +60,22 @@ internal sealed class Simulation
     /// <summary>Whether more disks were lost than writes were promised to outlive, so that only an operator can go on.</summary>
     public bool IsBeyondPromise { get; set; }
 
+    /// <summary>The worker whose disk has gone back in time, until the origin has all its replicas again.</summary>
+    public SimulatedWorker? OldDisk { get; set; }
+
+    /// <summary>Whether the voters have gone back, and the origin has not been steady since. Nothing else goes wrong meanwhile.</summary>
+    public bool IsRegisterLost { get; set; }
+
+    /// <summary>Whether the run has ended because a second fault has met a disk that went back in time.</summary>
+    public bool IsExcused { get; private set; }
+
+    /// <summary>Whether one primary serves with all its replicas in sync, and no takeover is running.</summary>
+    public bool IsSteady => Array.TrueForAll(Workers, worker => worker.Taker is null)
+        && Workers.Select(worker => worker.Owner).OfType<OwnerRole>().ToArray() is [{ MayRead: true, State: { Next: null, Set: { } set } state }]
+        && Register.Value is { Active: { } active } && active.Primary == state.Self && active.Set == set && Register.Value.Issued == active.Number
+        && Register.OnTheWay.Count == 0
+        && set.Replicas.All(replica => Find(replica.Node).Copied?.Log.Index.Durable >= state.Committed && Find(replica.Node).Copied!.Promised == state.Term);
+
     /// <summary>Since when nothing goes wrong any more; null before.</summary>
     public long? QuietSince { get; private set; }
 
@@ -81,6 +97,8 @@ internal sealed class Simulation
         {
             Time = at >> 24;
             happens();
+            if (IsExcused)
+                return;
             if (QuietSince is not { } quiet)
                 continue;
             if (Workers.Any(IsWell))
@@ -93,6 +111,8 @@ internal sealed class Simulation
                 throw new Violation($"no service {ServiceWithin / Lease} L after it became quiet");
         }
     }
+
+    public void Excuse() => IsExcused = true;
 
     public void After(long delay, Action happens) => _future.Enqueue(happens, ((Time + delay) << 24) | (_order++ & 0xFFFFFF));
 
@@ -122,7 +142,7 @@ internal sealed class Simulation
     /// <summary>Whether a worker crashes right here, between two things that it does.</summary>
     public bool Dies(SimulatedWorker worker)
     {
-        if (IsQuiet || Random.Next(1500) > 0)
+        if (IsQuiet || IsRegisterLost || Random.Next(1500) > 0)
             return !worker.IsUp;
         Crash(worker);
         return true;
@@ -145,12 +165,12 @@ internal sealed class Simulation
     }
 
     /// <summary>A worker tries to become the owner.</summary>
-    public void Take(SimulatedWorker worker, bool isOrdered, bool isForced)
+    public void Take(SimulatedWorker worker, bool isOrdered, bool isForced, PrimaryState? ended = null)
     {
         if (!worker.IsUp || worker.Owner is not null || worker.Taker is not null)
             return;
         Story?.Tell(Time, worker.Name, isForced ? "IS FORCED to take the data over" : isOrdered ? "IS TO TAKE the data OVER" : "takes what is its own");
-        new TakerRole(this, worker, isOrdered, isForced).Start();
+        new TakerRole(this, worker, isOrdered, isForced, ended).Start();
     }
 
     /// <summary>Who could hold a copy for a worker, the best first.</summary>
@@ -168,9 +188,10 @@ internal sealed class Simulation
     {
         Lease = TimeSpan.FromMicroseconds(Lease),
         Replicas = Random.Next(1, Math.Min(3, Workers.Length)),
-        Acks = (AckLevel)Random.Next(3),
+        Acks = (AckLevel)Random.Next(Bend.DisksGoBack ? 1 : 0, 3),
         Degrades = Random.Next(2) == 0,
         IsPlaced = Bend.IsPartition,
+        KeepsReplica = Bend.IsPartition && Random.Next(2) == 0,
     };
 
     private void Restart(SimulatedWorker worker)
@@ -180,9 +201,7 @@ internal sealed class Simulation
         worker.IsUp = true;
         worker.Copy = new CopyRole(this, worker);
         Story?.Tell(Time, worker.Name, $"STARTS with {worker.Owned?.Id ?? "nothing"} of its own and {worker.Copied?.Id ?? "no copy"}");
-        if (worker.Owned is { File: { Set: not null } file } store && file.Promised <= file.Term.Ownership)
-            new OwnerRole(this, worker, store).Start();
-        else if (worker.Owned is not null || worker.Index == 0)
+        if (worker.Owned is not null || (worker.Index == 0 && !(Rules.IsPlaced && IsRegisterLost)))
             Take(worker, false, false);
     }
 
@@ -216,7 +235,7 @@ internal sealed class Simulation
             (_forcedAt, worker.Taker) = (Time, null);
             Take(worker, true, true);
         }
-        else if (Array.TrueForAll(Workers, worker => worker.Owner is null && worker.Taker is null))
+        else if (!IsRegisterLost && Array.TrueForAll(Workers, worker => worker.Owner is null && worker.Taker is null))
         {
             Take(worker, true, false);
         }
@@ -232,7 +251,7 @@ internal sealed class Simulation
         Register.DownUntil = 0;
         foreach (var worker in Workers)
         {
-            worker.PausedUntil = 0;
+            (worker.PausedUntil, worker.FullUntil) = (0, 0);
             Restart(worker);
         }
     }

@@ -10,7 +10,8 @@ internal static class SimulationRun
         try
         {
             simulation.Run();
-            returned?.Add(simulation.Returned);
+            if (!simulation.IsExcused)
+                returned?.Add(simulation.Returned);
             return null;
         }
         catch (Violation violation)

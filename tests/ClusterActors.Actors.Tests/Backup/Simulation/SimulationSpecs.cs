@@ -18,6 +18,12 @@ public class SimulationSpecs(ITestOutputHelper output)
     [Fact]
     public void A_partition_keeps_the_same_guarantees_with_ordered_takeovers_and_promotion_in_place() => Run(0, SeedCount, Bend.None with { IsPartition = true });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_disk_of_a_worker_or_voter_that_goes_back_in_time_loses_no_acknowledged_write(bool isPartition) =>
+        Run(0, SeedCount, Bend.None with { DisksGoBack = true, IsPartition = isPartition });
+
     /// <summary>The seeds that the other spec leaves out.</summary>
     [Fact]
     [Trait("Category", "Slow")]
@@ -35,6 +41,7 @@ public class SimulationSpecs(ITestOutputHelper output)
                 Assert.Fail(SimulationRun.Retell(seed, bend, violation));
         }
 
+        Assert.True(returned.Count > (end - first) * 0.9, $"only {returned.Count} runs stayed within the promised faults");
         returned.Sort();
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,

@@ -1,10 +1,11 @@
+using System.Collections.Immutable;
 using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Tests.Backup.Simulation;
 
 /// <summary>Somebody who wants to own the data, while he tries.</summary>
-internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool isOrdered, bool isForced)
+internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool isOrdered, bool isForced, PrimaryState? ended)
 {
     private FailoverState _state = null!;
     private SimulatedLog? _fetched;
@@ -15,12 +16,16 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
     public void Start()
     {
         worker.Taker = this;
+        if (!world.Bend.FoundTailIsNotSynced)
+            worker.Owned?.Log.Sync(long.MaxValue);
         Follow(FailoverRules.Start(
             new FailoverState
             {
                 Rules = world.Rules,
                 Node = worker.Name,
-                Store = worker.Owned?.Id,
+                Own = worker.Owned is { } own ? new OwnStore(worker.Name, own.File, own.Log.Index.Last, ended is not null || world.Bend.TrustsItsOwnDisk) : null,
+                MayResume = ended is null && !isForced && worker.Owned is { File.MayResume: true },
+                Seen = Math.Max(ended?.Outbid ?? 0, worker.Owned?.File.Promised ?? 0),
                 IsOrdered = isOrdered,
                 IsForced = isForced,
                 Succession = world is { Rules.IsPlaced: true, IsQuiet: false, Register.Value.Active: { } active } && isOrdered && !isForced
@@ -62,7 +67,22 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
                 world.Register.Ask(worker, (change.Revision, change.Value), Answered);
                 break;
             case FailoverEffect.Fence fence:
-                Fence(fence);
+                Ask([.. fence.Stores.Select(store => store.Node).Union(fence.AndOthers ? world.Workers.Select(other => other.Name) : [])], FailoverPhase.Fencing, fence.Ownership);
+                break;
+            case FailoverEffect.Probe probe:
+                Ask(probe.Nodes, _state.Phase, 0);
+                break;
+            case FailoverEffect.ListWorkers:
+                world.IsBeyondPromise |= isForced;
+                world.At(worker, 1_000, ListWorkers);
+                break;
+            case FailoverEffect.Extend extend:
+                Extend(extend);
+                break;
+            case FailoverEffect.Resume:
+                worker.Taker = null;
+                CheckWitnesses();
+                new OwnerRole(world, worker, worker.Owned!).Start();
                 break;
             case FailoverEffect.Prepare prepare:
                 Prepare(prepare.From);
@@ -72,10 +92,11 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
                 break;
             case FailoverEffect.BecomePrimary own:
                 worker.Taker = null;
+                CheckWitnesses();
                 Own(own);
                 break;
-            case FailoverEffect.GiveUp:
-                (worker.Taker, worker.Owned) = (null, null);
+            case FailoverEffect.GiveUp given:
+                (worker.Taker, worker.Owned) = (null, given.Primary?.Primary.Node == worker.Name ? worker.Owned : null);
                 break;
         }
     }
@@ -93,50 +114,84 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
         Give(new FailoverInput.RegisterAnswered(answer));
     }
 
-    private void Fence(FailoverEffect.Fence fence)
+    // Without its register, a store that is only on absent workers looks like a new one.
+    private void ListWorkers()
     {
-        if (worker.Taker != this || _state.Phase != FailoverPhase.Fencing || _state.Ownership != fence.Ownership)
-            return;
-        var others = fence.AndOthers ? world.Workers.Where(other => other.Copied is not null).Select(other => new ReplicaId(other.Name, other.Copied!.Id)) : [];
-        foreach (var copy in fence.Stores.Union(others))
-        {
-            if (!_state.Accepted.ContainsKey(copy))
-                Fence(copy, fence.Ownership);
-        }
-
-        world.At(worker, Simulation.Lease / 10, () => Fence(fence));
+        if (world.IsRegisterLost && !world.Workers.Any(other => other is { IsUp: true, Copied: not null }))
+            world.Excuse();
+        Give(new FailoverInput.WorkersListed(world.Peers(worker).Add(worker.Name), IsSettled: true));
     }
 
-    private void Fence(ReplicaId copy, long ownership)
+    // A disk that has gone back is beyond the promise only with a second fault: the one other store with its writes is absent,
+    // or there is no leader and all the stores that agree with it have been replaced.
+    private void CheckWitnesses()
     {
-        var other = world.Find(copy.Node);
-        void Answer(LogPoint? last, long promised) => world.Links.Post(other, worker, () =>
+        if (_state is { IsLeaderless: true, Register.Active.Members: var agreeing } && agreeing.Any(store => store.Node == world.OldDisk?.Name)
+            && !agreeing.Any(store => store.Node != world.OldDisk!.Name && world.Register.Value.Active?.Members.Contains(store) == true))
         {
-            if (last is { } point)
-                Give(new FailoverInput.Accepted(copy, world.Bend.ComparesSequencesOnly ? point with { Term = default } : point, ownership));
-            else
-                Give(new FailoverInput.Outbid(promised));
-        });
+            world.Excuse();
+        }
+
+        if (_state.Register.Active is { } active && world.OldDisk is { } old && _state.Witnesses is { AreCertain: false } witnesses
+            && witnesses.Stores.Any(store => store.Id.Node == old.Name) && (active.Set.Needed == 0 || (witnesses.Stores.Length > 1 && witnesses.Awaited.Any())))
+        {
+            world.Excuse();
+        }
+    }
+
+    /// <summary>Sends a fence, or with the number 0 a probe, until the workers have replied.</summary>
+    private void Ask(ImmutableArray<string> nodes, FailoverPhase phase, long ownership)
+    {
+        if (worker.Taker != this || _state.Phase != phase || _state.Ownership != ownership)
+            return;
+        foreach (var node in nodes.Where(node => _state.Replies.GetValueOrDefault(node) is null))
+            Ask(world.Find(node), ownership);
+        world.At(worker, Simulation.Lease / 10, () => Ask(nodes, phase, ownership));
+    }
+
+    // The link leads to the store that the register names. A store that is being checked does not reply.
+    private void Ask(SimulatedWorker other, long ownership) => world.Links.Post(worker, other, () =>
+    {
+        void Answer(Witness? store) => world.Links.Post(other, worker, () => Give(new FailoverInput.Replied(other.Name, store is null ? null : store with
+        {
+            Last = world.Bend.ComparesSequencesOnly ? store.Last with { Term = default } : store.Last,
+            Committed = world.Bend.TrustsRestartedReplicas ? Math.Max(1, store.Committed) : store.Committed,
+        })));
+
+        if (other.Owner is { } owner && (owner.State.Set is not null || other.Copied is null))
+            owner.Fence(ownership, Answer);
+        else if (other is { Owner: null, Owned: not null } && world.Register.Value.Active?.Primary.Node == other.Name)
+            return;
+        else if (other.Copied is not null)
+            other.Copy?.Fence(ownership, Answer);
+        else if (other.Owned is null)
+            Answer(null);
+    });
+
+    private void Extend(FailoverEffect.Extend extend)
+    {
+        var other = world.Find(extend.From.Node);
+        bool IsMeant() => worker.Taker == this && _state.Phase == FailoverPhase.Extending && worker.Owned!.Log.Index.Last == extend.After;
         world.Links.Post(worker, other, () =>
         {
-            if (other.Copied?.Id == copy.Store)
-                other.Copy?.Fence(ownership, Answer);
-            else if (other.Owned is { } owned && owned.Id == copy.Store)
-                FenceOwner(other, owned, ownership, Answer);
+            if (other.Copied is not { } store || store.Id != extend.From.Store || store.Log.Index.Base.Sequence > extend.After.Sequence || store.Log.Index.Last.Term != extend.After.Term)
+                return;
+            var log = store.Log.Copy();
+            world.Links.Post(other, worker, () =>
+            {
+                if (!IsMeant())
+                    return;
+                for (var sequence = extend.After.Sequence + 1; sequence <= log.Index.Last.Sequence; sequence++)
+                    worker.Owned!.Log.Append(log.PointAt(sequence).Term, log.WriteAt(sequence));
+                worker.Owned!.Log.Sync(long.MaxValue);
+                Give(FailoverInput.Fetched.Instance);
+            });
         });
-    }
-
-    private static void FenceOwner(SimulatedWorker other, SimulatedStore owned, long ownership, Action<LogPoint?, long> answer)
-    {
-        if (other.Owner is { } owner)
+        world.At(worker, Simulation.Lease, () =>
         {
-            owner.Fence(ownership, answer);
-            return;
-        }
-
-        if (ownership > Math.Max(owned.File.Promised, owned.File.Term.Ownership))
-            owned.File = owned.File with { Promised = ownership };
-        answer(owned.File.Promised == ownership ? owned.Log.Index.Last : null, owned.File.Promised);
+            if (IsMeant())
+                Give(new FailoverInput.NotFetched("nothing came"));
+        });
     }
 
     // The link on which the beginning came ends with the owner who gave it.
@@ -222,13 +277,13 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
     {
         var store = own.Source switch
         {
-            FailoverSource.Kept => worker.Owned!,
-            FailoverSource.Fetched => world.NewStore(_fetched!),
+            FailoverSource.Kept => own.KeepsId ? worker.Owned! : world.NewStore(worker.Owned!.Log),
+            FailoverSource.Fetched => own.KeepsId ? new SimulatedStore(worker.Owned!.Id, _fetched!) : world.NewStore(_fetched!),
             _ => world.NewStore(new SimulatedLog()),
         };
         if (own.MayLack)
             world.Register.Forced = own.Ownership;
-        store.File = new StoreMetadata(store.Id, new LogTerm(own.Ownership, 0), Math.Max(own.Ownership, store.File.Promised), null, null);
+        store.File = new StoreMetadata(store.Id, new LogTerm(own.Ownership, 0), own.Ownership, null, null);
         worker.Owned = store;
         if (!world.Dies(worker))
             new OwnerRole(world, worker, store).Start(own.MayLack);

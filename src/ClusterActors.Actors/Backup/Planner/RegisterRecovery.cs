@@ -1,0 +1,58 @@
+using ClusterActors.Actors.Backup.Rules;
+
+namespace ClusterActors.Actors.Backup.Planner;
+
+/// <summary>
+/// Checks the partitions' registers against what the workers remember, because the voters' disks can be lost or go back in
+/// time too (rule B14). The highest entry wins. Pure.
+/// </summary>
+internal sealed class RegisterRecovery
+{
+    private readonly PlannerFacts _facts;
+    private readonly SeenWorker[] _live;
+    private readonly long[] _known;
+
+    public RegisterRecovery(PlannerFacts facts)
+    {
+        _facts = facts;
+        _live = [.. facts.Workers.Values.Where(worker => facts.IsLive(worker.Report.Node))];
+        _known = [.. Enumerable.Range(0, facts.Registers.Length).Select(partition => _live.Select(worker => worker.RankOf(partition)).DefaultIfEmpty().Max())];
+    }
+
+    /// <summary>Whether a worker knows a newer entry than the register has. Nothing may be ordered until it is restored.</summary>
+    public bool IsLost(int partition) => _known[partition] > (_facts.Registers[partition].Active?.Rank ?? 0);
+
+    /// <summary>
+    /// Returns the register's entry if a worker has had it confirmed. The leader sees a value before it is durable, and one that
+    /// is then lost must never be restored.
+    /// </summary>
+    public Ownership? Confirmed(int partition) => _facts.Registers[partition].Active is { } active && active.Rank == _known[partition] ? active : null;
+
+    /// <summary>
+    /// Returns the absent workers that may know a newer entry than the others. None is awaited once more than half of the workers
+    /// with partitions agree. A worker with an empty or older disk therefore does not count.
+    /// </summary>
+    public string[] Awaited(int partition)
+    {
+        string[] named = [.. _live.Where(worker => worker.Claims.Count > 0).SelectMany(worker => worker.Report.Named ?? []).Distinct()];
+        var agreeing = named.Count(node => _facts.IsLive(node) && _facts.Workers[node].RankOf(partition) == _known[partition]);
+        return agreeing * 2 > named.Length ? [] : [.. named.Where(node => !_facts.IsLive(node))];
+    }
+
+    /// <summary>Returns the value to write to a register; null if there is none yet.</summary>
+    public OriginRegister? Restore(int partition)
+    {
+        if (!IsLost(partition) || _live.Select(worker => worker.Claims.GetValueOrDefault(partition)).FirstOrDefault(claim => claim?.Rank == _known[partition]) is not { } best)
+            return null;
+
+        // A primary that still serves, or that needed no replica, cannot have been replaced.
+        var register = _facts.Registers[partition];
+        var isCurrent = _facts.IsLive(best.Primary.Node) && _facts.Workers[best.Primary.Node].RankOf(partition) == best.Rank
+            && (best.Set.Needed == 0 || _facts.PrimaryAt(best.Primary.Node, partition) is { IsServed: true });
+        if (isCurrent || Awaited(partition).Length == 0)
+            return register.RestoredFrom(best);
+
+        // Meanwhile a forced takeover must get a higher number.
+        return register.Issued < best.Number ? register with { Issued = best.Number } : null;
+    }
+}

@@ -1,0 +1,70 @@
+using Akka.Actor;
+using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Telemetry;
+
+namespace ClusterActors.Actors.Backup;
+
+/// <summary>Configures a <see cref="PrimaryActor"/>.</summary>
+internal sealed record PrimaryOptions
+{
+    /// <summary>The origin: the node id of the worker that created the store.</summary>
+    public required string Origin { get; init; }
+
+    /// <summary>Node id of this worker.</summary>
+    public required string Node { get; init; }
+
+    /// <summary>The host that this worker advertises. Replicas on other hosts are preferred.</summary>
+    public required string Host { get; init; }
+
+    public required StoreDiskOptions Disk { get; init; }
+
+    /// <summary>Puts are rejected when fewer bytes are free on the disk.</summary>
+    public required long ReserveBytes { get; init; }
+
+    /// <summary>Maximum bytes of log to retain for an unreachable replica. A replica that lags more gets a snapshot.</summary>
+    public required long KeepBytes { get; init; }
+
+    /// <summary>Interval between scrubs; null to scrub only on command.</summary>
+    public required TimeSpan? ScrubInterval { get; init; }
+
+    public required BackupRules Rules { get; init; }
+
+    /// <summary>Connects to other workers and the leader. Not set on a standalone server.</summary>
+    public IActorRef Gateway { get; init; } = ActorRefs.Nobody;
+
+    /// <summary>The store that handlers use.</summary>
+    public required OriginStore Store { get; init; }
+
+    /// <summary>Receives the status of the origin.</summary>
+    public required OriginStatusTable Origins { get; init; }
+
+    /// <summary>The event loop that runs the primary and its replica links; null for a dedicated thread.</summary>
+    public IStoreLoop? Loop { get; init; }
+
+    /// <summary>Passes <see cref="ReplicaCommands.Checkpoint"/> to the replica on this worker; null to fetch all entries instead.</summary>
+    public IActorRef? LocalReplicas { get; init; }
+
+    /// <summary>The command that started an adoption; null for the local store or one that was adopted earlier.</summary>
+    public PrimaryCommands.TakeOver? Order { get; init; }
+
+    /// <summary>Notified when the store prevents the server from starting; null if the server can start without it.</summary>
+    public Startup? Startup { get; init; }
+
+    /// <summary>Returns the free bytes on the disk of a directory.</summary>
+    public required Func<string, long> FreeBytes { get; init; }
+
+    /// <summary>Receives the sync duration of each batch.</summary>
+    public Action<TimeSpan> Synced { get; init; } = static _ => { };
+
+    /// <summary>Counts a repair.</summary>
+    public Action<StoreRepair> Repaired { get; init; } = static _ => { };
+
+    /// <summary>The id of the fleet store that a partition belongs to; null for a local store.</summary>
+    public string? Fleet { get; init; }
+
+    /// <summary>Wall clock, for the expiry of entries that an earlier primary wrote.</summary>
+    public required TimeProvider Time { get; init; }
+
+    /// <summary>Monotonic clock for leases and lifetimes. It counts through suspend.</summary>
+    public required TimeProvider Clock { get; init; }
+}
