@@ -13,12 +13,18 @@ public sealed record WatchEvent(WatchEventKind Kind, string Key, ReadOnlyMemory<
 {
     /// <summary>The new value as UTF-8 text.</summary>
     public string Text => Encoding.UTF8.GetString(Value.Span);
+
+    /// <summary>
+    /// For a <see cref="WatchEventKind.Reset"/>, why the worker no longer receives changes; <see langword="null"/> if the watch is
+    /// active. Another reset follows when it is active again.
+    /// </summary>
+    public string? Interruption { get; init; }
 }
 
 /// <summary>The kinds of <see cref="WatchEvent"/>.</summary>
 public enum WatchEventKind
 {
-    /// <summary>Earlier changes may be missing, and all later ones are reported. Read the watched entries again.</summary>
+    /// <summary>Changes may be missing. Unless <see cref="WatchEvent.Interruption"/> is set, all later ones are reported: read the watched entries again.</summary>
     Reset,
 
     /// <summary>The entry was created or replaced.</summary>
@@ -60,14 +66,14 @@ internal sealed class StoreWatch(WatchTarget target)
             DataChangeKind.Put => new WatchEvent(WatchEventKind.Put, push.Key, push.Value, push.Version),
             DataChangeKind.Remove => new WatchEvent(WatchEventKind.Removed, push.Key, default, push.Version),
             DataChangeKind.Expire => new WatchEvent(WatchEventKind.Expired, push.Key, default, push.Version),
-            _ => Reset,
+            _ => Reset with { Interruption = push.Interruption },
         };
         if (Interlocked.Add(ref _bytes, change.Value.Length) <= MaxBytes && _events.Writer.TryWrite(change))
             return;
         Interlocked.Add(ref _bytes, -change.Value.Length);
         while (_events.Reader.TryRead(out var dropped))
             Interlocked.Add(ref _bytes, -dropped.Value.Length);
-        _events.Writer.TryWrite(Reset);
+        _events.Writer.TryWrite(Reset with { Interruption = change.Interruption });
     }
 
     /// <summary>Ends the watch, because its connection has ended.</summary>

@@ -428,7 +428,8 @@ class FleetStore {
 
   /**
    * Calls the listener for each change of { key } or { prefix }, and returns a function that ends the watch. The event
-   * "reset" comes first, and again whenever changes may have been missed: read the entries then.
+   * "reset" comes first, and again whenever changes may have been missed: read the entries then. A reset with
+   * "interruption" says why changes have stopped arriving, and another reset follows when they arrive again.
    */
   watch({ key, prefix }, listener) {
     if ((key === undefined) === (prefix === undefined)) throw new TypeError("Pass either key or prefix to watch.");
@@ -554,10 +555,10 @@ class FleetStore {
   }
 
   #push(fields) {
-    const { event, key, prefix } = fields;
+    const { event, key, prefix, interruption } = fields;
     for (const watch of [...this.#watches].filter(watch => watch.isActive)) {
       if (event === "reset") {
-        if (watch.key === key && watch.prefix === prefix) this.#notify(watch, { event, key: key ?? prefix });
+        if (watch.key === key && watch.prefix === prefix) this.#notify(watch, { event, key: key ?? prefix, ...(interruption && { interruption }) });
       } else if (watch.key === undefined ? key.startsWith(watch.prefix) : key === watch.key) {
         this.#notify(watch, { event, key, ...FleetStore.#entry(fields) });
       }

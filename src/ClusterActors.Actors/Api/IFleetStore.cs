@@ -68,6 +68,7 @@ public interface IFleetStore
     /// <remarks>
     /// The first item is <see cref="StoreChangeKind.Reset"/>, and means that the watch is active: read the current entries
     /// now. It is repeated whenever changes may have been missed, for example after a failover or if you fall far behind.
+    /// If changes stop arriving, a reset with <see cref="StoreChange.Interruption"/> follows within <c>fleetStore.timeout</c>.
     /// </remarks>
     /// <param name="prefix">The key prefix; empty for all keys.</param>
     /// <param name="cancellation">Ends the enumeration.</param>
@@ -83,12 +84,18 @@ public sealed record StoreChange(StoreChangeKind Kind, string Key, ReadOnlyMemor
 {
     /// <summary>The new value as UTF-8 text.</summary>
     public string Text => System.Text.Encoding.UTF8.GetString(Value.Span);
+
+    /// <summary>
+    /// For a <see cref="StoreChangeKind.Reset"/>, why the watch no longer receives changes; <see langword="null"/> if it is active.
+    /// Another reset follows when it is active again.
+    /// </summary>
+    public string? Interruption { get; init; }
 }
 
 /// <summary>The kinds of <see cref="StoreChange"/>.</summary>
 public enum StoreChangeKind
 {
-    /// <summary>Earlier changes may be missing, and all later ones are reported. Read the watched entries again.</summary>
+    /// <summary>Changes may be missing. Unless <see cref="StoreChange.Interruption"/> is set, all later ones are reported: read the watched entries again.</summary>
     Reset,
 
     /// <summary>The entry was created or replaced.</summary>

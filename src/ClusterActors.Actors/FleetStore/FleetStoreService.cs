@@ -20,7 +20,11 @@ internal sealed class FleetStoreService(StoreRouter router) : IFleetStore
         // Null stands for a reset. The extra place is for it.
         private readonly Channel<StoreResponse?> _changes = Channel.CreateBounded<StoreResponse?>(MaxChanges + 1);
         private volatile bool _isResetQueued;
+        private volatile string? _interruption;
         private long _bytes;
+
+        /// <summary>Why changes do not arrive; null while they do.</summary>
+        public string? Interruption => _interruption;
 
         public void Changed(byte[] name, StoreResponse change)
         {
@@ -30,7 +34,7 @@ internal sealed class FleetStoreService(StoreRouter router) : IFleetStore
             if (_changes.Reader.Count >= MaxChanges || Volatile.Read(ref _bytes) > MaxBytes)
             {
                 router.Resets++;
-                Reset(name);
+                Reset(name, _interruption);
                 return;
             }
 
@@ -38,8 +42,10 @@ internal sealed class FleetStoreService(StoreRouter router) : IFleetStore
             _changes.Writer.TryWrite(change);
         }
 
-        public void Reset(byte[] name)
+        public void Reset(byte[] name, string? interruption)
         {
+            _interruption = interruption;
+            Interlocked.MemoryBarrier();
             if (_isResetQueued)
                 return;
             _isResetQueued = true;
@@ -102,7 +108,11 @@ internal sealed class FleetStoreService(StoreRouter router) : IFleetStore
             Check(await router.CallAsync(new WatchCall(name, watcher), cancellation).ConfigureAwait(false), name.AsMemory(1));
             yield return reset;
             await foreach (var change in watcher.ReadAsync(cancellation).ConfigureAwait(false))
-                yield return change is null ? reset : new StoreChange(KindOf(change.Status), Encoding.UTF8.GetString(change.Key.Span), change.Value.ToArray(), change.Version!.Value);
+            {
+                yield return change is null
+                    ? reset with { Interruption = watcher.Interruption }
+                    : new StoreChange(KindOf(change.Status), Encoding.UTF8.GetString(change.Key.Span), change.Value.ToArray(), change.Version!.Value);
+            }
         }
         finally
         {

@@ -25,10 +25,21 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         public static Tick Instance { get; } = new();
     }
 
+    private sealed record CheckWatches : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static CheckWatches Instance { get; } = new();
+    }
+
+    private sealed record Redial : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        public static Redial Instance { get; } = new();
+    }
+
     private const string Stopping = "this server is stopping";
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RedialAfter = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan IdleRedialAfter = TimeSpan.FromSeconds(1);
 
     // After a planned move, the old primary still answers its last writes. After a failover, it has long been silent.
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(3);
@@ -45,7 +56,9 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
 
     // The primary of each partition: from the table, or from a newer hint in a refusal.
     private StorePeer?[] _primaries = [];
+    private HashSet<string> _named = [];
     private bool _isTicking;
+    private bool _isCheckingWatches;
     private bool _hasAskedForTable;
     private bool _lacksRoom;
 
@@ -93,6 +106,13 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
             case Tick:
                 HandleTick();
                 break;
+            case CheckWatches:
+                _isCheckingWatches = false;
+                _watches.Check();
+                break;
+            case Redial:
+                DialNamed();
+                break;
             case RouterCommands.Begin begin:
                 (_node, _placed) = (begin, _placed with { Problem = null });
                 break;
@@ -138,6 +158,12 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         {
             _flushes.ForEach(flush => flush.TrySetResult());
             _flushes.Clear();
+        }
+
+        if (!_isCheckingWatches && _watches.CheckInterval is { } interval)
+        {
+            _isCheckingWatches = true;
+            Timers.StartSingleTimer(nameof(CheckWatches), CheckWatches.Instance, interval);
         }
 
         if (_isTicking || (_router.Pending == 0 && _waiting.Count == 0 && !_peers.Values.Any(peer => peer.Calls.Count > 0)))
@@ -322,8 +348,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         _placed = placed;
         if (isNew && placed.Table.Store is not null)
         {
-            var named = placed.Table.Rows.SelectMany(row => row.Holders.Append(row.Primary)).OfType<string>().Append(_router.Partitions.Node).ToHashSet();
-            foreach (var node in named)
+            _named = [.. placed.Table.Rows.SelectMany(row => row.Holders.Append(row.Primary)).OfType<string>()];
+            foreach (var node in _named)
                 _peers.TryAdd(node, new StorePeer(node, local: null));
             Array.Resize(ref _primaries, placed.Table.Rows.Length);
             foreach (var (partition, row) in placed.Table.Rows.Index())
@@ -333,14 +359,33 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
                     SetPrimary(partition, row.Primary is { } primary ? _peers[primary] : null);
             }
 
-            Disconnect([.. _peers.Values.Where(peer => !named.Contains(peer.Node) && peer is { Calls.Count: 0, Dialing: null })]);
-
-            // A stopping worker cannot dial any more, so link early to wherever the handler's last calls may go.
-            foreach (var peer in _peers.Values.Where(peer => _router.Partitions.IsUsed && !peer.IsOpen && named.Contains(peer.Node)))
-                Dial(peer);
+            Disconnect([.. _peers.Values.Where(peer => peer.Node != _router.Partitions.Node && !_named.Contains(peer.Node) && peer is { Calls.Count: 0, Dialing: null })]);
+            DialNamed();
         }
 
         RetryWaiting();
+    }
+
+    /// <summary>
+    /// Keeps a link to every worker with partitions. A stopping worker cannot dial any more, so the handler's last calls need them.
+    /// The planner also learns from them which workers cannot reach each other.
+    /// </summary>
+    private void DialNamed()
+    {
+        if (!_router.Partitions.IsUsed && !_named.Contains(_router.Partitions.Node))
+            return;
+        foreach (var peer in _peers.Values.Where(peer => !peer.IsOpen && _named.Contains(peer.Node)))
+        {
+            Dial(peer);
+            if (!Timers.IsTimerActive(nameof(Redial)))
+                Timers.StartSingleTimer(nameof(Redial), Redial.Instance, IdleRedialAfter);
+        }
+    }
+
+    private void SetReachable(StorePeer peer, bool isReachable)
+    {
+        var unreachable = _router.Partitions.Unreachable;
+        _router.Partitions.Unreachable = isReachable ? unreachable.Remove(peer.Node) : unreachable.SetItem(peer.Node, unreachable.GetValueOrDefault(peer.Node, _router.Now));
     }
 
     private void SetPrimary(int partition, StorePeer? peer)
@@ -357,6 +402,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         {
             peer.Link?.Tell(new PeerLinkCommands.Close("the worker holds no partitions"));
             _peers.Remove(peer.Node);
+            SetReachable(peer, true);
         }
     }
 
@@ -382,6 +428,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         }
 
         peer.Dialing = address;
+        SetReachable(peer, false);
         _node.Gateway.Tell(new PeerLinkCommands.Dial(address, FleetPartitions.Origin, StreamUse.Forward, _router.Partitions.Node));
     }
 
@@ -390,6 +437,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         if (_peers.GetValueOrDefault(opened.Node) is { Dialing: not null } peer)
         {
             (peer.Link, peer.Dialing) = (opened.Link, null);
+            SetReachable(peer, true);
             RetryWaiting();
             return;
         }
@@ -420,6 +468,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
             if (_primaries[partition] == peer)
                 _watches.Renew(partition);
         }
+
+        DialNamed();
     }
 }
 

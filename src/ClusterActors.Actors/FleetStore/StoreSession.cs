@@ -86,12 +86,12 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
     }
 
     /// <inheritdoc/>
-    public void Reset(byte[] name)
+    public void Reset(byte[] name, string? interruption)
     {
         if (!_watches!.TryGetValue(name, out var kind))
             return;
         var push = ReplyBuffer.Rent();
-        DataReplyWriter.WriteReset(push, name.AsSpan(1), isPrefix: name[0] == WatchTable.PrefixMark);
+        DataReplyWriter.WriteReset(push, name.AsSpan(1), isPrefix: name[0] == WatchTable.PrefixMark, interruption);
         client.Send(kind, push.WrittenSpan);
     }
 

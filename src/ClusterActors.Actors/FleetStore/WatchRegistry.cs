@@ -9,8 +9,10 @@ internal interface IStoreWatcher
     /// <summary>Called once per change, with one of the watcher's names that match it.</summary>
     void Changed(byte[] name, StoreResponse change);
 
-    /// <summary>Called when a watch is active again after it may have missed changes.</summary>
-    void Reset(byte[] name);
+    /// <summary>Called when a watch stops receiving changes, and when it is active again after it may have missed some.</summary>
+    /// <param name="name">The watch.</param>
+    /// <param name="interruption">Why it receives none; null if it is active.</param>
+    void Reset(byte[] name, string? interruption);
 
     /// <summary>Called when the node stops.</summary>
     void Ended(string reason);
@@ -59,6 +61,9 @@ internal sealed class WatchRegistry(StoreRouter router, Action<StoreCall> route,
 
         public Dictionary<int, Subscription> Subscriptions { get; } = [];
 
+        /// <summary>Whether the watchers know that changes do not arrive.</summary>
+        public bool IsInterrupted { get; set; }
+
         public bool IsActive => Subscriptions.Values.All(subscription => subscription.IsActive);
     }
 
@@ -77,6 +82,13 @@ internal sealed class WatchRegistry(StoreRouter router, Action<StoreCall> route,
     private readonly WatchedNames<Watch> _watches = new();
     private readonly HashSet<Watch> _starting = [];
     private readonly HashSet<IStoreWatcher> _notified = [];
+    private readonly WatchProbes _probes = new(router, route);
+
+    // The number of subscriptions of each watched partition.
+    private readonly Dictionary<int, int> _subscriptions = [];
+
+    /// <summary>When to call <see cref="Check"/>; null while nothing is watched.</summary>
+    public TimeSpan? CheckInterval => _subscriptions.Count > 0 ? _probes.Interval : null;
 
     public void Add(WatchCall call, int partitions)
     {
@@ -93,7 +105,10 @@ internal sealed class WatchRegistry(StoreRouter router, Action<StoreCall> route,
             var key = call.Request.Key.Span;
             var only = call.Request.Operation == StoreOperation.WatchKey ? FleetPartitions.Of(key, partitions) : FleetPartitions.OfPrefix(key, partitions);
             foreach (var partition in only is { } one ? [one] : Enumerable.Range(0, partitions))
+            {
+                _subscriptions[partition] = _subscriptions.GetValueOrDefault(partition) + 1;
                 Subscribe(watch, call.Request with { Partition = partition });
+            }
         }
 
         watch.Starting.Add(call);
@@ -137,6 +152,17 @@ internal sealed class WatchRegistry(StoreRouter router, Action<StoreCall> route,
         }
     }
 
+    /// <summary>Tells the watchers of partitions that have become silent, and subscribes again.</summary>
+    public void Check()
+    {
+        foreach (var (partition, reason) in _probes.Check(_subscriptions.Keys.ToHashSet()))
+        {
+            Renew(partition);
+            foreach (var watch in _watches.Values.Where(watch => reason is not null && !watch.IsInterrupted && watch.Subscriptions.ContainsKey(partition)))
+                Reset(watch, reason);
+        }
+    }
+
     /// <summary>Fails the calls whose watch has not become active in time.</summary>
     public void Expire(TimeSpan now, Func<StoreCall, string> explain)
     {
@@ -158,13 +184,19 @@ internal sealed class WatchRegistry(StoreRouter router, Action<StoreCall> route,
     {
         if (!watch.IsActive)
             return;
-        router.Resets += watch.Watchers.Count;
-        foreach (var watcher in watch.Watchers)
-            watcher.Reset(watch.Name);
+        Reset(watch, interruption: null);
         foreach (var call in watch.Starting)
             Start(watch, call);
         watch.Starting.Clear();
         _starting.Remove(watch);
+    }
+
+    private void Reset(Watch watch, string? interruption)
+    {
+        watch.IsInterrupted = interruption is not null;
+        router.Resets += watch.Watchers.Count;
+        foreach (var watcher in watch.Watchers)
+            watcher.Reset(watch.Name, interruption);
     }
 
     private void Start(Watch watch, WatchCall call)
@@ -184,11 +216,17 @@ internal sealed class WatchRegistry(StoreRouter router, Action<StoreCall> route,
         if (watch.Watchers.Count > 0)
             return;
         _watches.Remove(watch.Name);
-        foreach (var subscription in watch.Subscriptions.Values)
+        foreach (var (partition, subscription) in watch.Subscriptions)
         {
+            if (--_subscriptions[partition] == 0)
+                _subscriptions.Remove(partition);
             subscription.IsAbandoned = true;
             var operation = subscription.Request.Operation == StoreOperation.WatchKey ? StoreOperation.UnwatchKey : StoreOperation.UnwatchPrefix;
             notify(subscription.Request with { Id = 0, Operation = operation });
         }
+
+        // No further check would end the probes.
+        if (_subscriptions.Count == 0)
+            Check();
     }
 }

@@ -112,7 +112,7 @@ public abstract record BackupMessage
     /// <param name="Store">The id of the replying store.</param>
     /// <param name="Promised">The highest term that it has accepted.</param>
     /// <param name="Last">Its last record.</param>
-    /// <param name="Commit">The last sequence that it knows to be committed.</param>
+    /// <param name="Commit">The last sequence that it knows to be committed; 0 if it has not caught up with a primary since it started.</param>
     public sealed record Fenced(string Store, PeerTerm Promised, EntryVersion Last, long Commit) : BackupMessage
     {
         /// <summary>Milliseconds until the store can be fenced; <see langword="null"/> if no wait is needed.</summary>

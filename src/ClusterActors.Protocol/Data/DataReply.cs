@@ -81,6 +81,9 @@ public sealed record DataPush(DataChangeKind Kind, string Key, EntryVersion Vers
     /// <summary>The local store, named by its worker's node id; <see langword="null"/> for the sender's own store.</summary>
     public string? Origin { get; init; }
 
+    /// <summary>For a <see cref="DataChangeKind.Reset"/>, why the watch receives no changes; <see langword="null"/> if it is active.</summary>
+    public string? Interruption { get; init; }
+
     /// <summary>Whether <see cref="Key"/> is a watched prefix. Only a <see cref="DataChangeKind.Reset"/> can name one.</summary>
     public bool IsPrefix { get; init; }
 }

@@ -97,7 +97,7 @@ public static class DataReplyReader
     {
         var isPrefix = !given.TryGetValue("key", out var name) && given.TryGetValue("prefix", out name);
         reason = name is null ? "a reset must have key or prefix" : null;
-        return name is null ? null : new DataPush(DataChangeKind.Reset, name, default, default) { IsPrefix = isPrefix };
+        return name is null ? null : new DataPush(DataChangeKind.Reset, name, default, default) { IsPrefix = isPrefix, Interruption = given.GetValueOrDefault("interruption") };
     }
 
     private static bool TryReadVersion(string text, out EntryVersion version) =>

@@ -116,12 +116,17 @@ public static class DataReplyWriter
     /// <param name="writer">The destination.</param>
     /// <param name="name">The watched key or prefix.</param>
     /// <param name="isPrefix">Whether it is a prefix.</param>
-    public static void WriteReset(IBufferWriter<byte> writer, ReadOnlySpan<byte> name, bool isPrefix)
+    public static void WriteReset(IBufferWriter<byte> writer, ReadOnlySpan<byte> name, bool isPrefix) => WriteReset(writer, name, isPrefix, interruption: null);
+
+    /// <summary>Writes a reset. <paramref name="interruption"/> says why the watch receives no changes, and is null if it is active.</summary>
+    public static void WriteReset(IBufferWriter<byte> writer, ReadOnlySpan<byte> name, bool isPrefix, string? interruption)
     {
         ArgumentNullException.ThrowIfNull(writer);
         var parameters = new ParameterWriter(writer);
         parameters.AddUtf8("event"u8, "reset"u8);
         parameters.AddUtf8(isPrefix ? "prefix"u8 : "key"u8, name);
+        if (interruption is not null)
+            parameters.Add("interruption"u8, interruption);
     }
 
     private static ParameterWriter Begin(IBufferWriter<byte> writer, bool ok, DataMark mark)

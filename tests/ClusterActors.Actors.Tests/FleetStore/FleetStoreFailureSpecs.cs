@@ -1,6 +1,9 @@
+using Akka.Actor;
+using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Testing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Actors.Tests.FleetStore;
 
@@ -46,6 +49,61 @@ public class FleetStoreFailureSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_watch_reports_that_its_partition_is_unavailable_and_that_it_is_active_again()
+    {
+        await using var fleet = await TestFleet.StartAsync(workers: 1, "fleetStore.partitions=1", "fleetStore.timeout=3s");
+        await PutAsync(fleet.Workers[0].Store, "key");
+        var watching = await fleet.AddWorkerAsync("fleetStore.holdPartitions=off");
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        await using var changes = watching.Store.WatchAsync("", limit.Token).GetAsyncEnumerator(limit.Token);
+        await using var client = await watching.ConnectAsync();
+        Assert.Equal("ok=1", await client.AskAsync("op=watch&key=key", Eventually.Limit));
+        Assert.Equal((StoreChangeKind.Reset, null), await NextAsync());
+
+        await fleet.Workers[0].KillAsync();
+
+        Assert.Contains("fleet/0 is unavailable", (await NextAsync()).Interruption, StringComparison.Ordinal);
+        Assert.StartsWith("event=reset&key=key&interruption=partition", await client.ReceiveAsync(Eventually.Limit), StringComparison.Ordinal);
+        await fleet.Workers[0].RestartAsync();
+        Assert.Equal((StoreChangeKind.Reset, null), await NextAsync());
+
+        async Task<(StoreChangeKind Kind, string? Interruption)> NextAsync() =>
+            await changes.MoveNextAsync() ? (changes.Current.Kind, changes.Current.Interruption) : throw new InvalidOperationException("the watch has ended");
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task With_explicit_settings_the_last_of_three_workers_continues_alone()
+    {
+        await using var fleet = await TestFleet.StartAsync(workers: 3, "fleetStore.partitions=1", "fleetStore.timeout=2m", "backup.copies=1", "backup.whenShort=degrade");
+        var store = fleet.Workers[0].Store;
+        await store.PutAsync("key", "value");
+
+        await fleet.Workers[1].StopAsync();
+        await fleet.Workers[2].KillAsync();
+
+        await PutAsync(store, "other");
+        Assert.Equal("value", await store.GetTextAsync("key"));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_primary_that_finds_damage_while_it_serves_is_restored_and_its_worker_keeps_running()
+    {
+        await using var fleet = await TestFleet.StartAsync(workers: 2, "fleetStore.partitions=1", "fleetStore.timeout=2m");
+        await PutAsync(fleet.Workers[0].Store, "key");
+        await Eventually.HoldsAsync(() => fleet.Log.Any(line => line.Contains("The data of fleet/0 has replicas at", StringComparison.Ordinal)), "the partition has its replica");
+
+        foreach (var worker in fleet.Workers)
+            worker.Services.GetRequiredService<ActorSystem>().ActorSelection("/user/partitions/primary-0").Tell(new PrimaryCommands.Break("a block is corrupt"));
+
+        await Eventually.HoldsAsync(() => fleet.Log.Any(line => line.Contains("The damaged store was moved to", StringComparison.Ordinal)), "the damaged store is set aside");
+        foreach (var worker in fleet.Workers)
+            Assert.Equal("value", await worker.Store.GetTextAsync("key"));
+    }
+
+    [Fact]
     public async Task Calls_without_a_primary_are_bounded_and_say_that_nothing_was_done()
     {
         await using var fleet = await TestFleet.StartAsync(workers: 1, "fleetStore.holdPartitions=off", "fleetStore.partitions=1", "fleetStore.timeout=1s");
@@ -71,5 +129,13 @@ public class FleetStoreFailureSpecs
         await worker.RestartAsync();
 
         Assert.Equal("value", await worker.Store.GetTextAsync("key"));
+    }
+
+    /// <summary>Repeats a write until it is acknowledged.</summary>
+    private static async Task PutAsync(IFleetStore store, string key)
+    {
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        while (await Record.ExceptionAsync(() => store.PutAsync(key, "value", limit.Token)) is { } failure)
+            Assert.IsType<FleetStoreException>(failure);
     }
 }

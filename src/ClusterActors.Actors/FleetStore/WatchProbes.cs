@@ -1,0 +1,67 @@
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Actors.FleetStore;
+
+/// <summary>
+/// Finds watched partitions whose changes no longer arrive. Silence proves nothing, so it reads from each one regularly. A read
+/// succeeds only if the link works and the primary has its lease. Used by the router's actor.
+/// </summary>
+/// <param name="router">Has the timeout and the clock.</param>
+/// <param name="route">Sends a call to the primary of its partition, and repeats it until it succeeds.</param>
+internal sealed class WatchProbes(StoreRouter router, Action<StoreCall> route)
+{
+    private sealed class Probe(Pulse pulse, int partition) : StoreCall(new StoreRequest(0, StoreOperation.ListKeys, partition, new byte[1]) { Number = 1 })
+    {
+        public override void Complete(StoreResponse response)
+        {
+            pulse.Pending = null;
+            if (response.Status == StoreStatus.Done)
+                pulse.HeardAt = SentAt;
+            else
+                pulse.Failure = response.Reason;
+        }
+    }
+
+    private sealed class Pulse
+    {
+        public TimeSpan HeardAt { get; set; }
+
+        public Probe? Pending { get; set; }
+
+        public string? Failure { get; set; }
+
+        public bool IsLost { get; set; }
+    }
+
+    private readonly Dictionary<int, Pulse> _pulses = [];
+
+    /// <summary>How often to call <see cref="Check"/>.</summary>
+    public TimeSpan Interval => router.Timeout / 10;
+
+    /// <summary>Probes the watched partitions, and returns those that have become silent, with the reason, or respond again, with null.</summary>
+    public List<(int Partition, string? Reason)> Check(IReadOnlySet<int> watched)
+    {
+        foreach (var partition in _pulses.Keys.Where(partition => !watched.Contains(partition)).ToArray())
+        {
+            _pulses[partition].Pending?.IsAbandoned = true;
+            _pulses.Remove(partition);
+        }
+
+        var (now, changes) = (router.Now, new List<(int, string?)>());
+        foreach (var partition in watched)
+        {
+            if (!_pulses.TryGetValue(partition, out var pulse))
+                _pulses[partition] = pulse = new Pulse { HeardAt = now - Interval };
+
+            // The next check would come too late.
+            var isLost = now - pulse.HeardAt >= router.Timeout - (2 * Interval);
+            if (isLost != pulse.IsLost)
+                changes.Add((partition, isLost ? $"partition {FleetPartitions.NameOf(partition)} is unavailable: {pulse.Pending?.Obstacle ?? pulse.Failure ?? "its primary does not answer"}" : null));
+            pulse.IsLost = isLost;
+            if (pulse.Pending is null && now - pulse.HeardAt >= 2 * Interval)
+                route(pulse.Pending = new Probe(pulse, partition));
+        }
+
+        return changes;
+    }
+}
