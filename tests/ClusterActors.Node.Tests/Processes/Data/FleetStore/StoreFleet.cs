@@ -21,8 +21,8 @@ internal sealed class StoreFleet(ITestOutputHelper output, params string[] setti
     private const int Partitions = 16;
     private const int LinesPerNode = 60;
 
-    // One key of each partition.
-    private static readonly string[] Probes =
+    /// <summary>One key of each partition.</summary>
+    public static readonly string[] Probes =
         [.. Enumerable.Range(0, 1000).Select(n => $"probe-{n}").DistinctBy(key => FleetPartitions.Of(Encoding.UTF8.GetBytes(key), Partitions))];
 
     private readonly ScratchFolder _folder = new();
@@ -95,12 +95,13 @@ internal sealed class StoreFleet(ITestOutputHelper output, params string[] setti
     /// <summary>Waits until every partition acknowledges a write through this worker.</summary>
     /// <param name="worker">The worker.</param>
     /// <param name="isReplicated">Whether a replica must confirm the write too.</param>
-    public async Task AllPartitionsServeAsync(DataPlace worker, bool isReplicated)
+    /// <param name="value">What to write to the <see cref="Probes"/>.</param>
+    public async Task AllPartitionsServeAsync(DataPlace worker, bool isReplicated, string value = "probe")
     {
         await using var client = await DataClient.ConnectAsync(worker);
         DataReply[] replies = [];
         await Fleet.HoldsAsync(
-            async () => (replies = await Task.WhenAll(Probes.Select(key => client.PutAsync(key, "probe"))).WaitAsync(Eventually.Limit)).All(IsGood),
+            async () => (replies = await Task.WhenAll(Probes.Select(key => client.PutAsync(key, value))).WaitAsync(Eventually.Limit)).All(IsGood),
             () => $"all partitions accept writes: {string.Join("; ", replies.Where(reply => !IsGood(reply)).Select(reply => reply.Msg ?? $"acks={reply.Acks}"))}\n{Context()}");
         Step($"all partitions accept writes{(isReplicated ? " and have a replica" : "")}");
 

@@ -1,5 +1,6 @@
 using ClusterActors.Node.Tests.Processes.Authority;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Messages;
 using Xunit.Abstractions;
 
 namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
@@ -15,13 +16,12 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     [SkippableFact]
     public async Task The_local_stores_open_whole_and_the_fleet_store_works_afterwards()
     {
-        var previous = Environment.GetEnvironmentVariable(ProgramVariable);
-        Skip.If(string.IsNullOrEmpty(previous), $"needs {ProgramVariable}, the path of ClusterActors.Node of the previous release");
+        var previous = PreviousOrSkip();
         await using var fleet = new StoreFleet(output) { Handler = "data" };
         var nodes = Enumerable.Range(1, 3).Select(number => fleet.Add($"node-{number}", role: 3)).ToList();
         var histories = nodes.ToDictionary(node => node, _ => new History());
         foreach (var node in nodes)
-            node.Outer = ["sh", "-c", "while [ \"$1\" != run ]; do shift; done; exec \"$0\" \"$@\"", previous];
+            node.Outer = previous;
         await Task.WhenAll(nodes.Select(node => fleet.StartAsync(node)));
 
         foreach (var (round, upgraded) in nodes.Index())
@@ -55,6 +55,44 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
         }
 
         await fleet.AssertHistoryAsync();
+    }
+
+    [SkippableTheory]
+    [InlineData(0)] // the only manager is upgraded first
+    [InlineData(1)] // and last
+    public async Task The_fleet_store_serves_throughout_and_gains_its_third_copy(int first)
+    {
+        var previous = PreviousOrSkip();
+        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1);
+        foreach (var node in fleet.Nodes)
+            node.Outer = previous;
+        await Task.WhenAll(fleet.Nodes.Select(node => fleet.Store.StartAsync(node, asksReadyz: false)));
+
+        await using (var load = new StoreLoad(fleet.Store.History, seed: 1, () => fleet.Store.Serving))
+        {
+            foreach (var upgraded in fleet.Nodes.Skip(first).Concat(fleet.Nodes.Take(first)))
+            {
+                await fleet.ShowsAsync(data => data.Partitions.Any() && data.Partitions.All(partition => partition is { State: OriginState.Serving, Move: null, Wanted: 1 }), "each partition has its replica");
+                await load.WritesThroughAsync(fleet.Store.Serving, fleet.Store.Context);
+                await fleet.Store.EndAsync(upgraded, Signal.Terminate, loseDisk: false);
+                upgraded.Outer = [];
+                await fleet.Store.StartAsync(upgraded, asksReadyz: false);
+            }
+
+            await fleet.IsWholeAsync();
+            await load.WritesThroughAsync(fleet.Store.Serving, fleet.Store.Context);
+        }
+
+        await fleet.WriteAsync(fleet[0], "probe");
+        await fleet.Store.AssertHistoryAsync();
+    }
+
+    /// <summary>Returns the command that runs a node with the previous program.</summary>
+    private static string[] PreviousOrSkip()
+    {
+        var previous = Environment.GetEnvironmentVariable(ProgramVariable);
+        Skip.If(string.IsNullOrEmpty(previous), $"needs {ProgramVariable}, the path of ClusterActors.Node of the previous release");
+        return ["sh", "-c", "while [ \"$1\" != run ]; do shift; done; exec \"$0\" \"$@\"", previous];
     }
 
     private static async Task IsReplicatedAsync(StoreFleet fleet, FleetMember node)

@@ -1,0 +1,199 @@
+using ClusterActors.Node.Tests.Processes.Authority;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.TestSupport;
+using Xunit.Abstractions;
+using static ClusterActors.Node.Tests.Processes.Data.FleetStore.IncidentFleet;
+
+namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
+
+/// <summary>The rows of the table in docs/concepts/failures.md that concern disks and links.</summary>
+[Trait("Category", "Slow")]
+public sealed class IncidentSpecs(ITestOutputHelper output)
+{
+    [SkippableTheory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Disks_of_a_worker_and_of_a_manager_that_go_back_in_time_lose_no_write(int voters)
+    {
+        Requires.Linux("signals");
+        await using var fleet = new IncidentFleet(output, workers: 3, voters);
+        await fleet.StartAsync();
+        await Task.WhenAll(SnapshotAsync(fleet[0]), SnapshotAsync(fleet[1]));
+        await fleet.WriteAsync(fleet[0], "second");
+
+        // The old disk starts before the other workers.
+        await KillAsync(fleet.Nodes);
+        RestoreSnapshot(fleet[1]);
+        await StartAsync(fleet[0], fleet[1]);
+        await StartAsync(fleet[2]);
+        await fleet.ReadsAsync(fleet[1], "second");
+
+        // Failovers change the registers. The manager's snapshot knows nothing of them.
+        await fleet.IsWholeAsync();
+        await KillAsync(fleet[2]);
+        await fleet.WriteAsync(fleet[1], "without node-3");
+        await StartAsync(fleet[2]);
+        await fleet.IsWholeAsync();
+        await fleet.WriteAsync(fleet[1], "third");
+        await fleet.ShowsAsync(data => data.Partitions.All(partition => partition.Replicas.All(replica => replica.BehindEntries == 0)), "no replica is behind");
+        await KillAsync(fleet.Nodes);
+        RestoreSnapshot(fleet[0]);
+        await StartAsync(fleet[0], fleet[2]);
+        await StartAsync(fleet[1]);
+        await fleet.ReadsAsync(fleet[2], "third");
+        await fleet.IsWholeAsync();
+    }
+
+    [SkippableFact]
+    public async Task Of_two_workers_the_one_with_an_old_disk_waits_for_the_other()
+    {
+        Requires.Linux("signals");
+        await using var fleet = new IncidentFleet(output, workers: 2, voters: 1);
+        await fleet.StartAsync();
+        await SnapshotAsync(fleet[0]);
+        await fleet.WriteAsync(fleet[0], "second");
+
+        await KillAsync(fleet.Nodes);
+        RestoreSnapshot(fleet[0]);
+        await StartAsync(fleet[0]);
+
+        await fleet.ShowsAsync(
+            data => data.Partitions.Count(partition => partition.Problem?.Contains("waiting for node-2, which may have newer writes", StringComparison.Ordinal) == true) == 6,
+            "every partition names the worker that it waits for");
+        await StartAsync(fleet[1]);
+        await fleet.ReadsAsync(fleet[0], "second");
+    }
+
+    [SkippableFact]
+    public async Task The_machine_of_the_only_manager_is_replaced_and_a_store_that_it_creates_yields_to_the_old_one()
+    {
+        Requires.Linux("signals");
+        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1);
+        await fleet.StartAsync();
+
+        await KillAsync(fleet[0]);
+        LoseDisk(fleet[0]);
+        await StartAsync(fleet[0]);
+        await fleet.ReadsAsync(fleet[1], "first");
+        await fleet.IsWholeAsync();
+
+        // Alone, the new machine cannot know that the fleet is not new.
+        await KillAsync(fleet.Nodes);
+        LoseDisk(fleet[0]);
+        await StartAsync(fleet[0]);
+        await fleet.Store.AllPartitionsServeAsync(fleet.Store.PlaceOf(fleet[0]), isReplicated: false, "in a new store");
+        await StartAsync(fleet[1], fleet[2]);
+        await fleet.LogsAsync(fleet[0], "was moved to");
+        await fleet.ReadsAsync(fleet[0], "first");
+        await fleet.IsWholeAsync();
+    }
+
+    [SkippableFact]
+    public async Task Three_workers_acknowledge_no_write_on_one_disk_and_survive_the_loss_of_any_disk()
+    {
+        Requires.Linux("signals");
+        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1, hosts: null, "fleetStore.timeout=6s");
+        await fleet.StartAsync();
+        await KillAsync(fleet[1]);
+        await fleet.WriteAsync(fleet[0], "second");
+
+        await KillAsync(fleet[2]);
+        LoseDisk(fleet[2]);
+        await using (var client = await DataClient.ConnectAsync(fleet.Store.PlaceOf(fleet[0])))
+            Assert.DoesNotContain(await Task.WhenAll(StoreFleet.Probes.Select(key => client.PutAsync($"{{{key}}}/alone", ""))), reply => reply.IsOk);
+        await StartAsync(fleet[1]);
+
+        await fleet.ReadsAsync(fleet[1], "second");
+        await fleet.WriteAsync(fleet[1], "third");
+
+        // After an outage, two of three machines are enough.
+        await StartAsync(fleet[2]);
+        await fleet.IsWholeAsync();
+        await KillAsync(fleet.Nodes);
+        await StartAsync(fleet[0], fleet[2]);
+        await fleet.ReadsAsync(fleet[2], "third");
+    }
+
+    [SkippableFact]
+    public async Task Damaged_files_and_a_full_disk_heal_without_an_operator()
+    {
+        Skip.If(await SmallDisk.WhyNotAsync() is not null, await SmallDisk.WhyNotAsync());
+        using var disk = await SmallDisk.MountAsync(256);
+        await using var fleet = new IncidentFleet(output, workers: 3, voters: 1, hosts: null, "store.reserve=8MiB");
+        (fleet[2].Outer, fleet[2].Folder) = (disk.Within, disk.Path);
+        await fleet.StartAsync();
+
+        disk.Fill(4 << 20);
+        await fleet.LogsAsync(fleet[2], "is full");
+        await fleet.WriteAsync(fleet[0], "second");
+        disk.Free();
+        await fleet.IsWholeAsync();
+
+        await KillAsync(fleet[1]);
+        var folder = Path.Combine(fleet[1].Folder, fleet[1].Node, "fleet");
+        foreach (var file in Directory.GetFiles(folder, "origin.json", SearchOption.AllDirectories).Where((_, index) => index % 2 == 0).Append(Path.Combine(folder, "placement.json")))
+            await File.WriteAllTextAsync(file, "damaged");
+        await StartAsync(fleet[1]);
+
+        await fleet.ReadsAsync(fleet[1], "second");
+        await fleet.IsWholeAsync();
+        Assert.NotEmpty(Directory.GetDirectories(fleet[1].Folder, "*~damaged-*", SearchOption.AllDirectories));
+    }
+
+    [SkippableTheory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task One_cut_link_leaves_the_store_writable_through_the_workers_that_reach_the_leader(int voters)
+    {
+        Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
+        await using var network = await IsolatedNetwork.CreateAsync(3);
+        await using var fleet = new IncidentFleet(output, workers: 3, voters, network.Hosts, "security.insecure=on", "links.timeout=2s", "connection.handshakeTimeout=2s");
+        foreach (var (index, node) in fleet.Nodes.Index())
+            node.Outer = network.Within(index);
+        await fleet.StartAsync();
+        var name = (await fleet.IsWholeAsync()).Leader;
+        var leader = Array.FindIndex(fleet.Nodes, node => node.Node == name);
+        var (one, other) = ((leader + 1) % 3, (leader + 2) % 3);
+
+        await Task.WhenAll(network.CutAsync(one, other), network.CutAsync(other, one));
+        await fleet.ShowsAsync(data => fleet.HasAllReplicas(data) && data.Partitions.All(partition => partition.Primary == name), "the store has three copies despite the cut");
+        await Task.WhenAll(fleet.Nodes.Select(node => fleet.WriteAsync(node, "second")));
+        await network.MendAsync();
+        await fleet.IsWholeAsync();
+
+        await Task.WhenAll(network.CutAsync(leader, one), network.CutAsync(one, leader));
+        await fleet.ShowsAsync(data => data.Partitions.All(partition => partition.Primary != fleet[one].Node), "no primary is out of reach");
+        await Task.WhenAll(fleet.WriteAsync(fleet[leader], "third"), fleet.WriteAsync(fleet[other], "third"));
+        await network.MendAsync();
+        await fleet.ReadsAsync(fleet[one], "third");
+    }
+
+    [SkippableFact]
+    public async Task A_local_store_returns_from_its_replica_after_its_disk_went_back_or_was_lost_with_the_only_manager()
+    {
+        Requires.Linux("signals");
+        await using var fleet = new IncidentFleet(output, workers: 2, voters: 1, hosts: null, "authority.lease=5s");
+        fleet.Store.Handler = "data";
+        await StartAsync(fleet.Nodes);
+        await fleet.WriteAsync(fleet[0], "first");
+        await fleet.WriteAsync(fleet[1], "of the other worker");
+        await SnapshotAsync(fleet[0]);
+        await fleet.WriteAsync(fleet[0], "second");
+
+        await KillAsync(fleet.Nodes);
+        RestoreSnapshot(fleet[0]);
+        await StartAsync(fleet.Nodes);
+        await IsServedAsync();
+        await fleet.ReadsAsync(fleet[0], "second");
+        Assert.Contains("copied from a replica", fleet[0].Newest, StringComparison.Ordinal);
+
+        await KillAsync(fleet[0]);
+        LoseDisk(fleet[0]);
+        await StartAsync(fleet[0]);
+        await IsServedAsync();
+        await fleet.ReadsAsync(fleet[0], "second");
+        await fleet.ReadsAsync(fleet[1], "of the other worker");
+
+        Task IsServedAsync() => fleet.ShowsAsync(data => data.LocalStores.Count(store => store.State == OriginState.Serving) == 2, "both stores have their replica");
+    }
+}
