@@ -74,7 +74,7 @@ internal sealed class IncidentFleet : IAsyncDisposable
 
     /// <summary>Waits until every partition has a replica in sync on each other worker, and the primaries are spread evenly.</summary>
     public Task<DataView> IsWholeAsync() => ShowsAsync(
-        data => HasAllReplicas(data) && data.Partitions.CountBy(partition => partition.Primary!).All(held => held.Value <= (data.Partitions.Count() + Nodes.Length - 1) / Nodes.Length),
+        data => HasAllReplicas(data) && data.Partitions.CountBy(partition => partition.Primary!).All(held => held.Value <= (data.Partitions.Count + Nodes.Length - 1) / Nodes.Length),
         "the store is at full strength");
 
     public bool HasAllReplicas(DataView data) => data.Partitions.Any() && data.Partitions.All(partition =>
