@@ -24,7 +24,7 @@ public sealed class PeerDialSpecs : IAsyncLifetime
         link.Tell(new PeerLinkCommands.Refuse(FailureCode.NoCapacity, "no room for another copy"));
 
         Assert.Equal(
-            new PeerLinkEvents.Failed(_pair.Address, "no-capacity: 'no room for another copy'"),
+            new PeerLinkEvents.Failed(_pair.Address, "no-capacity: 'no room for another copy'") { RefusalCode = "no-capacity" },
             (await asker.NextAsync<PeerLinkEvents.Failed>()).Message);
     }
 
