@@ -23,7 +23,7 @@ public static class NodeRegistration
     /// The name of the actor system with which every node joins the fleet's Akka.Cluster. The node creates that system
     /// itself. The system that you add the node to can have any name.
     /// </summary>
-    public const string SystemName = "cluster-actors";
+    public const string SystemName = MembershipSystem.Name;
 
     private static readonly Config HostLog = ConfigurationFactory.ParseString($"akka.loggers = [\"{typeof(HostLogger).FullName}, ClusterActors.Actors\"]");
 
@@ -91,13 +91,13 @@ public static class NodeRegistration
     {
         ArgumentNullException.ThrowIfNull(services);
         services.TryAddSingleton(new ServiceCatalog(services));
-        services.TryAddSingleton<IBusinessHost>(provider => PartsOf(provider).Host);
-        services.TryAddSingleton<IDataOrigins>(provider => PartsOf(provider).Stores);
-        services.TryAddSingleton(provider => PartsOf(provider).UseFleetStore());
+        services.TryAddSingleton(provider => NodeOf(provider).Get<IBusinessHost>());
+        services.TryAddSingleton(provider => NodeOf(provider).Get<IDataOrigins>());
+        services.TryAddSingleton(provider => NodeOf(provider).Get<UseFleetStore>()());
         return services;
 
-        static NodeParts PartsOf(IServiceProvider provider) =>
-            NodeParts.Of(provider.GetService<HostedNode>()?.System ?? provider.GetRequiredService<ActorSystem>());
+        static NodeContext NodeOf(IServiceProvider provider) =>
+            NodeContext.Of(provider.GetService<HostedNode>()?.System ?? provider.GetRequiredService<ActorSystem>());
     }
 
     private static AkkaConfigurationBuilder AddToHost(
@@ -149,30 +149,20 @@ public static class NodeRegistration
         var stores = new OriginStores(settings.Node, BootClock.Instance);
         handler = settings.RunsWorker ? handler ?? HandlerServices.Named(settings.Worker.Handler, stores) : null;
         var (ofNode, ofMembership) = settings.JoinsAkkaCluster ? AkkaClusterConfig.Divide(akka) : (akka, Config.Empty);
+        var setup = new NodeSetup
+        {
+            Settings = settings,
+            Startup = startup,
+            Time = time,
+            Handler = handler?.Type,
+            Membership = ofMembership,
+            Features = NodeFeatures.Of(builder, stores),
+        };
         return builder
             .AddHocon(settings.Log.IsJson ? JsonLog : Config.Empty, HoconAddMode.Append)
             .AddHocon(AkkaReference.Read(), HoconAddMode.Append)
-            .AddSetup(new NodeSetup(settings, handler?.Type, stores, time))
-            .WithActors(StartAsync)
+            .AddSetup(setup)
+            .WithActors((system, _) => NodeFeatures.StartAsync(NodeContext.Of(system), handler))
             .AddHocon(ofNode, HoconAddMode.Prepend);
-
-        async Task StartAsync(ActorSystem system, IActorRegistry registry)
-        {
-            RunningNode.Register(system, settings, startup, time);
-            IBusinessHandler? created;
-            try
-            {
-                created = handler is null ? null : await handler.CreateAsync(system).ConfigureAwait(false);
-            }
-            catch (StartupException failure)
-            {
-                startup.Failed(failure.Message);
-                return;
-            }
-
-            if (created is not { UsesData: true })
-                stores.Own.Refuse(DataRefusal.Unavailable("this node has no store; it needs a worker whose handler returns true from UsesData"));
-            NodeStart.Run(system, registry, settings, ofMembership, startup, created, time);
-        }
     }
 }

@@ -186,8 +186,7 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
 
             if (temporary is null || TimeProvider.System.GetElapsedTime(start) >= _options.RetryTimeout)
                 throw temporary is null || refusal is null ? temporary ?? refusal! : new PushException(temporary.Code, $"{temporary.Message} {refusal.Message}");
-            var pause = TimeSpan.FromTicks(Math.Min(FirstPause.Ticks << Math.Min(round, 10), MaxPause.Ticks));
-            await Task.Delay(pause * (0.5 + (Random.Shared.NextDouble() / 2)), cancellation).ConfigureAwait(false);
+            await Task.Delay(Backoff.WithJitter(FirstPause, MaxPause, round, Random.Shared.NextDouble()), cancellation).ConfigureAwait(false);
         }
     }
 

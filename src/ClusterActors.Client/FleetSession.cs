@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ClusterActors.Protocol;
 using ClusterActors.Protocol.Frames;
 
 namespace ClusterActors.Client;
@@ -225,8 +226,7 @@ internal static class ReconnectPause
     /// </summary>
     public static TimeSpan Of(int failures, TimeSpan spread, double random)
     {
-        var doubled = First * Math.Pow(2, Math.Min(failures, 10));
-        var window = doubled < MaxWindow ? doubled : MaxWindow;
+        var window = Backoff.Pause(First, MaxWindow, failures);
         return (spread > window ? spread : window) * random;
     }
 }

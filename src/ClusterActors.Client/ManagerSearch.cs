@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ClusterActors.Protocol;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 
@@ -187,11 +188,7 @@ internal static class LeaderBackoff
     /// <summary>
     /// Returns the delay after a round, counted from 0. <paramref name="random"/> in [0, 1) spreads clients over half of it.
     /// </summary>
-    public static TimeSpan Of(int round, double random)
-    {
-        var doubled = First * Math.Pow(2, Math.Min(round, 10));
-        return (doubled < MaxDelay ? doubled : MaxDelay) * (0.5 + (random / 2));
-    }
+    public static TimeSpan Of(int round, double random) => Backoff.WithJitter(First, MaxDelay, round, random);
 }
 
 /// <summary>A request with its retry policy.</summary>

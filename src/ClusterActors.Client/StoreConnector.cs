@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Net;
 using System.Runtime.CompilerServices;
+using ClusterActors.Protocol;
 using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Client;
@@ -118,8 +119,7 @@ internal sealed class StoreConnector : IAsyncDisposable
 
     private static bool IsTemporary(DataReply reply) => reply.Code is DataCode.Unavailable or DataCode.NotReady;
 
-    private static TimeSpan Pause(int failures) =>
-        TimeSpan.FromTicks(Math.Min(FirstPause.Ticks << Math.Min(failures, 10), MaxPause.Ticks)) * Random.Shared.NextDouble();
+    private static TimeSpan Pause(int failures) => Backoff.Pause(FirstPause, MaxPause, failures) * Random.Shared.NextDouble();
 
     private static async Task<bool> TryStartAsync(StoreLink link, StoreWatch watch, CancellationToken cancellation)
     {

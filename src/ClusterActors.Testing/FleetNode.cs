@@ -61,7 +61,7 @@ internal sealed class FleetNode
         try
         {
             await node._host.StartAsync().ConfigureAwait(false);
-            using (var scope = HandlerServices.ScopesOf(node.System)?.CreateScope())
+            using (var scope = NodeContext.Of(node.System).Scopes?.CreateScope())
                 node.HandlerHost = scope?.ServiceProvider.GetService<IHost>();
             node.Ports = await startup.Ready.WaitAsync(StartTimeout).ConfigureAwait(false);
             return node;

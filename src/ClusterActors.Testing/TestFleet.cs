@@ -135,7 +135,7 @@ public sealed class TestFleet : IAsyncDisposable
         }
 
         var running = _workers.Select(worker => worker.RunningNode).OfType<FleetNode>();
-        var refreshed = Task.WhenAll(running.Select(node => NodeParts.Of(node.System).Host.GroupService!.RefreshWorkersAsync()));
+        var refreshed = Task.WhenAll(running.Select(node => NodeContext.Of(node.System).Get<BusinessHost>().GroupService!.RefreshWorkersAsync()));
         await refreshed.WaitAsync(TimeSpan.FromSeconds(5)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Backup.Custody;
 using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
@@ -17,7 +16,7 @@ namespace ClusterActors.Actors.Backup;
 /// <summary>
 /// Supervises the stores on this worker: its local store, adopted stores, stores in custody, and replicas. It tracks the other
 /// workers and routes incoming links to their store. An unexpected failure of the local store stops the node, because
-/// acknowledged writes are no longer guaranteed. It stashes messages until the gateway is available, then becomes
+/// acknowledged writes are no longer guaranteed. It stashes messages until its event loop is ready, then becomes
 /// <see cref="Running"/>.
 /// </summary>
 internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedStash
@@ -31,10 +30,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     /// <summary>A store has been in custody until <c>backup.adoptAfter</c> has passed.</summary>
     private sealed record AdoptionDue(string Origin) : INoSerializationVerificationNeeded;
 
-    private sealed record PublishCustody : INoSerializationVerificationNeeded
-    {
-        public static PublishCustody Instance { get; } = new();
-    }
+    private sealed record PublishCustody : INoSerializationVerificationNeeded;
 
     /// <summary>The link on which a primary replicates to this worker. <c>EndedAt</c> is null while it is open.</summary>
     private sealed record Feed(IActorRef Link, string Node, TimeSpan? EndedAt);
@@ -42,10 +38,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     /// <summary>What follows when an adopted store has been stopped on purpose. By default, nothing.</summary>
     private sealed record Ending(PrimaryCommands.TakeOver? Restart = null, bool Deletes = false);
 
-    private sealed record RefreshPeers : INoSerializationVerificationNeeded
-    {
-        public static RefreshPeers Instance { get; } = new();
-    }
+    private sealed record RefreshPeers : INoSerializationVerificationNeeded;
 
     private const string AdoptedFolder = "adopted";
     private const string ReplicasFolder = "copies";
@@ -86,15 +79,12 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     private readonly Dictionary<string, Feed> _feeds = [];
     private readonly CustodyStores _custody;
     private KnownPeers _known = KnownPeers.None;
-    private bool _isReady;
-    private IActorRef _gateway = ActorRefs.Nobody;
     private IActorRef? _watchdog;
     private long _ticket;
 
     public BackupActor(BackupActorOptions options)
     {
         _options = options;
-        _isReady = options.Loop is null;
         _file = new BackupPeersFile(options.Directory);
         _custody = new CustodyStores(options.Directory);
     }
@@ -121,31 +111,17 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         if (_options.Loop is { } loop)
             loop.NotifyWhenReady(Self);
         else
-            StartWhenReady();
+            Start();
     }
 
     protected override void OnReceive(object message)
     {
-        switch (message)
+        if (message is not BackupCommands.StoreLoopReady)
         {
-            case BackupCommands.StoreLoopReady:
-                _isReady = true;
-                break;
-            case BackupCommands.Begin begin:
-                _gateway = begin.Gateway;
-                break;
-            default:
-                Stash.Stash();
-                return;
+            Stash.Stash();
+            return;
         }
 
-        StartWhenReady();
-    }
-
-    private void StartWhenReady()
-    {
-        if (!_isReady || (_gateway.IsNobody() && !_options.Rules.IsStandalone))
-            return;
         Start();
         Stash.UnstashAll();
     }
@@ -154,7 +130,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
     {
         switch (message)
         {
-            case PrimaryCommands.Subscribe:
+            case SubscribeToStore:
                 _primaries[_options.Node].Forward(message);
                 _watchdog?.Forward(message);
                 break;
@@ -168,7 +144,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 HandleOffer(offered);
                 break;
             case RefreshPeers:
-                _gateway.Tell(new GatewayCommands.AskWorkers(++_ticket, _options.Node));
+                _options.Gateway.Tell(new GatewayCommands.AskWorkers(++_ticket, _options.Node));
                 break;
             case GatewayEvents.WorkersAnswered answered when answered.Ticket == _ticket:
                 HandleWorkers(answered);
@@ -181,7 +157,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 // The primary cannot serve before it has replicas, so do not let it wait for the next peer list.
                 SendPeers(owned.Origin);
                 break;
-            case PrimaryEvents.Status status:
+            case LocalStoreStatus status:
                 if (status.Serves && _unconfirmed.FirstOrDefault(origin => Sender.Equals(_primaries[origin])) is { } confirmed)
                     Confirm(confirmed);
                 break;
@@ -234,8 +210,8 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 HandleAdoptedEnded(ended.Origin);
                 break;
             case GatewayEvents.WorkersUnavailable when _replicas.Count > 0 && _known.Live.Length <= MaxEagerWorkers:
-                _gateway.Tell(GatewayCommands.RedialManagers.Instance);
-                Timers.StartPeriodicTimer(nameof(RefreshPeers), RefreshPeers.Instance, _options.Rules.SurveyDelay / 4, PeerRefreshInterval);
+                _options.Gateway.Tell(new GatewayCommands.RedialManagers());
+                Timers.StartPeriodicTimer(nameof(RefreshPeers), new RefreshPeers(), _options.Rules.SurveyDelay / 4, PeerRefreshInterval);
                 break;
             case GatewayEvents.WorkersAnswered or GatewayEvents.WorkersUnavailable or AdoptionDue or FeedEnded:
                 break;
@@ -272,7 +248,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         foreach (var origin in NamesIn(ReplicasFolder))
             StartReplica(origin);
         PublishPeers(_known);
-        Timers.StartPeriodicTimer(nameof(RefreshPeers), RefreshPeers.Instance, TimeSpan.Zero, PeerRefreshInterval);
+        Timers.StartPeriodicTimer(nameof(RefreshPeers), new RefreshPeers(), TimeSpan.Zero, PeerRefreshInterval);
     }
 
     private IEnumerable<string> NamesIn(string folder)
@@ -304,7 +280,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
                 KeepBytes = _options.KeepBytes,
                 ScrubInterval = _options.ScrubInterval,
                 Rules = _custody.Contains(origin) ? CustodyStores.RulesOf(_options.Rules) : _options.Rules,
-                Gateway = _gateway,
+                Gateway = _options.Gateway,
                 Store = store,
                 Startup = startup,
                 Origins = _custody.Contains(origin) ? _custody.Status : _options.Origins,
@@ -319,7 +295,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             "origin-" + NodeFolder.NameOf(origin));
         store.Bind(primary);
         _primaries[origin] = Context.WatchWith(primary, new PrimaryEnded(origin));
-        primary.Tell(PrimaryCommands.Subscribe.Instance);
+        primary.Tell(new SubscribeToStore());
     }
 
     /// <summary>Opens or takes over another worker's store. Handlers cannot reach one that is in custody.</summary>
@@ -332,7 +308,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         SendPeers(origin);
         if (!isInCustody)
             return;
-        Timers.StartPeriodicTimer(nameof(PublishCustody), PublishCustody.Instance, CustodyInterval);
+        Timers.StartPeriodicTimer(nameof(PublishCustody), new PublishCustody(), CustodyInterval);
         if (_options.AdoptAfter - (Now - (_feeds.GetValueOrDefault(origin)?.EndedAt ?? Now)) is { } left)
             Timers.StartSingleTimer(new AdoptionDue(origin), new AdoptionDue(origin), left > CustodyInterval ? left : CustodyInterval);
     }
@@ -393,7 +369,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             {
                 Origin = origin,
                 Node = _options.Node,
-                Gateway = _gateway,
+                Gateway = _options.Gateway,
                 AdoptAfter = _options.AdoptAfter,
                 Disk = ReplicaDisk(origin),
                 Rules = _options.Rules,
@@ -502,7 +478,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         switch (order.What)
         {
             case BackupOrder.Scrub:
-                primary.Tell(PrimaryCommands.Scrub.Instance);
+                primary.Tell(new PrimaryCommands.Scrub());
                 break;
             case BackupOrder.Keep:
                 _custody.Add(origin);

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using ClusterActors.Actors.Backup.Rules;
 
 namespace ClusterActors.Actors.Backup;
@@ -57,4 +58,7 @@ internal sealed record BackupActorOptions
 
     /// <summary>Monotonic clock for leases and lifetimes. It counts through suspend.</summary>
     public required TimeProvider Clock { get; init; }
+
+    /// <summary>Opens links and sends requests to the leader. A standalone server needs neither.</summary>
+    public IActorRef Gateway { get; init; } = ActorRefs.Nobody;
 }

@@ -6,19 +6,12 @@ namespace ClusterActors.Actors.Backup;
 /// <summary>Commands for the <see cref="BackupActor"/>.</summary>
 internal static class BackupCommands
 {
-    /// <summary>Starts the stores once the gateway is available.</summary>
-    /// <param name="Gateway">Opens links and sends requests to the leader.</param>
-    public sealed record Begin(IActorRef Gateway) : INoSerializationVerificationNeeded;
-
     /// <summary>This worker waits to stop, so its primaries must have a replica on a worker that stays.</summary>
     /// <param name="Leaving">The workers that are leaving too.</param>
     public sealed record Hurry(IReadOnlyList<string> Leaving) : INoSerializationVerificationNeeded;
 
     /// <summary>The <see cref="IStoreLoop"/> is ready to run actors.</summary>
-    public sealed record StoreLoopReady : INoSerializationVerificationNeeded
-    {
-        public static StoreLoopReady Instance { get; } = new();
-    }
+    public sealed record StoreLoopReady : INoSerializationVerificationNeeded;
 }
 
 /// <summary>Events that the <see cref="BackupActor"/> sends to its primaries.</summary>
@@ -36,6 +29,11 @@ internal static class BackupEvents
         public ImmutableArray<string>? Holders { get; init; }
 
         /// <summary>How many replicas the planner wants for a partition; null for what the settings say.</summary>
-        public Planner.Redundancy? Redundancy { get; init; }
+        public Redundancy? Redundancy { get; init; }
     }
 }
+
+/// <summary>What a primary of a partition aims for.</summary>
+/// <param name="Replicas">The number of replicas.</param>
+/// <param name="KeepsReplica">See <see cref="Rules.BackupRules.KeepsReplica"/>.</param>
+internal sealed record Redundancy(int Replicas, bool KeepsReplica);

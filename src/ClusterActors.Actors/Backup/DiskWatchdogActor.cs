@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Store.Files;
 
 namespace ClusterActors.Actors.Backup;
@@ -13,10 +14,7 @@ namespace ClusterActors.Actors.Backup;
 /// </summary>
 internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
 {
-    private sealed record Check : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Check Instance { get; } = new();
-    }
+    private sealed record Check : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private const int ChecksPerTimeout = 5;
 
@@ -44,7 +42,7 @@ internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _probe = Context.ActorOf(_options.Probe, "probe");
-        Timers.StartPeriodicTimer(nameof(Check), Check.Instance, _options.Timeout / ChecksPerTimeout);
+        Timers.StartPeriodicTimer(nameof(Check), new Check(), _options.Timeout / ChecksPerTimeout);
     }
 
     protected override void OnReceive(object message)
@@ -57,7 +55,7 @@ internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
             case DiskProbeActor.Completed completed:
                 HandleProbe(completed);
                 break;
-            case PrimaryCommands.Subscribe:
+            case SubscribeToStore:
                 _subscribers.Add(Sender);
                 if (_options.Origins.Disk.Stall is not null)
                     Sender.Tell(_options.Origins.Disk);
@@ -75,7 +73,7 @@ internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
         if (_detector.IsStalled != wasStalled)
             ReportChange();
         if (!_isProbing)
-            _probe.Tell(DiskProbeActor.Run.Instance);
+            _probe.Tell(new DiskProbeActor.Run());
         _isProbing = true;
     }
 
@@ -123,20 +121,12 @@ internal sealed class DiskWatchdogActor : UntypedActor, IWithTimers
 /// <param name="Probe">Creates the actor that answers <see cref="DiskProbeActor.Run"/>.</param>
 internal sealed record DiskWatchdogOptions(string Node, string Directory, TimeSpan Timeout, OriginStatusTable Origins, Props Probe);
 
-/// <summary>The state of the data disk. The watchdog sends it to its subscribers when a stall begins or ends.</summary>
-/// <param name="Stall">Describes the stall; null while the disk responds.</param>
-/// <param name="FreeBytes">Free bytes at the last probe; null if unknown.</param>
-internal sealed record DiskStatus(string? Stall, long? FreeBytes) : INoSerializationVerificationNeeded;
-
 /// <summary>Makes test writes for the watchdog. It has its own thread, because a stalled disk blocks it.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of the probe.")]
 internal sealed class DiskProbeActor : UntypedActor
 {
     /// <summary>Requests one test write.</summary>
-    public sealed record Run : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Run Instance { get; } = new();
-    }
+    public sealed record Run : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The disk has responded.</summary>
     /// <param name="FreeBytes">Free bytes on the disk; null if unknown.</param>

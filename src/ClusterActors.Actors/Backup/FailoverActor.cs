@@ -20,10 +20,7 @@ namespace ClusterActors.Actors.Backup;
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of them.")]
 internal sealed class FailoverActor : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record RetryFence(IActorRef Link) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -74,7 +71,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);
+        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
         Execute(FailoverRules.Start(_state, Now));
     }
 

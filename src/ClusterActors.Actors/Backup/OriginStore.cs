@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Akka.Actor;
 using ClusterActors.Actors.Data;
@@ -22,8 +21,7 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     private static readonly DataRefusal NoLease = DataRefusal.NotReady(
         "this server cannot confirm that it is still the primary because too few replicas respond; try again in a moment");
 
-    private readonly ConcurrentQueue<PrimaryWrite> _writes = new();
-    private int _wakeUpSent;
+    private readonly WakeUpQueue<PrimaryWrite> _writes = new();
     private View _view = new(null, Starting);
     private long _servesUntil = long.MinValue;
     private IActorRef _primary = ActorRefs.Nobody;
@@ -83,7 +81,7 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
             return;
         }
 
-        _writes.Enqueue(new PrimaryWrite(write, waiter));
+        _writes.Add(new PrimaryWrite(write, waiter));
         if (!more)
             Submit();
     }
@@ -91,15 +89,14 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     /// <inheritdoc/>
     public void Submit()
     {
-        // Wake the primary only once until it drains the queue, so that one message covers all queued writes.
-        if (!_writes.IsEmpty && Interlocked.Exchange(ref _wakeUpSent, 1) == 0)
+        if (_writes.ClaimWakeUp())
             WakePrimary();
         if (Volatile.Read(ref _view).Refusal is { } refusal)
             RefuseWrites(refusal);
     }
 
     /// <summary>Called before the primary drains the queue. The next submit wakes it again.</summary>
-    public void ResetWakeUp() => Interlocked.Exchange(ref _wakeUpSent, 0);
+    public void ResetWakeUp() => _writes.ResetWakeUp();
 
     /// <summary>Wakes the primary to drain the queue.</summary>
     public void WakePrimary() => _primary.Tell(PrimaryCommands.WritesQueued.Instance, ActorRefs.NoSender);
@@ -107,7 +104,7 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     /// <summary>The number of queued writes.</summary>
     public int Waiting => _writes.Count;
 
-    public bool TryTake(out PrimaryWrite write) => _writes.TryDequeue(out write);
+    public bool TryTake(out PrimaryWrite write) => _writes.TryTake(out write);
 
     /// <inheritdoc/>
     public void Listen(IDataListener listener) => ImmutableInterlocked.Update(ref _listeners, listeners => listeners.Add(listener));
@@ -145,7 +142,7 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     public void RefuseWrites(DataRefusal refusal)
     {
         ResetWakeUp();
-        while (_writes.TryDequeue(out var left))
+        while (_writes.TryTake(out var left))
             left.Waiter.Told(DataOutcome.Refused(refusal));
     }
 

@@ -5,6 +5,7 @@ using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Log;
@@ -18,26 +19,14 @@ namespace ClusterActors.Actors.Backup;
 /// </summary>
 internal sealed class PrimaryActor : UntypedActor, IWithTimers
 {
-    private sealed record Open : INoSerializationVerificationNeeded
-    {
-        public static Open Instance { get; } = new();
-    }
+    private sealed record Open : INoSerializationVerificationNeeded;
 
-    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record Maintain : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Maintain Instance { get; } = new();
-    }
+    private sealed record Maintain : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The failover is slow, so log why this server has no clients.</summary>
-    private sealed record LogSlowStart : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static LogSlowStart Instance { get; } = new();
-    }
+    private sealed record LogSlowStart : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The dispatcher that gives the actor its own thread.</summary>
     public const string Dispatcher = "cluster-actors.store-dispatcher";
@@ -57,7 +46,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     private ReplicaSet? _reportedSet;
     private bool _hasReportedFence;
     private IActorRef _failover = ActorRefs.Nobody;
-    private PrimaryEvents.Status _status = new(false, "this server is opening its store");
+    private LocalStoreStatus _status = new(false, "this server is opening its store");
 
     public PrimaryActor(PrimaryOptions options)
     {
@@ -73,7 +62,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     // A failed failover has written nothing that counts, so it can restart.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Restart));
 
-    protected override void PreStart() => Self.Tell(Open.Instance);
+    protected override void PreStart() => Self.Tell(new Open());
 
     protected override void PostStop()
     {
@@ -183,7 +172,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
                 // Writes that were queued during a state change.
                 _options.Store.RefuseWrites(DataRefusal.Unavailable(_status.Refusal ?? "this server is leaving"));
                 break;
-            case PrimaryCommands.Subscribe:
+            case SubscribeToStore:
                 _subscribers.Add(Sender);
                 Sender.Tell(_status);
                 break;
@@ -210,8 +199,8 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 
     private void OpenStore()
     {
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);
-        Timers.StartPeriodicTimer(nameof(Maintain), Maintain.Instance, MaintenanceInterval);
+        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
+        Timers.StartPeriodicTimer(nameof(Maintain), new Maintain(), MaintenanceInterval);
         try
         {
             _directory.Open();
@@ -271,7 +260,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     private void HandleTakeOver(PrimaryCommands.TakeOver? order, PrimaryState? ended = null)
     {
         _failover = Context.ActorOf(FailoverActor.Props(_options, _directory.CreateFailoverState(order, ended), _peers));
-        Timers.StartSingleTimer(nameof(LogSlowStart), LogSlowStart.Instance, SlowStartThreshold);
+        Timers.StartSingleTimer(nameof(LogSlowStart), new LogSlowStart(), SlowStartThreshold);
         Become(FailingOver);
     }
 
@@ -301,7 +290,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
 
         if (primary.EndReason is null)
         {
-            if (PublishStatus(new PrimaryEvents.Status(primary.Serves, primary.Refusal)))
+            if (PublishStatus(new LocalStoreStatus(primary.Serves, primary.Refusal)))
                 _options.Origins.Publish(_views.Of(primary));
             ReportSet(primary);
             return;
@@ -423,10 +412,10 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     {
         _options.Store.Refuse(refusal);
         _options.Origins.Publish(view);
-        PublishStatus(new PrimaryEvents.Status(false, refusal.Msg, isSettled));
+        PublishStatus(new LocalStoreStatus(false, refusal.Msg, isSettled));
     }
 
-    private bool PublishStatus(PrimaryEvents.Status status)
+    private bool PublishStatus(LocalStoreStatus status)
     {
         if (status == _status)
             return false;
@@ -450,10 +439,7 @@ internal static class PrimaryCommands
     public sealed record Break(string Reason) : INoSerializationVerificationNeeded;
 
     /// <summary>Compares the entries with the replicas.</summary>
-    public sealed record Scrub : INoSerializationVerificationNeeded
-    {
-        public static Scrub Instance { get; } = new();
-    }
+    public sealed record Scrub : INoSerializationVerificationNeeded;
 
     /// <summary>An operator's command to take over the origin from its replicas or its current primary.</summary>
     /// <param name="IsForced">Whether to proceed even if acknowledged writes may be lost.</param>
@@ -466,12 +452,6 @@ internal static class PrimaryCommands
     /// <summary>Creates a replica from the store of a fenced primary. Always answered with <see cref="PrimaryEvents.SeedingEnded"/>.</summary>
     /// <param name="Disk">Where the replica is stored.</param>
     public sealed record SeedReplica(StoreDiskOptions Disk) : INoSerializationVerificationNeeded;
-
-    /// <summary>Sends the sender a <see cref="PrimaryEvents.Status"/> now and after every change.</summary>
-    public sealed record Subscribe : INoSerializationVerificationNeeded
-    {
-        public static Subscribe Instance { get; } = new();
-    }
 }
 
 /// <summary>A message to the supervisor of several stores, about one of them.</summary>
@@ -483,13 +463,6 @@ internal interface IOriginMessage
 /// <summary>Events from a <see cref="PrimaryActor"/>.</summary>
 internal static class PrimaryEvents
 {
-    /// <summary>The status of the store.</summary>
-    /// <param name="Serves">Whether entries can be read.</param>
-    /// <param name="Refusal">Why writes are rejected; <see langword="null"/> while they are accepted.</param>
-    /// <param name="IsSettled">Whether the store stays unavailable until an operator acts, for example because it has
-    /// moved.</param>
-    public sealed record Status(bool Serves, string? Refusal, bool IsSettled = false) : INoSerializationVerificationNeeded;
-
     /// <summary>This worker has become the primary of an origin.</summary>
     public sealed record Promoted(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Data;

@@ -21,15 +21,9 @@ namespace ClusterActors.Actors.Backup;
 internal sealed class ReplicaActor : UntypedActor, IWithTimers
 {
     /// <summary>Syncs the log. It queues after the appends already in the mailbox, so that one sync covers them all.</summary>
-    private sealed record SyncNow : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static SyncNow Instance { get; } = new();
-    }
+    private sealed record SyncNow : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record Maintain : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Maintain Instance { get; } = new();
-    }
+    private sealed record Maintain : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
 
@@ -69,7 +63,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         Open();
-        Timers.StartPeriodicTimer(nameof(Maintain), Maintain.Instance, MaintenanceInterval);
+        Timers.StartPeriodicTimer(nameof(Maintain), new Maintain(), MaintenanceInterval);
     }
 
     protected override void PostStop()
@@ -254,7 +248,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         else if (!TryWrite(link, append, after))
             return;
         if (_unacknowledged is null)
-            Self.Tell(SyncNow.Instance, ActorRefs.NoSender);
+            Self.Tell(new SyncNow(), ActorRefs.NoSender);
         (_primaryLink, _unacknowledged) = (link, append);
     }
 

@@ -1,10 +1,4 @@
-using System.Collections.Immutable;
 using Akka.Actor;
-using Akka.Event;
-using ClusterActors.Protocol;
-using ClusterActors.Protocol.Backup;
-using ClusterActors.Protocol.Data;
-using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup;
 

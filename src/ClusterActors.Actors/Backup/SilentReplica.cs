@@ -1,12 +1,5 @@
-using System.Collections.Immutable;
 using Akka.Actor;
-using Akka.Event;
 using ClusterActors.Actors.Backup.Rules;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Protocol;
-using ClusterActors.Protocol.Backup;
-using ClusterActors.Protocol.Data;
-using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup;
 

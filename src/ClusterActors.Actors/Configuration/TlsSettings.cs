@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ClusterActors.Actors.Gateway.Certificates;
 
 namespace ClusterActors.Actors.Configuration;

@@ -10,7 +10,7 @@ namespace ClusterActors.Actors.Data;
 /// <remarks>Writes are submitted from the event loop, one batch per round. Reads may block and run on worker threads.</remarks>
 /// <param name="origins">The stores to serve.</param>
 [EditorBrowsable(Never)]
-public sealed class DataHandler(IDataOrigins origins) : IBusinessHandler
+public sealed class DataHandler(IDataOrigins origins) : IBusinessHandler, IRunsOnStoreLoop
 {
     private readonly ServedData _data = new(origins);
 

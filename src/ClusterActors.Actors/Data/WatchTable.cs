@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Actors.Worker;
@@ -14,14 +13,22 @@ namespace ClusterActors.Actors.Data;
 /// <param name="origin">The origin to name in pushes; null for the local store.</param>
 internal sealed class WatchTable(string? origin = null) : IDataListener
 {
+    private sealed class Watchers
+    {
+        private volatile ImmutableDictionary<IClient, MessageKind> _clients = ImmutableDictionary<IClient, MessageKind>.Empty;
+
+        public ImmutableDictionary<IClient, MessageKind> Clients
+        {
+            get => _clients;
+            set => _clients = value;
+        }
+    }
+
     public const byte KeyMark = (byte)'=';
     public const byte PrefixMark = (byte)'*';
 
-    private readonly ConcurrentDictionary<byte[], ImmutableDictionary<IClient, MessageKind>> _watchers = new(BytesComparer.Instance);
-
-    // Number of watches per prefix length, so that unused lengths are skipped.
-    private readonly int[] _prefixes = new int[DataLimits.MaxKeyBytes + 1];
-    private readonly List<ImmutableDictionary<IClient, MessageKind>> _found = [];
+    private readonly WatchedNames<Watchers> _watchers = new();
+    private readonly Lock _changing = new();
     private readonly HashSet<IClient> _notified = [];
     private int _count;
 
@@ -35,84 +42,54 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
     /// <param name="name">From <see cref="NameOf"/>.</param>
     /// <param name="client">The watching client.</param>
     /// <param name="kind">The message kind of pushes.</param>
-    /// <param name="isNew">False if the client already has this watch.</param>
-    public void Add(byte[] name, IClient client, MessageKind kind, bool isNew)
+    public void Add(byte[] name, IClient client, MessageKind kind)
     {
-        if (isNew)
+        lock (_changing)
         {
-            // Count first: lookups would miss a watch that exists but is not counted.
-            if (name[0] == PrefixMark)
-                Interlocked.Increment(ref _prefixes[name.Length - 1]);
-            Interlocked.Increment(ref _count);
+            var watchers = _watchers.Find(name) ?? new Watchers();
+            _count += watchers.Clients.ContainsKey(client) ? 0 : 1;
+            watchers.Clients = watchers.Clients.SetItem(client, kind);
+            _watchers.Add(name, watchers);
         }
-
-        _watchers.AddOrUpdate(
-            name,
-            static (_, watch) => ImmutableDictionary<IClient, MessageKind>.Empty.Add(watch.client, watch.kind),
-            static (_, others, watch) => others.SetItem(watch.client, watch.kind),
-            (client, kind));
     }
 
     /// <summary>Removes a watch that was added.</summary>
     public void Remove(byte[] name, IClient client)
     {
-        while (_watchers.TryGetValue(name, out var watchers))
+        lock (_changing)
         {
-            var left = watchers.Remove(client);
-            if (left.IsEmpty ? _watchers.TryRemove(new(name, watchers)) : _watchers.TryUpdate(name, left, watchers))
-                break;
+            var watchers = _watchers.Find(name)!;
+            _count--;
+            watchers.Clients = watchers.Clients.Remove(client);
+            if (watchers.Clients.IsEmpty)
+                _watchers.Remove(name);
         }
-
-        if (name[0] == PrefixMark)
-            Interlocked.Decrement(ref _prefixes[name.Length - 1]);
-        Interlocked.Decrement(ref _count);
     }
 
     /// <inheritdoc/>
     public void Changed(in DataChange change)
     {
-        if (Count == 0)
-            return;
-        Find(change.Key);
-        if (_found.Count > 0)
-            SendPushes(change);
-        _found.Clear();
-        _notified.Clear();
+        if (_watchers.Matching(change.Key) is { } found)
+            SendPushes(change, found);
     }
 
     /// <inheritdoc/>
     public void Ended(string why)
     {
-        foreach (var client in _watchers.Values.SelectMany(watchers => watchers.Keys).Distinct())
+        foreach (var client in _watchers.Values.SelectMany(watchers => watchers.Clients.Keys).Distinct())
             client.Close(why);
     }
 
-    private void Find(ReadOnlySpan<byte> key)
-    {
-        var watchers = _watchers.GetAlternateLookup<ReadOnlySpan<byte>>();
-        Span<byte> name = stackalloc byte[1 + DataLimits.MaxKeyBytes];
-        key.CopyTo(name[1..]);
-        name[0] = KeyMark;
-        if (watchers.TryGetValue(name[..(1 + key.Length)], out var exact))
-            _found.Add(exact);
-        name[0] = PrefixMark;
-        for (var length = 0; length <= key.Length; length++)
-        {
-            if (Volatile.Read(ref _prefixes[length]) > 0 && watchers.TryGetValue(name[..(1 + length)], out var some))
-                _found.Add(some);
-        }
-    }
-
-    private void SendPushes(in DataChange change)
+    private void SendPushes(in DataChange change, List<Watchers> found)
     {
         var fits = change.Kind != DataChangeKind.Put || DataReplyWriter.IsText(change.Value);
         byte[]? text = null, binary = null;
-        foreach (var watchers in _found)
+        foreach (var watchers in found)
         {
-            foreach (var (client, kind) in watchers)
+            foreach (var (client, kind) in watchers.Clients)
             {
                 // Push once, even if several watches of the client match.
-                if (_found.Count > 1 && !_notified.Add(client))
+                if (found.Count > 1 && !_notified.Add(client))
                     continue;
                 if (kind == MessageKind.Text && fits)
                     client.Send(MessageKind.Text, text ??= Encode(change, isText: true));
@@ -120,6 +97,8 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
                     client.Send(MessageKind.Binary, binary ??= Encode(change, isText: false));
             }
         }
+
+        _notified.Clear();
     }
 
     private byte[] Encode(in DataChange change, bool isText)
@@ -147,7 +126,8 @@ internal sealed class ClientWatches(IClient client, WatchTable table)
         var watched = WatchTable.NameOf(name, isPrefix);
         if (_names.Count >= MaxWatches && !_names.Contains(watched))
             return false;
-        table.Add(watched, client, kind, isNew: _names.Add(watched));
+        _names.Add(watched);
+        table.Add(watched, client, kind);
         return true;
     }
 

@@ -16,10 +16,7 @@ namespace ClusterActors.Actors.Exchange;
 /// </summary>
 internal sealed class ExchangeActor : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
@@ -34,7 +31,6 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
     private readonly WorkerRoster _roster;
     private readonly WorkerLinks _links;
     private IActorRef _groups = ActorRefs.Nobody;
-    private ExchangeCommands.Begin? _begin;
 
     public ExchangeActor(ExchangeSettings settings)
     {
@@ -56,7 +52,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
             Log = _log,
             Throttle = _throttle,
         };
-        _roster = new WorkerRoster(options, new WorkerDiscovery(settings.Node, self));
+        _roster = new WorkerRoster(options, new WorkerDiscovery(settings.Node, settings.Gateway, self));
         _links = new WorkerLinks(options, _roster, self);
     }
 
@@ -68,7 +64,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, WorkerLinks.TickInterval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), WorkerLinks.TickInterval);
 
     protected override void PostStop()
     {
@@ -109,11 +105,8 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
                 break;
             case ExchangeCommands.ServeGroups serve:
                 _groups = serve.Groups;
-                if (_begin is not null)
-                    _groups.Tell(_begin);
                 break;
-            case ExchangeCommands.Begin or ExchangeEvents.PeerConnected:
-                _begin ??= message as ExchangeCommands.Begin;
+            case ExchangeEvents.PeerConnected:
                 _groups.Tell(message);
                 _links.Handle(message);
                 break;
@@ -221,11 +214,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
 /// <summary>Commands for the <see cref="ExchangeActor"/>.</summary>
 internal static class ExchangeCommands
 {
-    /// <summary>The gateway has started.</summary>
-    /// <param name="Gateway">Opens links and queries the leader.</param>
-    public sealed record Begin(IActorRef Gateway) : INoSerializationVerificationNeeded;
-
-    /// <summary>Pass on <see cref="Begin"/> and everything that other workers send about groups.</summary>
+    /// <summary>Pass on everything that other workers send about groups.</summary>
     /// <param name="Groups">The actor that replies to those requests.</param>
     public sealed record ServeGroups(IActorRef Groups) : INoSerializationVerificationNeeded;
 
@@ -268,6 +257,9 @@ internal sealed record ExchangeSettings
 
     /// <summary>Whether the worker is in no fleet (<c>clustersSwitch = 0</c>).</summary>
     public bool IsAlone { get; init; }
+
+    /// <summary>Opens links and sends requests to the leader.</summary>
+    public required IActorRef Gateway { get; init; }
 
     /// <summary>Limits what the handler sends. It is closed when the actor stops.</summary>
     public SendBudget Budget { get; init; } = new();

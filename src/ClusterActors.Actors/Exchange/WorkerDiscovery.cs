@@ -8,8 +8,9 @@ namespace ClusterActors.Actors.Exchange;
 /// managers fail or this node is shutting down. Used by one actor.
 /// </summary>
 /// <param name="node">The node id of this worker.</param>
+/// <param name="gateway">Opens links and asks the leader.</param>
 /// <param name="self">The actor that receives the answers.</param>
-internal sealed class WorkerDiscovery(string node, IActorRef self)
+internal sealed class WorkerDiscovery(string node, IActorRef gateway, IActorRef self)
 {
     // How long a list counts as current. A worker that starts in this time misses what is sent to all.
     private static readonly TimeSpan CurrentFor = TimeSpan.FromSeconds(2);
@@ -28,8 +29,7 @@ internal sealed class WorkerDiscovery(string node, IActorRef self)
     private TimeSpan _currentUntil = TimeSpan.MinValue;
     private TimeSpan _backgroundAt = CurrentFor;
 
-    /// <summary>Opens links and asks the leader; <see langword="null"/> until the node has started it.</summary>
-    public IActorRef? Gateway { get; private set; }
+    public IActorRef Gateway => gateway;
 
     /// <summary>The workers as the leader last listed them.</summary>
     public WorkerDirectory Directory { get; private set; } = WorkerDirectory.Empty;
@@ -40,22 +40,13 @@ internal sealed class WorkerDiscovery(string node, IActorRef self)
     /// <summary>Whether a refresh is waiting for its answer.</summary>
     public bool IsRefreshing => _isRefreshWanted;
 
-    /// <summary>Starts asking.</summary>
-    public void Begin(IActorRef gateway)
-    {
-        Gateway = gateway;
-        if (_isRefreshWanted)
-            _refreshTicket = Ask(node);
-    }
-
     /// <summary>Asks for the list, unless it is current or has already been asked for.</summary>
     public void Refresh(TimeSpan now)
     {
         if (_isRefreshWanted || now < _currentUntil)
             return;
         _isRefreshWanted = true;
-        if (Gateway is not null)
-            _refreshTicket = Ask(node);
+        _refreshTicket = Ask(node);
     }
 
     /// <summary>Makes the next <see cref="Refresh"/> ask, unless the list has only just arrived.</summary>
@@ -83,7 +74,7 @@ internal sealed class WorkerDiscovery(string node, IActorRef self)
     /// <summary>Asks in the background when that is due.</summary>
     public void Tick(TimeSpan now)
     {
-        if (Gateway is null || now < _backgroundAt)
+        if (now < _backgroundAt)
             return;
         _backgroundAt = now + (WasComplete ? BackgroundInterval : CurrentFor);
         Ask(node);
@@ -112,7 +103,7 @@ internal sealed class WorkerDiscovery(string node, IActorRef self)
 
     private long Ask(string origin)
     {
-        Gateway!.Tell(new GatewayCommands.AskWorkers(++_lastTicket, origin), self);
+        gateway.Tell(new GatewayCommands.AskWorkers(++_lastTicket, origin), self);
         return _lastTicket;
     }
 }

@@ -66,10 +66,6 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
             case GatewayEvents.WorkersUnavailable unavailable:
                 HandleLookup(unavailable.Ticket, unavailable.Reason);
                 break;
-            case ExchangeCommands.Begin begin:
-                Discovery.Begin(begin.Gateway);
-                SendAll();
-                break;
             default:
                 return false;
         }
@@ -212,7 +208,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
             return;
         }
 
-        if (link.IsDialing || Discovery.Gateway is null || (now < link.RetryAt && !link.Queue.HasQuestions) || link.Queue.IsEmpty)
+        if (link.IsDialing || (now < link.RetryAt && !link.Queue.HasQuestions) || link.Queue.IsEmpty)
             return;
         link.IsDialing = true;
         if (HostAndPort.TryParse(link.To, out var given))
@@ -226,7 +222,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
     private void Dial(WorkerLink link, HostAndPort address, bool isCached = false)
     {
         link.IsAddressCached = isCached;
-        Discovery.Gateway!.Tell(new ExchangeLinkCommands.Dial(address, link.To), self);
+        Discovery.Gateway.Tell(new ExchangeLinkCommands.Dial(address, link.To), self);
     }
 
     // The worker may have restarted at another address since it was listed, so ask the leader before giving up.
@@ -276,7 +272,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
     {
         if (roster.Find(opened.To) is not { Connection: null } link)
         {
-            opened.Link.Tell(ExchangeLinkCommands.Close.Instance, self);
+            opened.Link.Tell(new ExchangeLinkCommands.Close(), self);
             return;
         }
 
@@ -344,7 +340,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
     private void CloseIdle(WorkerLink link)
     {
         options.Log.Debug("Closing the link to {Node}, which was idle for {Seconds} s", link.To, options.IdleTimeout.TotalSeconds);
-        link.Connection!.Tell(ExchangeLinkCommands.Close.Instance, self);
+        link.Connection!.Tell(new ExchangeLinkCommands.Close(), self);
         link.Connection = null;
         link.Queue.Disconnected();
     }

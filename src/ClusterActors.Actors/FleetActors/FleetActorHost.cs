@@ -116,7 +116,7 @@ internal sealed class FleetActorHost(IServiceProvider services, IEnumerable<Flee
             .AddSingleton(services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance)
             .AddSingleton(typeof(ILogger<>), typeof(Logger<>))
             .AddSingleton<IHostApplicationLifetime>(new SurvivingLifetime())
-            .AddAkka(NodeRegistration.SystemName, akka => Configure(akka, setup, hosted))
+            .AddAkka(MembershipSystem.Name, akka => Configure(akka, setup, hosted))
             .BuildServiceProvider();
         return container.GetRequiredService<ActorSystem>();
     }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Unicode;
 using Akka.Actor;
@@ -75,13 +74,12 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
     // What a response costs besides its key and value.
     private const int ResponseBytes = 64;
 
-    private readonly ConcurrentQueue<StoreResponse> _responses = new();
+    private readonly WakeUpQueue<StoreResponse> _responses = new();
     private readonly Dictionary<int, Watches> _watches = [];
     private readonly HashSet<int> _written = [];
     private List<StoreRequest> _reads = [];
     private long _backlog;
     private int _running;
-    private int _wakeUpSent;
     private bool _hasEndedWrites;
 
     private PartitionStores Partitions => partitions;
@@ -153,16 +151,15 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
     public void Respond(StoreResponse response)
     {
         AddBacklog(SizeOf(response));
-        _responses.Enqueue(response);
-        if (Interlocked.Exchange(ref _wakeUpSent, 1) == 0)
+        _responses.Add(response);
+        if (_responses.ClaimWakeUp())
             owner.Tell(Responded.Instance, ActorRefs.NoSender);
     }
 
     /// <summary>Takes the queued responses out of the backlog. Later ones wake the owner again.</summary>
     public IEnumerable<StoreResponse> Take()
     {
-        Interlocked.Exchange(ref _wakeUpSent, 0);
-        for (var count = _responses.Count; count > 0 && _responses.TryDequeue(out var response); count--)
+        foreach (var response in _responses.Drain())
         {
             AddBacklog(-SizeOf(response));
             yield return response;

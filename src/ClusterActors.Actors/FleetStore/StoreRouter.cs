@@ -1,5 +1,5 @@
-using System.Collections.Concurrent;
 using Akka.Actor;
+using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Backup.Partitions;
 using ClusterActors.Protocol.Partitions;
 
@@ -17,11 +17,10 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     public const int MaxCalls = 20_000;
     public const long MaxBytes = 64 << 20;
 
-    private readonly ConcurrentQueue<StoreCall> _submitted = new();
+    private readonly WakeUpQueue<StoreCall> _submitted = new();
     private readonly long[] _outcomes = new long[(int)StoreStatus.Unknown + 1];
     private volatile string? _closed;
     private volatile bool _hasHandedOver;
-    private int _wakeUpSent;
     private int _calls;
     private long _bytes;
 
@@ -93,12 +92,7 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     }
 
     /// <summary>Takes the submitted calls. Later ones wake the actor again.</summary>
-    public IEnumerable<StoreCall> Take()
-    {
-        Interlocked.Exchange(ref _wakeUpSent, 0);
-        for (var count = _submitted.Count; count > 0 && _submitted.TryDequeue(out var call); count--)
-            yield return call;
-    }
+    public IEnumerable<StoreCall> Take() => _submitted.Drain();
 
     public void Complete(StoreCall call, StoreResponse response)
     {
@@ -119,14 +113,14 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     {
         _closed = reason;
         Interlocked.MemoryBarrier();
-        while (_submitted.TryDequeue(out var call))
+        while (_submitted.TryTake(out var call))
             Fail(call, StoreStatus.Unavailable, reason);
     }
 
     private void Enqueue(StoreCall call)
     {
-        _submitted.Enqueue(call);
-        if (Interlocked.Exchange(ref _wakeUpSent, 1) == 0)
+        _submitted.Add(call);
+        if (_submitted.ClaimWakeUp())
             Actor.Tell(RouterCommands.Submitted.Instance, ActorRefs.NoSender);
         if (_closed is { } reason)
             Close(reason);

@@ -20,20 +20,11 @@ namespace ClusterActors.Actors.FleetStore;
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of it.")]
 internal sealed class StoreRouterActor : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record CheckWatches : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static CheckWatches Instance { get; } = new();
-    }
+    private sealed record CheckWatches : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record Redial : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Redial Instance { get; } = new();
-    }
+    private sealed record Redial : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private const string Stopping = "this server is stopping";
 
@@ -163,13 +154,13 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         if (!_isCheckingWatches && _watches.CheckInterval is { } interval)
         {
             _isCheckingWatches = true;
-            Timers.StartSingleTimer(nameof(CheckWatches), CheckWatches.Instance, interval);
+            Timers.StartSingleTimer(nameof(CheckWatches), new CheckWatches(), interval);
         }
 
         if (_isTicking || (_router.Pending == 0 && _waiting.Count == 0 && !_peers.Values.Any(peer => peer.Calls.Count > 0)))
             return;
         _isTicking = true;
-        Timers.StartSingleTimer(nameof(Tick), Tick.Instance, TickInterval);
+        Timers.StartSingleTimer(nameof(Tick), new Tick(), TickInterval);
     }
 
     private void Route(StoreCall call)
@@ -223,7 +214,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         if (_hasAskedForTable || call.Admitted is null)
             return;
         _hasAskedForTable = true;
-        _node.Partitions.Tell(PartitionCommands.Refresh.Instance);
+        _node.Partitions.Tell(new PartitionCommands.Refresh());
     }
 
     private void RetryWaiting()
@@ -378,7 +369,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
         {
             Dial(peer);
             if (!Timers.IsTimerActive(nameof(Redial)))
-                Timers.StartSingleTimer(nameof(Redial), Redial.Instance, IdleRedialAfter);
+                Timers.StartSingleTimer(nameof(Redial), new Redial(), IdleRedialAfter);
         }
     }
 

@@ -1,6 +1,5 @@
 using Akka.Event;
 using Akka.Hosting;
-using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Protocol;

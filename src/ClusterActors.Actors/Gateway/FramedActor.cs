@@ -29,10 +29,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The node's settings or secrets have been reloaded.</summary>
-    internal sealed record SettingsChanged : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static SettingsChanged Instance { get; } = new();
-    }
+    internal sealed record SettingsChanged : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private static readonly CloseRequest SecretWithdrawn =
         new(CloseCode.PolicyViolation, "the secret that authenticated this link has been withdrawn", TimeSpan.FromSeconds(2));

@@ -3,9 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Membership;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 
@@ -13,13 +11,15 @@ namespace ClusterActors.Actors.Gateway;
 
 /// <summary>
 /// Connects the node to other servers. Opens the cluster port (and the client ports of a manager-only server), dials every
-/// manager and voter, and routes their messages. States: Serving (until <see cref="GatewayCommands.Leave"/>) and Leaving.
+/// manager and voter, and routes their messages. It is created first, so that every feature can refer to it, and holds their
+/// messages back until <see cref="GatewayCommands.Listen"/>. Its next states are Serving and, after
+/// <see cref="GatewayCommands.Leave"/>, Leaving.
 /// </summary>
-internal sealed class GatewayActor : UntypedActor
+internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
 {
-    private sealed class Factory(RequestContext context) : IConnectionFactory
+    private sealed class Factory(IManagerLinks managers, RequestContext context) : IConnectionFactory
     {
-        public Props Props(Connection connection) => RequestActor.Props(connection, context);
+        public Props Props(Connection connection) => managers.Accept(connection, context);
     }
 
     private const string ClusterPort = "cluster-port";
@@ -40,6 +40,7 @@ internal sealed class GatewayActor : UntypedActor
     private readonly HashSet<HostAndPort> _cshBBrain = [];
     private IActorRef _peers = ActorRefs.Nobody;
     private IActorRef _exchanges = ActorRefs.Nobody;
+    private IManagerLinks _managers = null!;
     private GatewayOptions? _open;
     private VoterNames? _names;
     private HostAndPort? _self;
@@ -55,6 +56,8 @@ internal sealed class GatewayActor : UntypedActor
         _settings = options.Settings;
     }
 
+    public IStash Stash { get; set; } = null!;
+
     private static IEnumerable<IActorRef> Dials =>
         Context.GetChildren().Where(child => child.Path.Name.StartsWith(ManagerPrefix, StringComparison.Ordinal));
 
@@ -63,7 +66,7 @@ internal sealed class GatewayActor : UntypedActor
     private int Links => _linked.Count + _options.Links.Taken - (_self is { } self && _linked.Contains(self) ? 1 : 0);
 
     /// <summary>The actor that maintains the link to the leader, which may be this node.</summary>
-    private IActorRef? LeaderDial => _options.Gate.Leader?.Node switch
+    private IActorRef? LeaderDial => _managers.Leader switch
     {
         null => null,
         var own when own == _names?.Own => _self is { } self ? _dials.GetValueOrDefault(self) : null,
@@ -74,28 +77,26 @@ internal sealed class GatewayActor : UntypedActor
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Restart));
 
-    protected override void PreStart()
+    protected override void OnReceive(object message)
     {
-        _questions = Context.ActorOf(QuestionsActor.Props(_options.Time, QuestionsActor.RequestTimeout), "questions");
-        var links = new RequestContext(
-            _settings, _options.Manager, _options.Links, IsClusterPort: true, _options.Time, _options.Gate, _options.Authority, _options.Cluster, Self, _options.Backup, _options.Exchange)
+        if (message is not GatewayCommands.Listen listen)
         {
-            Partitions = _options.Partitions,
-            Planner = _options.Planner,
-            Inventory = _options.Inventory,
-        };
-        if (_settings.ClusterEndpoint is { } own)
-            Listen(own, new Factory(links), ClusterPort);
-
-        var portal = links with { Slots = _options.PortalClients, IsClusterPort = false, Backup = null, Exchange = null, Partitions = null };
-        for (var i = 0; i < _settings.PortalEndpoints.Count; i++)
-        {
-            var endpoint = _settings.PortalEndpoints[i];
-            _portals.Add(Listen(endpoint, new Factory(portal with { Tls = _settings.BusinessTls?.Of(endpoint.Port) }), $"port-{i}"));
+            Stash.Stash();
+            return;
         }
+
+        _managers = listen.Managers;
+        _questions = Context.ActorOf(QuestionsActor.Props(_options.Time, QuestionsActor.RequestTimeout), "questions");
+        var links = new RequestContext(_settings, _options.Routes, _options.Links, IsClusterPort: true, _options.Time);
+        if (_settings.ClusterEndpoint is { } own)
+            Listen(own, links, ClusterPort);
+        foreach (var (index, endpoint) in _settings.PortalEndpoints.Index())
+            _portals.Add(Listen(endpoint, links with { Slots = _options.PortalClients, IsClusterPort = false, Tls = _settings.BusinessTls?.Of(endpoint.Port) }, $"port-{index}"));
+        Become(Serving);
+        Stash.UnstashAll();
     }
 
-    protected override void OnReceive(object message)
+    private void Serving(object message)
     {
         switch (message)
         {
@@ -114,8 +115,8 @@ internal sealed class GatewayActor : UntypedActor
             case GatewayCommands.AskCluster ask:
                 AskCluster(ask);
                 break;
-            case GatewayCommands.AskAllocation { From: { } from } own when _options.Gate.Epoch is not null && _options.Manager.Current is { } manager:
-                Context.ActorOf(LocalRequestActor.Props(new LinkEvents.Ask(own.Request, Sender), from, manager, _options.Gate));
+            case GatewayCommands.AskAllocation { From: { } from } own when _managers.IsLeader:
+                Context.ActorOf(LocalRequestActor.Props(new LinkEvents.Ask(own.Request, Sender), from, _options.Routes));
                 break;
             case GatewayCommands.ILeaderQuestion question:
                 _questions.Forward(new QuestionsActor.AskLeader(question, LeaderDial));
@@ -143,10 +144,10 @@ internal sealed class GatewayActor : UntypedActor
             case Terminated ended:
                 _acceptors.Remove(ended.ActorRef);
                 break;
-            case LeadershipEvents.Dial dial when _open is not null:
+            case GatewayCommands.DialManager dial when _open is not null:
                 Dial(dial);
                 break;
-            case LeadershipEvents.HangUp removed:
+            case GatewayCommands.HangUp removed:
                 HangUp(removed.Name);
                 break;
             case PeerLinkCommands.Dial dial when _open is null:
@@ -196,7 +197,7 @@ internal sealed class GatewayActor : UntypedActor
             case GatewayCommands.ILeaderQuestion question:
                 _questions.Forward(new QuestionsActor.AskLeader(question, null));
                 break;
-            case LeadershipEvents.Dial or LeadershipEvents.HangUp or GatewayCommands.AskCluster or GatewayCommands.RedialManagers or GatewayEvents.ClusterTold:
+            case GatewayCommands.DialManager or GatewayCommands.HangUp or GatewayCommands.AskCluster or GatewayCommands.RedialManagers or GatewayEvents.ClusterTold:
                 // A node that is shutting down joins nothing.
                 break;
             default:
@@ -215,7 +216,7 @@ internal sealed class GatewayActor : UntypedActor
         if (!linked.IsCshBBrain)
             _cshBBrain.Remove(linked.Manager);
         else if (_cshBBrain.Add(linked.Manager) && _dials.Keys.All(other => other == _self || _cshBBrain.Contains(other)))
-            _options.Backup?.Tell(PeerLinkEvents.ServeAlone.Instance);
+            Context.System.EventStream.Publish(new PeerLinkEvents.ServeAlone());
     }
 
     private void AskCluster(GatewayCommands.AskCluster ask)
@@ -226,8 +227,8 @@ internal sealed class GatewayActor : UntypedActor
         _questions.Forward(new QuestionsActor.AskCluster(ask.Known, managers.ToDictionary(manager => manager, manager => _dials[manager])));
     }
 
-    private IActorRef Listen(IPEndPoint endpoint, IConnectionFactory factory, string name) =>
-        Context.Watch(Context.ActorOf(PortActor.Props(_options.Io, endpoint, _settings.Listen, _options.Loops, factory), name));
+    private IActorRef Listen(IPEndPoint endpoint, RequestContext context, string name) =>
+        Context.Watch(Context.ActorOf(PortActor.Props(_options.Io, endpoint, _settings.Listen, _options.Loops, new Factory(_managers, context)), name));
 
     private void Opened(int port, IActorRef acceptor)
     {
@@ -248,7 +249,7 @@ internal sealed class GatewayActor : UntypedActor
         _peers = Context.ActorOf(PeerLinksActor.Props(_open), PeerLinks);
         _exchanges = Context.ActorOf(PeerLinksActor.Props(_open), ExchangeLinks);
         _names = VoterNames.Of(_settings, Own);
-        _options.Authority?.Tell(new LeadershipCommands.Open(_names.Own, _names.Voters, _names.Rank));
+        _managers.Opened(_names, Self);
         if (_settings.IsWorker && _settings.IsManager)
             LinkSelf();
         foreach (var other in _settings.Managers.Concat(_settings.Witnesses).Where(other => !Own.Is(other)))
@@ -256,7 +257,7 @@ internal sealed class GatewayActor : UntypedActor
     }
 
     /// <summary>Links to a voter or manager that was not known at startup.</summary>
-    private void Dial(LeadershipEvents.Dial dial)
+    private void Dial(GatewayCommands.DialManager dial)
     {
         if (dial.Name == _names?.Own)
             LinkSelf();
@@ -270,7 +271,7 @@ internal sealed class GatewayActor : UntypedActor
         if (_self is not null)
             return;
         _self = Own.Loopback;
-        StartLink(Own.Loopback, SelfLinkActor.Props(Own.Loopback, _names!.Own, _open!));
+        StartLink(Own.Loopback, _managers.LinkToSelf(Own.Loopback, _names!.Own, _open!));
     }
 
     private void Dial(HostAndPort address, bool reports)
@@ -278,7 +279,7 @@ internal sealed class GatewayActor : UntypedActor
         if (_dials.TryGetValue(address, out var known))
         {
             if (reports)
-                known.Tell(LinkEvents.Reports.Instance);
+                known.Tell(new LinkEvents.Reports());
         }
         else if (_dials.Count >= MaxDials)
         {
@@ -286,7 +287,7 @@ internal sealed class GatewayActor : UntypedActor
         }
         else
         {
-            StartLink(address, ManagerDialActor.Props(address, reports, _open!));
+            StartLink(address, _managers.Dial(address, reports, _open!));
         }
     }
 
@@ -298,7 +299,7 @@ internal sealed class GatewayActor : UntypedActor
         if (!HostAndPort.TryParse(name, out var address) || !_dials.Remove(address, out var dial))
             return;
         _linked.Remove(address);
-        dial.Tell(LinkEvents.Leave.Instance);
+        dial.Tell(new LinkEvents.Leave());
     }
 
     private void Leave()
@@ -306,7 +307,7 @@ internal sealed class GatewayActor : UntypedActor
         _leaver = Sender;
         Become(Leaving);
         foreach (var dial in Dials)
-            dial.Tell(LinkEvents.Leave.Instance);
+            dial.Tell(new LinkEvents.Leave());
         ContinueLeaving(ActorRefs.Nobody);
     }
 
@@ -331,37 +332,17 @@ internal sealed class GatewayActor : UntypedActor
 /// <param name="Loops">The event loops.</param>
 /// <param name="Links">Limits the open links.</param>
 /// <param name="PortalClients">Limits the connections on the client ports of a manager-only server.</param>
-/// <param name="Manager">The manager of this node, if it is or becomes one.</param>
+/// <param name="Routes">Finds the actor that serves a request.</param>
 /// <param name="Startup">Is notified when ports open or fail.</param>
 /// <param name="Time">The clock.</param>
 /// <param name="Random">Adds jitter to redials. Must be thread-safe.</param>
-/// <param name="Gate">Decides whether this node may currently act as leader.</param>
-/// <param name="Authority">Receives <see cref="LeadershipEvents"/> and commands; null for a standalone server.</param>
-/// <param name="Cluster">The live Akka.Cluster that this node reports when asked.</param>
-/// <param name="Backup">Hosts replicas and receives <see cref="PeerLinkEvents.Offered"/>; null if there are none.</param>
-/// <param name="Exchange">Receives <see cref="ExchangeLinkEvents.Came"/>; null if no handler runs here.</param>
 internal sealed record GatewayOptions(
     GatewaySettings Settings,
     IActorRef Io,
     LoopGroup Loops,
     ConnectionLimit Links,
     ConnectionLimit PortalClients,
-    ManagerOnDemand Manager,
+    RequestRoutes Routes,
     Startup Startup,
     TimeProvider Time,
-    Random Random,
-    LeadershipGate Gate,
-    IActorRef? Authority = null,
-    LivingCluster? Cluster = null,
-    IActorRef? Backup = null,
-    IActorRef? Exchange = null)
-{
-    /// <summary>Hosts the partitions of the fleet store and receives <see cref="PeerLinkEvents.Offered"/>; null without a worker.</summary>
-    public IActorRef? Partitions { get; init; }
-
-    /// <summary>Places the partitions while this node is the leader; null for a standalone server.</summary>
-    public IActorRef? Planner { get; init; }
-
-    /// <summary>Serves the view of all data while this node is the leader; null for a standalone server.</summary>
-    public IActorRef? Inventory { get; init; }
-}
+    Random Random);

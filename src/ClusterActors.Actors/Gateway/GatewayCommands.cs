@@ -3,8 +3,6 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway.Links;
-using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Gateway;
@@ -13,6 +11,17 @@ namespace ClusterActors.Actors.Gateway;
 [EditorBrowsable(Never)]
 public static class GatewayCommands
 {
+    /// <summary>Opens the gateway's ports. All routes have been added by then.</summary>
+    internal sealed record Listen(IManagerLinks Managers) : INoSerializationVerificationNeeded;
+
+    /// <summary>Keeps a link to a server.</summary>
+    /// <param name="Name">The server's cluster address. It is this node's own address after a promotion to manager.</param>
+    /// <param name="Reports">Whether the server is a manager that must receive reports.</param>
+    internal sealed record DialManager(string Name, bool Reports) : INoSerializationVerificationNeeded;
+
+    /// <summary>Ends the link to a server that is no longer a voter.</summary>
+    internal sealed record HangUp(string Name) : INoSerializationVerificationNeeded;
+
     /// <summary>Sends a report to every linked manager.</summary>
     /// <param name="Report">The report.</param>
     public sealed record SendReport(ServerReport Report) : INoSerializationVerificationNeeded;
@@ -36,10 +45,7 @@ public static class GatewayCommands
     /// Ends the pause of the links to managers. A worker with data sends it while it has no leader, so that a manager which
     /// returns with an empty disk learns of that data before it creates new stores.
     /// </summary>
-    internal sealed record RedialManagers : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static RedialManagers Instance { get; } = new();
-    }
+    internal sealed record RedialManagers : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>A request to the current leader. It gets exactly one reply, within about 2 s.</summary>
     public interface ILeaderQuestion;
@@ -179,17 +185,6 @@ public static class LinkCommands
     /// </summary>
     /// <param name="Request">The command. Without <c>seq</c>, the next reply belongs to it, as with a CshBBrain server.</param>
     public sealed record Send(CommandRequest Request) : INoSerializationVerificationNeeded;
-
-    /// <summary>Sends a leadership message. Delivery is not guaranteed.</summary>
-    internal sealed record Notify(LeadershipMessage Message) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    /// <summary>Sends this node's identity and voter status to the peer.</summary>
-    internal sealed record Introduce(PeerStatus Standing) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    /// <summary>Announces the current or upcoming leader to the peer (action 6).</summary>
-    /// <param name="Leader">The leader's cluster address.</param>
-    /// <param name="Epoch">The leader's epoch.</param>
-    internal sealed record Announce(string Leader, long Epoch) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }
 
 /// <summary>The gateway's internal messages about links to managers.</summary>
@@ -212,10 +207,7 @@ internal static class LinkEvents
     public sealed record SendReport(ServerReport Report) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The peer has become a manager and receives reports from now on.</summary>
-    public sealed record Reports : INoSerializationVerificationNeeded
-    {
-        public static Reports Instance { get; } = new();
-    }
+    public sealed record Reports : INoSerializationVerificationNeeded;
 
     /// <summary>Sends a request to the peer.</summary>
     /// <param name="Request">The request, with its <c>seq</c>.</param>
@@ -226,10 +218,7 @@ internal static class LinkEvents
     public sealed record Answered(string Seq, Reply? Reply) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Stops dialing, closes the link gracefully, and then stops the actor.</summary>
-    public sealed record Leave : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Leave Instance { get; } = new();
-    }
+    public sealed record Leave : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }
 
 /// <summary>A live worker, as the leader knows it.</summary>

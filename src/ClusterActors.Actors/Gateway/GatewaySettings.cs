@@ -1,9 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Actors.Gateway.Clients;
@@ -133,40 +130,6 @@ public sealed record GatewaySettings
 
     /// <summary>Adds the authentication challenge to a handshake if a secret is configured.</summary>
     internal HandshakeRequest WithChallenge(HandshakeRequest request) => Access.KeyOf(Node)?.Ask(request) ?? request;
-}
-
-/// <summary>
-/// Self-signed certificates that a server creates at startup. Identity is proven separately, so they need no distribution or
-/// renewal.
-/// </summary>
-internal static class OwnCertificate
-{
-    // Only the key matters, so clock skew and long uptimes must not invalidate the certificate. The end date means
-    // "no expiry" (RFC 5280 section 4.1.2.5).
-    private static readonly DateTimeOffset NotBefore = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
-    private static readonly DateTimeOffset NotAfter = new(9999, 12, 31, 23, 59, 59, TimeSpan.Zero);
-
-    /// <summary>Creates a TLS context with a new key.</summary>
-    public static SslStreamCertificateContext Create()
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        return Of(key);
-    }
-
-    /// <summary>Creates a TLS context with a self-signed certificate for a key.</summary>
-    public static SslStreamCertificateContext Of(ECDsa key) => SslStreamCertificateContext.Create(Certify(key), additionalCertificates: null, offline: true);
-
-    public static X509Certificate2 Certify(ECDsa key) =>
-        ForTls(new CertificateRequest("CN=cluster-actors", key, HashAlgorithmName.SHA256).CreateSelfSigned(NotBefore, NotAfter));
-
-    /// <summary>Makes a certificate usable for TLS. Windows only accepts keys that were in one of its key containers.</summary>
-    public static X509Certificate2 ForTls(X509Certificate2 certificate)
-    {
-        if (!OperatingSystem.IsWindows())
-            return certificate;
-        using (certificate)
-            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
-    }
 }
 
 /// <summary>The addresses of this server's cluster port, by which it recognizes itself.</summary>

@@ -43,10 +43,7 @@ public static class PeerLinkCommands
     public sealed record Send(BackupMessage Message) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Resumes a paused link after its input was processed (<see cref="PeerLinkEvents.Came.Taken"/>).</summary>
-    internal sealed record ReadOn : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static ReadOn Instance { get; } = new();
-    }
+    internal sealed record ReadOn : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Closes a link after its pending messages are sent.</summary>
     /// <param name="Reason">A human-readable reason for the peer.</param>
@@ -61,10 +58,7 @@ public static class PeerLinkCommands
 public static class PeerLinkEvents
 {
     /// <summary>All known managers are CshBBrain (Java) servers, so there will be no leader to confirm the primary.</summary>
-    internal sealed record ServeAlone : INoSerializationVerificationNeeded
-    {
-        public static ServeAlone Instance { get; } = new();
-    }
+    internal sealed record ServeAlone : INoSerializationVerificationNeeded;
 
     /// <summary>
     /// Another worker requests a replication link. The sender is the link. Reply within a few seconds with
@@ -133,10 +127,7 @@ internal static class ExchangeLinkCommands
     public sealed record Send(long Number, ExchangeRequest Request) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Closes a dialed link that is no longer needed.</summary>
-    public sealed record Close : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Close Instance { get; } = new();
-    }
+    public sealed record Close : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Sends the reply to a request on an accepted link.</summary>
     public sealed record Answer(ExchangeRequest Request, ExchangeReply Reply) : INoSerializationVerificationNeeded, IDeadLetterSuppression;

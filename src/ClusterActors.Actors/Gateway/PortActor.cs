@@ -18,10 +18,7 @@ namespace ClusterActors.Actors.Gateway;
 /// </summary>
 internal sealed class PortActor : UntypedActor, IWithTimers
 {
-    private sealed record DrainTimeout : INoSerializationVerificationNeeded
-    {
-        public static DrainTimeout Instance { get; } = new();
-    }
+    private sealed record DrainTimeout : INoSerializationVerificationNeeded;
 
     // Below this the close frame would hardly leave before the connection is cut.
     private static readonly TimeSpan MinDrainTime = TimeSpan.FromMilliseconds(250);
@@ -165,7 +162,7 @@ internal sealed class PortActor : UntypedActor, IWithTimers
         CloseLoop();
         Context.Parent.Tell(new PortEvents.Closed(port));
         _loops.TellConnections(new PortOpening.Drained(_opening, goodbye));
-        Timers.StartSingleTimer(nameof(DrainTimeout), DrainTimeout.Instance, time < MinDrainTime ? MinDrainTime : time);
+        Timers.StartSingleTimer(nameof(DrainTimeout), new DrainTimeout(), time < MinDrainTime ? MinDrainTime : time);
         Become(Draining);
     }
 }

@@ -59,10 +59,7 @@ internal sealed record ReadLimits(RateLimit? Messages, RateLimit? Bytes, TimePro
 internal sealed class ReadThrottle(ReadLimits limits, IActorRef reader) : IDisposable
 {
     /// <summary>The peer may send again.</summary>
-    public sealed record Refilled : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Refilled Instance { get; } = new();
-    }
+    public sealed record Refilled : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private long _messagesFullAt;
     private long _bytesFullAt;
@@ -113,7 +110,7 @@ internal sealed class ReadThrottle(ReadLimits limits, IActorRef reader) : IDispo
     {
         IsSpent = true;
         _timer ??= limits.Time.CreateTimer(
-            static actor => ((IActorRef)actor!).Tell(Refilled.Instance, ActorRefs.NoSender), reader, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            static actor => ((IActorRef)actor!).Tell(new Refilled(), ActorRefs.NoSender), reader, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
         // Timers count whole milliseconds. Round up so that this one does not fire early.
         _timer.Change(time + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);

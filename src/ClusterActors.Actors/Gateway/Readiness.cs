@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Gateway;
 
@@ -6,15 +7,8 @@ namespace ClusterActors.Actors.Gateway;
 /// Whether this node accepts new clients, for health checks on client ports (PROTOCOL.md section 7). The worker sets it
 /// when it drains. Shutdown is detected automatically.
 /// </summary>
-internal sealed class Readiness : IExtension
+internal sealed class Readiness
 {
-    private sealed class Id : ExtensionIdProvider<Readiness>
-    {
-        public static Id Instance { get; } = new();
-
-        public override Readiness CreateExtension(ExtendedActorSystem system) => new(CoordinatedShutdown.Get(system));
-    }
-
     private readonly CoordinatedShutdown _shutdown;
     private volatile string? _refusal;
     private volatile string? _storeProblem;
@@ -69,7 +63,7 @@ internal sealed class Readiness : IExtension
         set => _hasCshBBrainManager = value;
     }
 
-    public static Readiness Of(ActorSystem system) => Id.Instance.Apply(system);
+    public static Readiness Of(ActorSystem system) => NodeParts.GetOrAdd(system, static system => new Readiness(CoordinatedShutdown.Get(system)));
 
     /// <summary>Notes that this worker is stopping, and first moves its data or rooms away.</summary>
     public void BeginHandOver() => Change(() => _isHandingOver = true);

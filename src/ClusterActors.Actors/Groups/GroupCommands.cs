@@ -89,6 +89,9 @@ internal sealed record GroupsSettings
     /// <summary>Whether the worker is in no fleet (<c>clustersSwitch = 0</c>).</summary>
     public bool IsAlone { get; init; }
 
+    /// <summary>Opens links and sends requests to the leader.</summary>
+    public required IActorRef Gateway { get; init; }
+
     /// <summary>The exchange actor, which receives what other workers send and calls the handler.</summary>
     public required IActorRef Exchange { get; init; }
 

@@ -14,7 +14,7 @@ namespace ClusterActors.Actors.Groups;
 /// <param name="groups">The actor.</param>
 /// <param name="settings">The actor's options.</param>
 /// <param name="order">Keeps direct sends in order with group messages.</param>
-internal sealed partial class GroupService(IActorRef groups, GroupsSettings settings, DeliveryOrder order) : IGroups
+internal sealed partial class GroupService(IActorRef groups, GroupsSettings settings, DeliveryOrder order) : IGroups, ISubscriberGroups
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 

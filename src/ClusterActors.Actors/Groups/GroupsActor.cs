@@ -18,10 +18,7 @@ namespace ClusterActors.Actors.Groups;
 /// </summary>
 internal sealed class GroupsActor : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
@@ -63,7 +60,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             Log = _log,
             Throttle = _throttle,
         };
-        var roster = new WorkerRoster(options, new WorkerDiscovery(_settings.Node, Self));
+        var roster = new WorkerRoster(options, new WorkerDiscovery(_settings.Node, _settings.Gateway, Self));
         _links = new WorkerLinks(options, roster, Self);
         _fleet = new GroupFleet(_settings, _interest, options, roster, _links);
         _changes = new RemoteChanges(_fleet);
@@ -74,7 +71,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         _links.Disconnected += _ => _kept.DoubtAll();
         _links.PeerConnected += link => _publisher.Retry(_fleet.Find(link.To)!);
         _settings.Exchange.Tell(new ExchangeCommands.ServeGroups(Self));
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, WorkerLinks.TickInterval);
+        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), WorkerLinks.TickInterval);
     }
 
     protected override void PostStop()

@@ -87,13 +87,13 @@ internal sealed class HandlerHost
         if (HasValidLogLevels(builder.Configuration, log))
             builder.Logging.AddConfiguration(builder.Configuration.GetSection(LoggingSection));
 
-        var parts = NodeParts.Of(system);
-        var node = new NodeService(RunningNode.In(system)!.Startup);
+        var context = NodeContext.Of(system);
+        var node = new NodeService(context.Startup);
         builder.Services
             .AddSingleton(time)
-            .AddSingleton<IBusinessHost>(parts.Host)
-            .AddSingleton<IDataOrigins>(parts.Stores)
-            .AddSingleton(_ => parts.UseFleetStore())
+            .AddSingleton(context.Get<IBusinessHost>())
+            .AddSingleton(context.Get<IDataOrigins>())
+            .AddSingleton(_ => context.Get<UseFleetStore>()())
             .AddSingleton(new ServiceCatalog(builder.Services));
         Register(handler.Assembly, builder);
         configure?.Invoke(builder.Services);
@@ -165,15 +165,15 @@ internal sealed class HandlerHost
             if (shutdown.ShutdownReason is null)
                 _ = shutdown.Run(new HandlerStoppedReason());
         });
-        AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "notify-hosted-services", () =>
+        AddTask(StopStage.Leave, "notify-hosted-services", () =>
         {
             lifetime.StopApplication();
             return Task.CompletedTask;
         });
-        AddTask(CoordinatedShutdown.PhaseServiceStop, "stop-hosted-services", StopAsync);
-        AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "dispose-of-services", () => ((IAsyncDisposable)_host).DisposeAsync().AsTask());
+        AddTask(StopStage.Services, "stop-hosted-services", StopAsync);
+        AddTask(StopStage.Last, "dispose-of-services", () => ((IAsyncDisposable)_host).DisposeAsync().AsTask());
 
-        void AddTask(string phase, string name, Func<Task> step) => shutdown.AddTask(phase, name, async () =>
+        void AddTask(StopStage stage, string name, Func<Task> step) => _system.OnStop(stage, name, async () =>
         {
             try
             {
@@ -183,8 +183,6 @@ internal sealed class HandlerHost
             {
                 _log.Error(failure, "A service of the handler failed during shutdown");
             }
-
-            return Akka.Done.Instance;
         });
     }
 

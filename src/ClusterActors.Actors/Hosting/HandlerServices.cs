@@ -20,14 +20,10 @@ internal static class HandlerServices
     private const string ScopedAdvice =
         "Resolve a scoped service from client.Services inside a call. Elsewhere, inject IServiceScopeFactory and create a scope for each unit of work.";
 
-    /// <summary>Returns the scope factory of the handler's container. Valid once the handler has been created.</summary>
-    /// <returns><see langword="null"/> if there is no container, as for the built-in handlers.</returns>
-    public static IServiceScopeFactory? ScopesOf(ActorSystem system) => system.TryGetExtension<NodeParts>(out var parts) ? parts.Scopes : null;
-
     /// <summary>A handler that the caller has created and disposes of. Its scopes come from the host's container.</summary>
     public static HandlerSource Given(IBusinessHandler handler) => new(handler.GetType(), system =>
     {
-        NodeParts.Of(system).Scopes = ServicesOf(system).GetService<IServiceScopeFactory>();
+        UseScopesOf(ServicesOf(system), system);
         return Task.FromResult(handler);
     });
 
@@ -38,7 +34,7 @@ internal static class HandlerServices
     public static HandlerSource Named(string name, IDataOrigins origins)
     {
         if (name == "store")
-            return new(typeof(StoreHandler), system => Task.FromResult<IBusinessHandler>(CreateStoreHandler(NodeParts.Of(system))));
+            return new(typeof(StoreHandler), system => Task.FromResult<IBusinessHandler>(CreateStoreHandler(NodeContext.Of(system))));
         var subject = $"worker.handler = \"{name}\": it";
         if (BusinessHandlers.FindWithServices(name) is { } type)
             return new(type, system => CreateWithOwnHostAsync(system, type, TimeProvider.System, configure: null, subject, RegisterInAssembly(type)));
@@ -76,10 +72,16 @@ internal static class HandlerServices
             $"the handler {typeof(THandler).FullName}",
             $"Register the service in the test: TestWorker.StartAsync<{typeof(THandler).Name}>(services => services.Add...)."));
 
-    private static StoreHandler CreateStoreHandler(NodeParts parts)
+    private static StoreHandler CreateStoreHandler(NodeContext node)
     {
-        parts.UseFleetStore();
-        return new StoreHandler(parts.Router);
+        node.Get<UseFleetStore>()();
+        return new StoreHandler(node.Get<StoreRouter>());
+    }
+
+    private static void UseScopesOf(IServiceProvider services, ActorSystem system)
+    {
+        if (services.GetService<IServiceScopeFactory>() is { } scopes)
+            NodeParts.Add(system, scopes);
     }
 
     private static IServiceProvider ServicesOf(ActorSystem system) => DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
@@ -137,14 +139,14 @@ internal static class HandlerServices
         }
 
         await StartAsync(host, subject, RegisterInAssembly(type)).ConfigureAwait(false);
-        NodeParts.Of(system).Scopes = host.Services.GetRequiredService<IServiceScopeFactory>();
+        UseScopesOf(host.Services, system);
         return handler;
     }
 
     private static IBusinessHandler Create(ActorSystem system, Type type, IServiceProvider services)
     {
-        var parts = NodeParts.Of(system);
-        parts.Scopes = services.GetService<IServiceScopeFactory>();
+        var node = NodeContext.Of(system);
+        UseScopesOf(services, system);
         foreach (var path in ScopedDependencies.Find(type, services))
         {
             Logging.GetLogger(system, type).Warning(
@@ -157,7 +159,7 @@ internal static class HandlerServices
             return registered;
 
         // AddAkka runs its callback after the container is built, too late to register these.
-        (Type Service, Func<object> Get)[] ofNode = [(typeof(IBusinessHost), () => parts.Host), (typeof(IDataOrigins), () => parts.Stores), (typeof(IFleetStore), parts.UseFleetStore)];
+        (Type Service, Func<object> Get)[] ofNode = [(typeof(IBusinessHost), node.Get<IBusinessHost>), (typeof(IDataOrigins), node.Get<IDataOrigins>), (typeof(IFleetStore), node.Get<UseFleetStore>().Invoke)];
         var wanted = type.GetConstructors().SelectMany(constructor => constructor.GetParameters()).Select(parameter => parameter.ParameterType).ToHashSet();
         object[] arguments = [.. ofNode.Where(each => wanted.Contains(each.Service) && services.GetService(each.Service) is null).Select(each => each.Get())];
         return DisposeAtEnd(system, (IBusinessHandler)ActivatorUtilities.CreateInstance(services, type, arguments));
@@ -192,7 +194,7 @@ internal static class HandlerServices
     {
         if (handler is not (IAsyncDisposable or IDisposable))
             return handler;
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterShutdown, "dispose-of-business-code", async () =>
+        system.OnStop(StopStage.Handler, "dispose-of-business-code", async () =>
         {
             try
             {
@@ -205,8 +207,6 @@ internal static class HandlerServices
             {
                 Logging.GetLogger(system, handler.GetType()).Error(failure, "The handler failed when it was disposed");
             }
-
-            return Akka.Done.Instance;
         });
         return handler;
     }

@@ -72,10 +72,7 @@ internal sealed class HeapActor : UntypedActor, IWithTimers
         private Pace Settle(long committed, long filled) => new(committed) { Start = Start, Used = filled };
     }
 
-    private sealed record Sample : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Sample Instance { get; } = new();
-    }
+    private sealed record Sample : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     // The runtime option that turns the collections on.
     private const string Switch = "ClusterActors.ReturnMemory";
@@ -100,7 +97,7 @@ internal sealed class HeapActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _pace = new Pace(Committed());
-        Timers.StartPeriodicTimer(nameof(Sample), Sample.Instance, SampleInterval);
+        Timers.StartPeriodicTimer(nameof(Sample), new Sample(), SampleInterval);
     }
 
     protected override void OnReceive(object message)

@@ -19,27 +19,15 @@ namespace ClusterActors.Actors.Hosting;
 /// </summary>
 internal sealed class LeaveActor : UntypedActor, IWithTimers
 {
-    private sealed record Emptied : INoSerializationVerificationNeeded
-    {
-        public static Emptied Instance { get; } = new();
-    }
+    private sealed record Emptied : INoSerializationVerificationNeeded;
 
-    private sealed record WorkersListed : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static WorkersListed Instance { get; } = new();
-    }
+    private sealed record WorkersListed : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record CallsFinished : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static CallsFinished Instance { get; } = new();
-    }
+    private sealed record CallsFinished : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Flushed(string What) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record StepTookTooLong : INoSerializationVerificationNeeded
-    {
-        public static StepTookTooLong Instance { get; } = new();
-    }
+    private sealed record StepTookTooLong : INoSerializationVerificationNeeded;
 
     // Each is rarely needed. All of them together end with the phase of the coordinated shutdown that this runs in (reference-akka.hocon).
     private static readonly TimeSpan AuthorityLimit = TimeSpan.FromSeconds(3);
@@ -93,7 +81,7 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
             return;
         }
 
-        _worker.RefreshWorkers().PipeTo(Self, success: static () => WorkersListed.Instance);
+        _worker.RefreshWorkers().PipeTo(Self, success: static () => new WorkersListed());
         Limit(ShortestWait);
         Become(ListingWorkers);
     }
@@ -116,7 +104,7 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
             return;
         }
 
-        _authority.Tell(LeadershipCommands.Leave.Instance);
+        _authority.Tell(new LeadershipCommands.Leave());
         Limit(AuthorityLimit);
         Become(HandingOver);
     }
@@ -242,7 +230,7 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
     private void FinishCalls(LeavingWorker worker)
     {
         var self = Self;
-        worker.Calls.WhenFinished(() => self.Tell(CallsFinished.Instance, ActorRefs.NoSender));
+        worker.Calls.WhenFinished(() => self.Tell(new CallsFinished(), ActorRefs.NoSender));
         LimitLeaving(AfterCalls);
         Become(FinishingCalls);
     }
@@ -283,12 +271,12 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
     private void TellWhenEmpty(bool butForLast)
     {
         var self = Self;
-        _io.Tell(new IoActor.WhenEmpty(() => self.Tell(Emptied.Instance), butForLast));
+        _io.Tell(new IoActor.WhenEmpty(() => self.Tell(new Emptied()), butForLast));
     }
 
     private void LimitLeaving(TimeSpan reserve) => Limit(_deadline - reserve - Now is var left && left > ShortestWait ? left : ShortestWait);
 
-    private void Limit(TimeSpan time) => Timers.StartSingleTimer(nameof(StepTookTooLong), StepTookTooLong.Instance, time);
+    private void Limit(TimeSpan time) => Timers.StartSingleTimer(nameof(StepTookTooLong), new StepTookTooLong(), time);
 }
 
 /// <summary>The parts of a worker that a leaving node waits for.</summary>
@@ -299,21 +287,26 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
 internal sealed record LeavingWorker(
     IActorRef Actor, HandlerWork Calls, Func<Task> RefreshWorkers, IReadOnlyList<(string What, Func<Task> Flush)> Outputs);
 
-/// <summary>Makes the graceful leave of a node, on SIGTERM and Ctrl-C, the first part of Akka's coordinated shutdown.</summary>
-internal static class Leave
+/// <summary>Makes a node leave its fleet gracefully when it stops, as on SIGTERM and Ctrl-C.</summary>
+internal sealed class LeaveFeature : INodeFeature
 {
-    public static void Register(
-        ActorSystem system, IActorRef io, IActorRef? authority, IActorRef gateway, LeavingWorker? worker, LoopGroup loops)
+    public void Start(StartStage stage, NodeContext node)
     {
-        Add(system, "leave", done => system.ActorOf(LeaveActor.Props(io, authority, gateway, worker, loops, done), "leave"));
-    }
+        if (stage != StartStage.Listen)
+            return;
+        var additions = node.Get<WorkerAdditions>();
+        var worker = node.Find<StartedWorker>() is { } started
+            ? new LeavingWorker(started.Actor, started.Calls, started.RefreshWorkers, [.. additions.Outputs.Select(output => (output.What, Last(output.Flush)))])
+            : null;
+        var (io, leadership, gateway) = (node.GetActor<IoActor>(), node.FindActor<LeadershipActor>(), node.GetActor<GatewayActor>());
+        node.System.OnStop(StopStage.Leave, "leave", () => NodeStages.StepAsync(
+            done => node.System.ActorOf(LeaveActor.Props(io, leadership, gateway, worker, node.Loops, done), "leave"), Timeout.InfiniteTimeSpan));
 
-    // The tasks of a phase run concurrently.
-    private static void Add(ActorSystem system, string name, Action<Action> begin) =>
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, name, () =>
+        Func<Task> Last(Func<Task> flush) => async () =>
         {
-            var done = new TaskCompletionSource<Akka.Done>(TaskCreationOptions.RunContinuationsAsynchronously);
-            begin(() => done.TrySetResult(Akka.Done.Instance));
-            return done.Task;
-        });
+            foreach (var step in additions.BeforeFlush)
+                await step().ConfigureAwait(false);
+            await flush().ConfigureAwait(false);
+        };
+    }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager.Commands;
 using ClusterActors.Actors.Telemetry;
@@ -15,10 +16,7 @@ namespace ClusterActors.Actors.Hosting;
 /// </summary>
 internal sealed class ReloadActor : UntypedActor
 {
-    private sealed record Poll : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Poll Instance { get; } = new();
-    }
+    private sealed record Poll : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     public static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -46,7 +44,7 @@ internal sealed class ReloadActor : UntypedActor
 
         // Each poll starts the timer for the next one, so that two readings are always a whole interval apart.
         var self = Self;
-        _timer = _time.CreateTimer(_ => self.Tell(Poll.Instance, ActorRefs.NoSender), null, PollInterval, Timeout.InfiniteTimeSpan);
+        _timer = _time.CreateTimer(_ => self.Tell(new Poll(), ActorRefs.NoSender), null, PollInterval, Timeout.InfiniteTimeSpan);
     }
 
     protected override void PostStop() => _timer?.Dispose();
@@ -148,7 +146,7 @@ internal sealed class ReloadActor : UntypedActor
 
     private void Log(ReloadPlan plan, ReloadOrder order)
     {
-        var by = order.Request.By ?? CommandOrders.Anonymous;
+        var by = order.Request.By ?? LinkAuthenticator.Anonymous;
         if (!plan.Errors.IsEmpty)
         {
             _log.Error("audit: reload by {By} from {From}: not done, nothing has changed: {Errors}", by, order.From, string.Join(' ', plan.Errors));

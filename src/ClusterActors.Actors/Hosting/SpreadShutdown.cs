@@ -8,7 +8,7 @@ namespace ClusterActors.Actors.Hosting;
 
 /// <summary>
 /// Makes a stopping worker close its clients gradually. This runs while the data is handed over, when the node still serves
-/// everything. <see cref="LeaveActor"/> then closes the remaining clients.
+/// everything. The stage <see cref="StopStage.Leave"/> then closes the remaining clients.
 /// </summary>
 internal static class SpreadShutdown
 {
@@ -21,23 +21,18 @@ internal static class SpreadShutdown
     public static TimeSpan DurationFor(int clients, TimeSpan handOverTimeout) =>
         clients <= MinClients ? TimeSpan.Zero : TimeSpan.FromSeconds(Math.Min(clients / ClientsPerSecond, handOverTimeout.TotalSeconds / 2));
 
-    public static void Register(StartContext node, IActorRef worker, IActorRef mover, IActorRef reporter)
-    {
-        var (shutdown, limit) = (CoordinatedShutdown.Get(node.System), node.Settings.FleetStore.HandOverTimeout);
-        shutdown.AddTask(FleetStoreStart.HandOverPhase, "move-clients", async () =>
+    public static void Register(NodeContext node, IActorRef worker, IActorRef mover, IActorRef reporter) =>
+        node.System.OnStop(StopStage.HandOver, "move-clients", () =>
         {
-            var duration = DurationFor(node.Parts.Clients.Taken, limit);
-            if (duration == TimeSpan.Zero || shutdown.ShutdownReason is StoreBrokenReason)
-                return Akka.Done.Instance;
+            var limit = node.Settings.FleetStore.HandOverTimeout;
+            var duration = DurationFor(node.Get<WorkerClients>().Slots.Taken, limit);
+            if (duration == TimeSpan.Zero || CoordinatedShutdown.Get(node.System).ShutdownReason is StoreBrokenReason)
+                return Task.CompletedTask;
 
             // The managers must not send the clients back here.
             MoveProgress.Of(node.System).IsPaced = true;
             worker.Tell(new WorkerCommands.Execute(0, new ServerCommand.Drain(true)), ActorRefs.NoSender);
             reporter.Tell(WorkerEvents.Changed.Instance, ActorRefs.NoSender);
-            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            mover.Tell(new ClientMoverActor.Leave(duration, () => done.TrySetResult()), ActorRefs.NoSender);
-            await done.Task.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return Akka.Done.Instance;
+            return NodeStages.StepAsync(done => mover.Tell(new ClientMoverActor.Leave(duration, done), ActorRefs.NoSender), limit);
         });
-    }
 }

@@ -21,10 +21,7 @@ namespace ClusterActors.Actors.Inventory;
 /// </summary>
 internal sealed class InventoryActor : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>A register change in flight. <c>Audit</c> is logged when it succeeds.</summary>
     private sealed record PendingChange(IActorRef ReplyTo, string? Audit);
@@ -52,7 +49,7 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
 
     public static Props Props(InventoryOptions options) => Akka.Actor.Props.Create(() => new InventoryActor(options));
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TimeSpan.Zero, TickInterval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, TickInterval);
 
     protected override void OnReceive(object message)
     {

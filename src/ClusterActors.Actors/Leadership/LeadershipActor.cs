@@ -7,7 +7,6 @@ using ClusterActors.Actors.Leadership.Files;
 using ClusterActors.Actors.Leadership.Registers;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Store.Files;
 
 namespace ClusterActors.Actors.Leadership;
@@ -18,10 +17,7 @@ namespace ClusterActors.Actors.Leadership;
 /// </summary>
 internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnboundedStash
 {
-    private sealed record StatusDue : INoSerializationVerificationNeeded
-    {
-        public static StatusDue Instance { get; } = new();
-    }
+    private sealed record StatusDue : INoSerializationVerificationNeeded;
 
     private const string TickKey = "tick";
     private static readonly TimeSpan StatusInterval = TimeSpan.FromSeconds(1);
@@ -88,7 +84,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         }
         else if (message is LeadershipCommands.Leave)
         {
-            Sender.Tell(LeadershipEvents.Left.Instance);
+            Sender.Tell(new LeadershipEvents.Left());
         }
         else
         {
@@ -113,7 +109,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
                 _voterChanges.Forward(message);
                 break;
             case RegisterCommands.Post post:
-                _routes.Find(post.To)?.Tell(new LinkCommands.Notify(post.Message));
+                _routes.Find(post.To)?.Tell(new PeerNotices.Notify(post.Message));
                 break;
             case LeadershipEvents.MessageReceived incoming:
                 Submit(new LeadershipInput.Received(incoming.Message));
@@ -170,7 +166,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
                 open.Name, string.Join(", ", open.Voters));
         }
 
-        Timers.StartPeriodicTimer(nameof(StatusDue), StatusDue.Instance, StatusInterval);
+        Timers.StartPeriodicTimer(nameof(StatusDue), new StatusDue(), StatusInterval);
         _announcements.DialVoters();
         Submit(LeadershipInput.Tick.Instance);
     }
@@ -204,7 +200,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         if (_options.Gate.Epoch is var epoch && epoch != _epoch)
         {
             _epoch = epoch;
-            _registers.Tell(RegisterCommands.EpochChanged.Instance);
+            _registers.Tell(new RegisterCommands.EpochChanged());
         }
 
         AnswerOperators();
@@ -235,13 +231,13 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
                 _orders.Send(command);
                 break;
             case LeadershipEffect.Send { Message: WorkerReply reply } send when _commands.Refuse(reply, _state):
-                _routes.Find(send.To)?.Tell(new LinkCommands.Notify(reply with { Seq = 0 }));
+                _routes.Find(send.To)?.Tell(new PeerNotices.Notify(reply with { Seq = 0 }));
                 break;
             case LeadershipEffect.Send send when send.To == _state.Self.Node:
                 _inputs.Enqueue(new LeadershipInput.Received(send.Message));
                 break;
             case LeadershipEffect.Send send:
-                _routes.Find(send.To)?.Tell(new LinkCommands.Notify(send.Message));
+                _routes.Find(send.To)?.Tell(new PeerNotices.Notify(send.Message));
                 break;
             case LeadershipEffect.WriteBallot write:
                 _store.Tell(new StoreCommands.WriteBallot(write.Ticket, write.Ballot));
@@ -340,7 +336,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         _requests.AnswerSettled(Snapshot, Now);
         if (!_leaver.IsNobody() && _state.Release is null)
         {
-            _leaver.Tell(LeadershipEvents.Left.Instance);
+            _leaver.Tell(new LeadershipEvents.Left());
             _leaver = ActorRefs.Nobody;
         }
     }

@@ -20,7 +20,7 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
     public void DialVoters()
     {
         foreach (var voter in State.Voters.Voters.Where(voter => voter != State.Self.Node))
-            Gateway.Tell(new LeadershipEvents.Dial(voter, Reports: false));
+            Gateway.Tell(new GatewayCommands.DialManager(voter, Reports: false));
     }
 
     /// <summary>Links to the voters of a new set, and ends the links to those that were removed by command.</summary>
@@ -30,12 +30,12 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
         if (!State.Voters.IsFromChange)
             return;
         foreach (var removed in before.Voters.Except(State.Voters.Voters).Where(name => name != State.Self.Node && name != State.Leader?.Node))
-            Gateway.Tell(new LeadershipEvents.HangUp(removed));
+            Gateway.Tell(new GatewayCommands.HangUp(removed));
         SendStatus();
     }
 
     /// <summary>Connects and reports to a manager that was not known before.</summary>
-    public void Dial(string manager) => Gateway.Tell(new LeadershipEvents.Dial(manager, Reports: true));
+    public void Dial(string manager) => Gateway.Tell(new GatewayCommands.DialManager(manager, Reports: true));
 
     /// <summary>
     /// Announces a handover target that was not a manager, so that all servers connect to it before it takes over.
@@ -43,7 +43,7 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
     public void Prepare(string target)
     {
         foreach (var link in routes.Accepted.Append(routes.Find(target)!).Distinct())
-            link.Tell(new LinkCommands.Announce(target, State.LeaderState!.Epoch));
+            link.Tell(new PeerNotices.Announce(target, State.LeaderState!.Epoch));
         Dial(target);
     }
 
@@ -69,7 +69,7 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
         if (options.Manager.Current is not { } manager)
             return;
         foreach (var link in routes.Accepted)
-            link.Tell(new LinkCommands.Announce(leader.Node, leader.Epoch));
+            link.Tell(new PeerNotices.Announce(leader.Node, leader.Epoch));
         manager.Tell(new LeadershipEvents.LeaderChanged(leader.Node, leader.Epoch, isSelf));
     }
 
@@ -80,20 +80,20 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
     public void AnnounceLeader(IActorRef link, string name)
     {
         if (options.Manager.Current is not null && State.HasLiveLeader(options.Gate.Now) && State.Leader!.Node != name)
-            link.Tell(new LinkCommands.Announce(State.Leader.Node, State.Leader.Epoch));
+            link.Tell(new PeerNotices.Announce(State.Leader.Node, State.Leader.Epoch));
     }
 
     /// <summary>Sends this node's status to voters and managers. It is how non-voting managers learn of the leader.</summary>
     public void SendStatus()
     {
-        var status = new LinkCommands.Introduce(OwnStatus.Of(State, options, options.Gate.Now));
+        var status = new PeerNotices.Introduce(OwnStatus.Of(State, options, options.Gate.Now));
         var managers = Newest.Servers.Values.Where(server => server.IsManager).Select(server => server.Status.Address);
         foreach (var name in State.Voters.Voters.Union(managers).Where(name => name != State.Self.Node))
             routes.Find(name)?.Tell(status);
     }
 
     /// <summary>Sends this node's status to the peer of a new link.</summary>
-    public void Introduce(IActorRef link) => link.Tell(new LinkCommands.Introduce(OwnStatus.Of(State, options, options.Gate.Now)));
+    public void Introduce(IActorRef link) => link.Tell(new PeerNotices.Introduce(OwnStatus.Of(State, options, options.Gate.Now)));
 }
 
 /// <summary>

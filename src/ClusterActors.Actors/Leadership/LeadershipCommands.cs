@@ -13,7 +13,7 @@ namespace ClusterActors.Actors.Leadership;
 internal static class LeadershipCommands
 {
     /// <summary>
-    /// Starts the protocol once the cluster port is open. The sender receives <see cref="LeadershipEvents.Dial"/>.
+    /// Starts the protocol once the cluster port is open. The sender receives <see cref="GatewayCommands.DialManager"/>.
     /// </summary>
     /// <param name="Name">This node's cluster address, by which all other nodes know it.</param>
     /// <param name="Voters">The cluster addresses of the voters.</param>
@@ -30,10 +30,22 @@ internal static class LeadershipCommands
     /// Hands leadership over, if this node has it, and starts no more elections. The reply is
     /// <see cref="LeadershipEvents.Left"/>.
     /// </summary>
-    public sealed record Leave : INoSerializationVerificationNeeded
-    {
-        public static Leave Instance { get; } = new();
-    }
+    public sealed record Leave : INoSerializationVerificationNeeded;
+}
+
+/// <summary>Leadership messages for a link to send.</summary>
+internal static class PeerNotices
+{
+    /// <summary>Sends a leadership message. Delivery is not guaranteed.</summary>
+    public sealed record Notify(LeadershipMessage Message) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>Sends this node's identity and voter status to the peer.</summary>
+    public sealed record Introduce(PeerStatus Standing) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>Announces the current or upcoming leader to the peer (action 6).</summary>
+    /// <param name="Leader">The leader's cluster address.</param>
+    /// <param name="Epoch">The leader's epoch.</param>
+    public sealed record Announce(string Leader, long Epoch) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }
 
 /// <summary>Events from the gateway to the <see cref="LeadershipActor"/>, and from it to other actors.</summary>
@@ -57,24 +69,13 @@ internal static class LeadershipEvents
     /// <param name="Epoch">The epoch at the time of the announcement.</param>
     public sealed record Moved(string Leader, long Epoch) : INoSerializationVerificationNeeded;
 
-    /// <summary>Asks the gateway to keep a link to a server.</summary>
-    /// <param name="Name">The server's cluster address. It is this node's own address after a promotion to manager.</param>
-    /// <param name="Reports">Whether the server is a manager that must receive reports.</param>
-    public sealed record Dial(string Name, bool Reports) : INoSerializationVerificationNeeded;
-
-    /// <summary>Asks the gateway to end its link to a server that is no longer a voter.</summary>
-    public sealed record HangUp(string Name) : INoSerializationVerificationNeeded;
-
     /// <summary>
     /// Gives the manager the new leader's cluster address, so that it can notify servers that have no other source.
     /// </summary>
     public sealed record LeaderChanged(string Leader, long Epoch, bool IsSelf) : INoSerializationVerificationNeeded;
 
     /// <summary>The handover has finished or timed out, or this node was not the leader.</summary>
-    public sealed record Left : INoSerializationVerificationNeeded
-    {
-        public static Left Instance { get; } = new();
-    }
+    public sealed record Left : INoSerializationVerificationNeeded;
 }
 
 /// <summary>

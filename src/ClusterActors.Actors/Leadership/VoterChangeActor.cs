@@ -14,10 +14,7 @@ namespace ClusterActors.Actors.Leadership;
 /// </summary>
 internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded;
 
     /// <summary>The request in progress.</summary>
     private sealed record Change(IActorRef Asker, string Address, bool Adds, TimeSpan Since)
@@ -90,7 +87,7 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWit
         else if (VoterChanges.AddressOf(request.Node, newest) is { } address)
         {
             _change = new Change(Sender, address, request.Adds, gate.Now);
-            Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TimeSpan.Zero, Interval);
+            Timers.StartPeriodicTimer(new Tick(), new Tick(), TimeSpan.Zero, Interval);
         }
         else
         {
@@ -132,7 +129,7 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWit
     {
         Answer(_change!.Asker, reply);
         _change = null;
-        Timers.Cancel(Tick.Instance);
+        Timers.Cancel(new Tick());
     }
 
     private void Answer(IActorRef asker, Reply reply)

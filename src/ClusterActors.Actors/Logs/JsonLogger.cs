@@ -5,7 +5,6 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 using Akka.Event;
-using Akka.Util;
 
 namespace ClusterActors.Actors.Logs;
 

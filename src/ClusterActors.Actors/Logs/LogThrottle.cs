@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Logs;
 
@@ -8,20 +9,8 @@ namespace ClusterActors.Actors.Logs;
 /// Rate-limits log lines that a remote peer can trigger, such as rejections. The first of a kind is logged immediately, and the
 /// rest as one line per minute with a count. Thread-safe; one instance per actor system.
 /// </summary>
-internal sealed class LogThrottle : IExtension, IDisposable
+internal sealed class LogThrottle : IDisposable
 {
-    private sealed class Id(TimeProvider time) : ExtensionIdProvider<LogThrottle>
-    {
-        public static Id Instance { get; } = new(TimeProvider.System);
-
-        public override LogThrottle CreateExtension(ExtendedActorSystem system)
-        {
-            var throttle = new LogThrottle(time);
-            system.RegisterOnTermination(throttle.Dispose);
-            return throttle;
-        }
-    }
-
     /// <summary>Lines of one kind that were logged or counted since the last tick.</summary>
     private sealed record Kind(ILoggingAdapter Log, LogLevel Level, string Template, object[] Values, int Suppressed);
 
@@ -40,10 +29,10 @@ internal sealed class LogThrottle : IExtension, IDisposable
     public LogThrottle(TimeProvider time) =>
         _timer = time.CreateTimer(static throttle => ((LogThrottle)throttle!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
-    public static LogThrottle Of(ActorSystem system) => Id.Instance.Apply(system);
+    public static LogThrottle Of(ActorSystem system) => NodeParts.GetOrAdd(system, static _ => new LogThrottle(TimeProvider.System));
 
     /// <summary>Sets the clock of an actor system's throttle. Call it before anything is logged.</summary>
-    public static void Install(ActorSystem system, TimeProvider time) => new Id(time).Apply(system);
+    public static void Install(ActorSystem system, TimeProvider time) => NodeParts.GetOrAdd(system, _ => new LogThrottle(time));
 
     /// <summary>
     /// Logs a line or counts it. <paramref name="kind"/> groups lines, for example by reason without the address.

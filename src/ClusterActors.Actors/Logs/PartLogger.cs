@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Logs;
@@ -9,15 +10,8 @@ namespace ClusterActors.Actors.Logs;
 /// The log level of each part of a node. A part is a top-level actor with its children, such as <c>manager</c>. Unlike
 /// <c>akka.loglevel</c>, which Akka's loggers cache at startup, it can change at run time. Thread-safe; one per actor system.
 /// </summary>
-internal sealed class LogLevels : IExtension
+internal sealed class LogLevels
 {
-    private sealed class Id : ExtensionIdProvider<LogLevels>
-    {
-        public static Id Instance { get; } = new();
-
-        public override LogLevels CreateExtension(ExtendedActorSystem system) => new(system.EventStream);
-    }
-
     /// <summary>The level of one part. Its loggers share this object, so they see a change immediately.</summary>
     internal sealed class Part(LogLevel level)
     {
@@ -39,7 +33,7 @@ internal sealed class LogLevels : IExtension
         Configured = new Part(bus.LogLevel);
     }
 
-    public static LogLevels Of(ActorSystem system) => Id.Instance.Apply(system);
+    public static LogLevels Of(ActorSystem system) => NodeParts.GetOrAdd(system, static system => new LogLevels(system.EventStream));
 
     /// <summary>The level of <c>akka.loglevel</c>, for loggers outside the parts.</summary>
     public Part Configured { get; }

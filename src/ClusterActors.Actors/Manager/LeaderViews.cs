@@ -3,7 +3,6 @@ using System.Globalization;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Leadership;
-using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerQueries;
 

@@ -1,17 +1,13 @@
 using Akka.Actor;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Actors.Manager.ManagerQueries;
 
 namespace ClusterActors.Actors.Manager;
 
 /// <summary>The manager's counters and latest state, for metrics. Only the manager writes them; any thread can read.</summary>
-internal sealed class ManagerFigures : IExtension
+internal sealed class ManagerFigures
 {
-    private sealed class Id : ExtensionIdProvider<ManagerFigures>
-    {
-        public override ManagerFigures CreateExtension(ExtendedActorSystem system) => new();
-    }
-
     private ManagerState? _state;
     private long _granted;
     private long _withoutCapacity;
@@ -19,7 +15,7 @@ internal sealed class ManagerFigures : IExtension
     private long _withoutAuthority;
 
     /// <summary>The figures of the node in an actor system.</summary>
-    public static ManagerFigures Of(ActorSystem system) => new Id().Apply(system);
+    public static ManagerFigures Of(ActorSystem system) => NodeParts.GetOrAdd(system, static _ => new ManagerFigures());
 
     /// <summary>Whether this node is a manager.</summary>
     public bool IsManager => Volatile.Read(ref _state) is not null;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Globalization;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Messages;

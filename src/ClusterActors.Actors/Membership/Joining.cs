@@ -88,7 +88,7 @@ internal static class Joining
         if (Others(largest, state.Self).Any())
             return TryJoin(state, largest, now);
         return MayForm(state, now) && !IsTrying(state, now)
-            ? (state with { TriedAt = now }, MembershipEffect.Form.Instance)
+            ? (state with { TriedAt = now }, new MembershipEffect.Form())
             : (state, null);
     }
 

@@ -46,7 +46,7 @@ internal sealed record MemberSetup(Config Required, Config Defaults, IReadOnlyLi
     }
 
     public ActorSystem CreateSystem() => ActorSystem.Create(
-        NodeRegistration.SystemName, ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(Over(Config.Empty).WithFallback(Defaults)), .. Setups]));
+        MembershipSystem.Name, ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(Over(Config.Empty).WithFallback(Defaults)), .. Setups]));
 }
 
 /// <summary>The Akka.Cluster roles that tell what a member can do.</summary>

@@ -20,10 +20,7 @@ namespace ClusterActors.Actors.Membership;
 /// </remarks>
 internal sealed class MembershipActor : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded, INotInfluenceReceiveTimeout
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded, INotInfluenceReceiveTimeout;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -73,7 +70,7 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
             ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents,
             typeof(ClusterEvent.IMemberEvent),
             typeof(ClusterEvent.ReachabilityEvent));
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TimeSpan.Zero, Interval);
+        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, Interval);
     }
 
     // The system stops when this node leaves the cluster, so its view of the members is no longer valid.

@@ -120,10 +120,7 @@ internal abstract record MembershipEffect
     public sealed record Join(ImmutableArray<Address> Through) : MembershipEffect;
 
     /// <summary>Forms a cluster that contains only this node.</summary>
-    public sealed record Form : MembershipEffect
-    {
-        public static Form Instance { get; } = new();
-    }
+    public sealed record Form : MembershipEffect;
 
     /// <summary>
     /// Stops the membership system because its cluster must yield to another. The numbers are the live members of each.

@@ -16,6 +16,9 @@ namespace ClusterActors.Actors.Membership;
 /// </summary>
 internal sealed class MembershipSystem : IDisposable
 {
+    /// <summary>The name of every member's actor system, which Akka.Cluster requires to be the same.</summary>
+    public const string Name = "cluster-actors";
+
     private const string Tcp = "akka.remote.dot-netty.tcp";
 
     private readonly ActorSystem _node;

@@ -20,29 +20,17 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
     /// <param name="Done">Called when this node has left, or after <see cref="LeaveTimeout"/>.</param>
     public sealed record Leave(Action Done) : INoSerializationVerificationNeeded;
 
-    private sealed record CheckStartup : INoSerializationVerificationNeeded
-    {
-        public static CheckStartup Instance { get; } = new();
-    }
+    private sealed record CheckStartup : INoSerializationVerificationNeeded;
 
-    private sealed record Begin : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Begin Instance { get; } = new();
-    }
+    private sealed record Begin : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Started(ActorSystem System) : INoSerializationVerificationNeeded;
 
     private sealed record NotStarted(string Reason) : INoSerializationVerificationNeeded;
 
-    private sealed record Ended : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Ended Instance { get; } = new();
-    }
+    private sealed record Ended : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record LeaveTimedOut : INoSerializationVerificationNeeded
-    {
-        public static LeaveTimedOut Instance { get; } = new();
-    }
+    private sealed record LeaveTimedOut : INoSerializationVerificationNeeded;
 
     /// <summary>The timeout for a graceful leave. After it, the other members detect the departure themselves.</summary>
     public static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(8);
@@ -78,8 +66,8 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
     {
         var self = Self;
         _startup.Ready.ContinueWith(
-            _ => self.Tell(Begin.Instance, ActorRefs.NoSender), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
-        Timers.StartPeriodicTimer(nameof(CheckStartup), CheckStartup.Instance, CheckInterval);
+            _ => self.Tell(new Begin(), ActorRefs.NoSender), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+        Timers.StartPeriodicTimer(nameof(CheckStartup), new CheckStartup(), CheckInterval);
     }
 
     protected override void PostStop() => _system?.Terminate();
@@ -139,7 +127,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
                 break;
             case Leave leave:
                 _left = leave.Done;
-                Timers.StartSingleTimer(nameof(LeaveTimedOut), LeaveTimedOut.Instance, LeaveTimeout);
+                Timers.StartSingleTimer(nameof(LeaveTimedOut), new LeaveTimedOut(), LeaveTimeout);
                 break;
             case LeaveTimedOut:
                 FinishLeaving(_left!);
@@ -158,7 +146,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         _system = system;
         _startedAt = _time.GetTimestamp();
         system.WhenTerminated.ContinueWith(
-            _ => self.Tell(Ended.Instance, ActorRefs.NoSender), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+            _ => self.Tell(new Ended(), ActorRefs.NoSender), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
         Become(Living);
         if (_left is not null)
             LeaveCluster(system);
@@ -174,7 +162,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
                 break;
             case Leave leave:
                 _left = leave.Done;
-                Timers.StartSingleTimer(nameof(LeaveTimedOut), LeaveTimedOut.Instance, LeaveTimeout);
+                Timers.StartSingleTimer(nameof(LeaveTimedOut), new LeaveTimedOut(), LeaveTimeout);
                 LeaveCluster(_system!);
                 break;
             case Begin:
@@ -204,7 +192,7 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
 
         (var pause, _backoff) = _backoff.Fail(Random.Shared.NextDouble());
         _log.Warning("{Reason}; rejoining in {Pause:0.0} s. Its clients and links are not affected", reason, pause.TotalSeconds);
-        Timers.StartSingleTimer(nameof(Begin), Begin.Instance, pause);
+        Timers.StartSingleTimer(nameof(Begin), new Begin(), pause);
         Become(Pausing);
     }
 

@@ -1,11 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Backup.Custody;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Messages;
@@ -18,15 +15,11 @@ namespace ClusterActors.Actors.Metrics;
 /// </summary>
 internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded;
 
     private const string ProtocolVersion = "1";
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private readonly Departure _departure = Departure.Of(Context.System);
     private readonly MoveProgress _moves = MoveProgress.Of(Context.System);
     private readonly ProgramFigures _program = ProgramFigures.Of(Context.System);
     private readonly Readiness _readiness = Readiness.Of(Context.System);
@@ -38,7 +31,7 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
     private readonly IActorRef _commands;
     private readonly LeadershipGate _gate;
     private readonly ManagerOnDemand _manager;
-    private readonly OriginStatusTable _origins;
+    private readonly IReadOnlyList<Func<ServerReport, ServerReport>> _additions;
     private readonly Queue<FleetEvent> _events = new();
     private GatewayCommands.Status _links = new(0, 0, 0);
 
@@ -50,11 +43,11 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
         IActorRef commands,
         LeadershipGate gate,
         ManagerOnDemand manager,
-        OriginStatusTable origins)
+        IReadOnlyList<Func<ServerReport, ServerReport>> additions)
     {
         _gate = gate;
         _manager = manager;
-        _origins = origins;
+        _additions = additions;
         _settings = settings;
         _sampler = sampler;
         _worker = worker;
@@ -72,8 +65,8 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
         IActorRef commands,
         LeadershipGate gate,
         ManagerOnDemand manager,
-        OriginStatusTable origins) =>
-        Akka.Actor.Props.Create(() => new MetricsReporterActor(settings, sampler, worker, gateway, commands, gate, manager, origins));
+        IReadOnlyList<Func<ServerReport, ServerReport>> additions) =>
+        Akka.Actor.Props.Create(() => new MetricsReporterActor(settings, sampler, worker, gateway, commands, gate, manager, additions));
 
     protected override void PreStart()
     {
@@ -83,7 +76,7 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
         _gateway.Tell(GatewayCommands.Subscribe.Instance);
         _commands.Tell(WorkerCommands.Subscribe.Instance);
         _readiness.LastResortChanged += ReportNow;
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _settings.Interval);
+        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), _settings.Interval);
     }
 
     protected override void PostStop() => _readiness.LastResortChanged -= ReportNow;
@@ -117,13 +110,13 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
         }
     }
 
-    private void ReportNow() => _self.Tell(Tick.Instance, ActorRefs.NoSender);
+    private void ReportNow() => _self.Tell(new Tick(), ActorRefs.NoSender);
 
     private ServerReport Build(WorkerQueries.Status worker)
     {
         FleetEvent[] events = [.. _events];
         _events.Clear();
-        return _program.AddTo(ReportFigures.Of(worker, _links, _sampler.Sample())) with
+        var report = _program.AddTo(ReportFigures.Of(worker, _links, _sampler.Sample())) with
         {
             Node = _settings.Node,
             Run = _gate.Run,
@@ -132,12 +125,11 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
             Role = _settings.Role | (_manager.Current is null ? 0 : 2),
             Urls = _settings.UrlsOf(worker.Ports),
             Leases = worker.Leases,
-            Origins = _origins.Current,
-            Decommissioned = _departure.IsDecommissioned,
             Movable = _moves.Movable,
             Moving = _moves.Moving is > 0 and var moving ? moving : null,
             Events = events,
         };
+        return _additions.Aggregate(report, static (sum, add) => add(sum));
     }
 }
 

@@ -1,5 +1,6 @@
 using System.Reflection;
 using Akka.Actor;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
@@ -7,18 +8,13 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Metrics;
 
 /// <summary>The part of a worker's report that is about its program and its handler. Thread-safe.</summary>
-internal sealed class ProgramFigures : IExtension
+internal sealed class ProgramFigures
 {
-    private sealed class Id : ExtensionIdProvider<ProgramFigures>
-    {
-        public override ProgramFigures CreateExtension(ExtendedActorSystem system) => new();
-    }
-
     private sealed record Handler(string? Version, HandlerFailures Failures, HandlerTimer Timer);
 
     private volatile Handler? _handler;
 
-    public static ProgramFigures Of(ActorSystem system) => new Id().Apply(system);
+    public static ProgramFigures Of(ActorSystem system) => NodeParts.GetOrAdd(system, static _ => new ProgramFigures());
 
     /// <summary>Names the handler of a starting worker.</summary>
     public void Watch(IBusinessHandler handler, HandlerFailures failures, HandlerTimer timer) =>

@@ -15,10 +15,7 @@ namespace ClusterActors.Actors.Rooms;
 /// </remarks>
 internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent) : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Listed(IReadOnlyList<AlarmEntry> Entries, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -68,7 +65,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
         {
             case RoomRequest request when _shard < 0 && AlarmIndex.ShardOf(request.Room) is { } shard:
                 _shard = shard;
-                Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TimeSpan.Zero, Interval);
+                Timers.StartPeriodicTimer(new Tick(), new Tick(), TimeSpan.Zero, Interval);
                 break;
             case Tick:
                 OnTick();

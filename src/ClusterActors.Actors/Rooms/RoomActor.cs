@@ -19,10 +19,7 @@ namespace ClusterActors.Actors.Rooms;
 internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : UntypedActor, IDisposable
 {
     /// <summary>Asks the room to stop if it has been idle for <see cref="RoomOptions.IdleTimeout"/>.</summary>
-    public sealed record StopIfIdle : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static StopIfIdle Instance { get; } = new();
-    }
+    public sealed record StopIfIdle : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record LoadEnded(RoomActor Owner, LoadedRoom? Room, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 

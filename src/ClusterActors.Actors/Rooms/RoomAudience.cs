@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Rooms;
@@ -33,7 +32,7 @@ internal interface IRoomAudience
 /// <param name="host">The worker.</param>
 /// <param name="groups">Its groups; <see langword="null"/> on a node without a worker, where no room runs.</param>
 /// <param name="maxBytes">The maximum size of a message.</param>
-internal sealed class RoomAudience(IBusinessHost host, GroupService? groups, int maxBytes) : IRoomAudience
+internal sealed class RoomAudience(IBusinessHost host, ISubscriberGroups? groups, int maxBytes) : IRoomAudience
 {
     private const string Prefix = "$rooms/";
 

@@ -33,7 +33,7 @@ internal sealed class RoomKeeperActor(RoomRuntime runtime) : UntypedActor, IWith
                 break;
             case StopIdleRooms:
                 foreach (var (_, room) in runtime.Types.SelectMany(type => type.Live).Where(room => room.Value.IdleFor >= runtime.Options.IdleTimeout))
-                    room.Actor.Tell(RoomActor.StopIfIdle.Instance);
+                    room.Actor.Tell(new RoomActor.StopIfIdle());
                 break;
             default:
                 Unhandled(message);

@@ -6,24 +6,12 @@ using ClusterActors.Actors.Hosting;
 namespace ClusterActors.Actors.Telemetry;
 
 /// <summary>
-/// A node's .NET meter <c>ClusterActors</c>. Components keep their own counters, which <see cref="NodeInstruments"/> reads on
+/// A node's .NET meter <c>ClusterActors</c>. Components keep their own counters, which observable instruments read on
 /// collection. Only durations are recorded as they happen, and only while a listener is attached. Each node in a process has
 /// its own meter, with the tag <c>clusteractors.node</c> and the actor system as its scope.
 /// </summary>
-internal sealed class NodeMetrics : IExtension, IDisposable
+internal sealed class NodeMetrics : IDisposable
 {
-    private sealed class Id(string? node) : ExtensionIdProvider<NodeMetrics>
-    {
-        public static Id Instance { get; } = new(null);
-
-        public override NodeMetrics CreateExtension(ExtendedActorSystem system)
-        {
-            var metrics = new NodeMetrics(node ?? system.Name, system);
-            system.RegisterOnTermination(metrics.Dispose);
-            return metrics;
-        }
-    }
-
     public const string MeterName = "ClusterActors";
 
     // Bucket bounds in seconds: from an echo to a noticeable delay, and from one request to a day.
@@ -59,10 +47,10 @@ internal sealed class NodeMetrics : IExtension, IDisposable
     /// <summary>Reloads of the configuration or of secret files.</summary>
     public Counter<long> Reloads { get; }
 
-    public static NodeMetrics Of(ActorSystem system) => Id.Instance.Apply(system);
+    public static NodeMetrics Of(ActorSystem system) => NodeParts.GetOrAdd(system, static system => new NodeMetrics(system.Name, system));
 
     /// <summary>Sets the node id of an actor system's meter. Call it before the meter is first used.</summary>
-    public static NodeMetrics Install(ActorSystem system, string node) => new Id(node).Apply(system);
+    public static NodeMetrics Install(ActorSystem system, string node) => NodeParts.GetOrAdd(system, system => new NodeMetrics(node, system));
 
     public void CountRepair(StoreRepair cause) => _repairs.Add(1, KeyValuePair.Create<string, object?>("clusteractors.cause", cause.ToString().ToLowerInvariant()));
 

@@ -1,7 +1,4 @@
-using System.Collections.Immutable;
-using System.Net;
 using System.Reflection;
-using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker.Chat;
 

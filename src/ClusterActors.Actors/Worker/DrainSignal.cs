@@ -1,18 +1,14 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Worker;
 
 /// <summary>The source of <see cref="IBusinessHost.Draining"/>. Thread-safe.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A cancellation source without a timer holds nothing.")]
-internal sealed class DrainSignal : IExtension
+internal sealed class DrainSignal
 {
-    private sealed class Id : ExtensionIdProvider<DrainSignal>
-    {
-        public override DrainSignal CreateExtension(ExtendedActorSystem system) => new(system);
-    }
-
     private readonly ILoggingAdapter _log;
     private readonly CoordinatedShutdown _shutdown;
     private CancellationTokenSource _source = new();
@@ -21,10 +17,10 @@ internal sealed class DrainSignal : IExtension
     {
         _log = Logging.GetLogger(system, "worker");
         _shutdown = CoordinatedShutdown.Get(system);
-        _shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "signal-drain", () =>
+        system.OnStop(StopStage.Leave, "signal-drain", () =>
         {
             Set(isDraining: true);
-            return Task.FromResult(Akka.Done.Instance);
+            return Task.CompletedTask;
         });
     }
 
@@ -32,7 +28,7 @@ internal sealed class DrainSignal : IExtension
     public CancellationToken Token => Volatile.Read(ref _source).Token;
 
     /// <summary>Returns the signal of a node.</summary>
-    public static DrainSignal Of(ActorSystem system) => new Id().Apply(system);
+    public static DrainSignal Of(ActorSystem system) => NodeParts.GetOrAdd(system, static system => new DrainSignal(system));
 
     /// <summary>Cancels the token, or replaces a cancelled one. A node that is shutting down stays draining.</summary>
     public void Set(bool isDraining)

@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
-using System.Reflection;
 using Akka.Event;
-using ClusterActors.Actors.Data;
 
 namespace ClusterActors.Actors.Worker;
 

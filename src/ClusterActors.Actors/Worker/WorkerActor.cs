@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker.Commands;
@@ -71,7 +70,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
             StartThread();
         _waitsForStore = _options.Backup is not null;
         if (_waitsForStore)
-            _options.Backup.Tell(PrimaryCommands.Subscribe.Instance);
+            _options.Backup.Tell(new SubscribeToStore());
         else
             StartPorts();
     }
@@ -80,7 +79,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case PrimaryEvents.Status standing:
+            case LocalStoreStatus standing:
                 HandleStanding(standing);
                 break;
             case DiskStatus disk:
@@ -251,7 +250,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         _threads.Add(thread, actor);
     }
 
-    private void HandleStanding(PrimaryEvents.Status standing)
+    private void HandleStanding(LocalStoreStatus standing)
     {
         _rejectsWrites = standing.Refusal is not null || !standing.Serves;
         UpdateReadiness();

@@ -63,7 +63,7 @@ internal static class NodeLife
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             await host.StopAsync(CancellationToken.None).ConfigureAwait(false);
-            return NodeEnd.Left.Instance;
+            return new NodeEnd.Left();
         }
     }
 
@@ -77,7 +77,7 @@ internal static class NodeLife
     /// <summary>Reloads the configuration on SIGHUP. The log has the result.</summary>
     private static void Reload(ActorSystem system)
     {
-        if (RunningNode.In(system)?.Live.Reloader is { } reloader)
+        if (NodeContext.In(system)?.Live.Reloader is { } reloader)
             reloader.Tell(new ReloadOrder(new Protocol.Reloading.ReloadRequest { By = "SIGHUP" }, "this machine"), ActorRefs.NoSender);
         else
             system.Log.Warning("The settings were not reloaded, because the node is still starting. Reload them again when it is ready");
@@ -98,7 +98,7 @@ internal static class NodeLife
     private static NodeEnd WhyEnded(ActorSystem system, CancellationToken stop) => CoordinatedShutdown.Get(system).ShutdownReason switch
     {
         StoreBrokenReason broken => new NodeEnd.StoreBroken(broken.Why),
-        _ when stop.IsCancellationRequested => NodeEnd.Left.Instance,
+        _ when stop.IsCancellationRequested => new NodeEnd.Left(),
         HandlerStoppedReason => new NodeEnd.Ended("a background service of its handler has failed or has stopped the application"),
         var reason => new NodeEnd.Ended($"its actor system ended ({reason?.GetType().Name ?? "for no known reason"})"),
     };
@@ -128,10 +128,7 @@ internal abstract record NodeEnd
     }
 
     /// <summary>The node was asked to stop and left gracefully.</summary>
-    public sealed record Left : NodeEnd
-    {
-        public static Left Instance { get; } = new();
-    }
+    public sealed record Left : NodeEnd;
 
     /// <summary>The node could not start.</summary>
     public sealed record NotStarted(string Reason) : NodeEnd;

@@ -26,7 +26,11 @@ public static class MessageReader
     internal static bool TryReadHead(ReadOnlySpan<byte> line, out Message? message, out Reply? refusal) =>
         Read(line, isHead: true, out message, out refusal);
 
-    private static bool Read(ReadOnlySpan<byte> payload, bool isHead, out Message? message, out Reply? refusal)
+    /// <summary>Reads one message. One with an action in <paramref name="featureActions"/> becomes a <see cref="FeatureRequest"/>.</summary>
+    internal static bool TryReadWith(ReadOnlySpan<byte> payload, ICollection<int> featureActions, out Message? message, out Reply? refusal) =>
+        Read(payload, isHead: false, out message, out refusal, featureActions);
+
+    private static bool Read(ReadOnlySpan<byte> payload, bool isHead, out Message? message, out Reply? refusal, ICollection<int>? featureActions = null)
     {
         message = null;
         var report = new ReportReader();
@@ -48,11 +52,12 @@ public static class MessageReader
                 Partitions.PlacementRequest.Action => Partitions.PlacementRequest.Read(payload),
                 var action when Inventory.InventoryRequest.Knows(action) => Inventory.InventoryRequest.Read(action, payload),
                 var action when CommandReader.Knows(action) => CommandReader.Read(action, payload),
-                var action when AuthorityNote.Knows(action) => ReadNote((int)action, payload),
+                var action when AuthorityNote.Knows(action) => ReadParameters(payload, values => new AuthorityNote((int)action) { Values = values }),
                 var action when AuthorityReader.Knows(action) => AuthorityReader.Read(action, payload),
                 VoterChangeRequest.Action => VoterChangeRequest.Read(payload),
                 Rooms.RoomsRequest.Action => Rooms.RoomsRequest.Read(payload),
                 1000 or 2000 => ReadReply(payload, envelope.Action == 2000),
+                <= int.MaxValue and var action when featureActions?.Contains((int)action) == true => ReadParameters(payload, values => new FeatureRequest((int)action, values)),
                 _ => (null, null),
             };
             if (message is null && reason is null)
@@ -151,7 +156,7 @@ public static class MessageReader
         return flag || text == "0";
     }
 
-    private static (Message? Message, string? Reason) ReadNote(int action, ReadOnlySpan<byte> payload)
+    private static (Message? Message, string? Reason) ReadParameters(ReadOnlySpan<byte> payload, Func<List<Parameter>, Message> create)
     {
         var values = new List<Parameter>();
         var position = 0;
@@ -167,7 +172,7 @@ public static class MessageReader
             values.Add(new Parameter(key, text));
         }
 
-        return (new AuthorityNote(action) { Values = values }, null);
+        return (create(values), null);
     }
 
     private static (Message? Message, string? Reason) ReadReply(ReadOnlySpan<byte> payload, bool failed)
@@ -207,6 +212,11 @@ public abstract record Message
     /// <summary>Parameter <c>seq</c>: the request id, which the reply repeats; at most 32 characters.</summary>
     public string? Seq { get; init; }
 }
+
+/// <summary>A request whose action a feature has registered. The feature checks the parameters itself.</summary>
+/// <param name="Action">Parameter <c>action</c>.</param>
+/// <param name="Values">All parameters except <c>action</c> and <c>seq</c>.</param>
+internal sealed record FeatureRequest(int Action, IReadOnlyList<Parameter> Values) : Message;
 
 /// <summary>Receives the parameters of a report, independent of the output format.</summary>
 internal interface IReportSink

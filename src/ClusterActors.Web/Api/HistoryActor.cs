@@ -8,10 +8,7 @@ namespace ClusterActors.Web.Api;
 /// </summary>
 internal sealed class HistoryActor : UntypedActor, IWithTimers
 {
-    private sealed record TakeSample : INoSerializationVerificationNeeded
-    {
-        public static TakeSample Instance { get; } = new();
-    }
+    private sealed record TakeSample : INoSerializationVerificationNeeded;
 
     private readonly HistoryRecorder _history;
 
@@ -21,7 +18,7 @@ internal sealed class HistoryActor : UntypedActor, IWithTimers
 
     public static Props Props(HistoryRecorder history) => Akka.Actor.Props.Create(() => new HistoryActor(history));
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(TakeSample), TakeSample.Instance, TimeSpan.Zero, FleetHistory.Step);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(TakeSample), new TakeSample(), TimeSpan.Zero, FleetHistory.Step);
 
     protected override void OnReceive(object message)
     {

@@ -15,7 +15,7 @@ internal static class LogEndpoints
     private const string Path = "/api/v1/log";
 
     /// <summary>Maps the routes. <paramref name="node"/> is <see langword="null"/> in a standalone dashboard.</summary>
-    public static void MapLog(this IEndpointRouteBuilder routes, RunningNode? node)
+    public static void MapLog(this IEndpointRouteBuilder routes, NodeContext? node)
     {
         if (node is null)
         {

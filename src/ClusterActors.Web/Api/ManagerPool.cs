@@ -34,7 +34,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     private AccessKey? NodeKey { get; init; }
 
     /// <summary>Creates a pool for the managers that a node knows. The node itself comes first if it is a manager.</summary>
-    public static ManagerPool Of(RunningNode node)
+    public static ManagerPool Of(NodeContext node)
     {
         var (settings, clusterPort, time) = (node.Settings, node.Startup.ClusterPort, node.Time);
         if (!settings.ClustersSwitch)

@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Routing;
 namespace ClusterActors.Web.Api;
 
 /// <summary>The routes for backends. A worker executes their requests itself, and other nodes forward them to a worker.</summary>
-internal sealed class PushEndpoints(ManagerPool managers, RunningNode? node)
+internal sealed class PushEndpoints(ManagerPool managers, NodeContext? node)
 {
     private const string Path = "/api/v1/push";
 
@@ -49,7 +49,7 @@ internal sealed class PushEndpoints(ManagerPool managers, RunningNode? node)
     {
         if (request.WhyInvalid() is { } error)
             throw new ArgumentException(error);
-        if (node is null || NodeParts.Of(node.System).Host.Push is not { } worker)
+        if (node is null || node.Get<BusinessHost>().Push is not { } worker)
             return await managers.Relay.ExecuteAsync<T>(request, context.RequestAborted);
         var reply = await worker.ExecuteAsync(request);
         return reply.Answer is { } answer

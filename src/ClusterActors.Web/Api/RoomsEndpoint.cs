@@ -11,16 +11,16 @@ namespace ClusterActors.Web.Api;
 /// <summary>Serves the counts of rooms. Ids and state are left to the command line, because viewers may use this route.</summary>
 internal static class RoomsEndpoint
 {
-    public static void MapRooms(this IEndpointRouteBuilder routes, ManagerPool managers, RunningNode? node) => routes.MapQuery<RoomsJson>(
+    public static void MapRooms(this IEndpointRouteBuilder routes, ManagerPool managers, NodeContext? node) => routes.MapQuery<RoomsJson>(
         "/api/v1/rooms",
         new("getRooms", "Counts the rooms and their calls by worker and type."),
         async context => RoomsJson.Of(await AskAsync(managers, node, context.RequestAborted)));
 
-    private static async Task<RoomsView> AskAsync(ManagerPool managers, RunningNode? node, CancellationToken cancellation)
+    private static async Task<RoomsView> AskAsync(ManagerPool managers, NodeContext? node, CancellationToken cancellation)
     {
         if (node is { Settings.JoinsAkkaCluster: false })
         {
-            return RoomsStart.Find(node.System) is { } rooms
+            return RoomsFeature.Find(node) is { } rooms
                 ? await RoomReports.OfAsync(rooms, node.Settings.Node, hasLease: true, new RoomsRequest(), readsStore: false)
                 : RoomsView.Empty;
         }

@@ -1,3 +1,4 @@
+using ClusterActors.Actors.FleetStore;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Protocol.Inventory;
@@ -10,9 +11,9 @@ namespace ClusterActors.Web.Api;
 internal static class StandalonePartitions
 {
     /// <summary>Returns all partitions, or none until the fleet store is first used.</summary>
-    public static IReadOnlyList<StoreView> Of(RunningNode node)
+    public static IReadOnlyList<StoreView> Of(NodeContext node)
     {
-        var partitions = NodeParts.Of(node.System).Router.Partitions;
+        var partitions = node.Get<StoreRouter>().Partitions;
         var (statuses, refusal) = (partitions.Statuses.Current.ToDictionary(status => status.Origin), Readiness.Of(node.System).StoreProblem);
 
         // A store that cannot be opened has no table.

@@ -13,7 +13,7 @@ internal static class HealthEndpoints
     /// <summary>
     /// Maps <c>/livez</c> and <c>/readyz</c>. <paramref name="node"/> is <see langword="null"/> in a standalone dashboard.
     /// </summary>
-    public static void MapHealth(this IEndpointRouteBuilder routes, RunningNode? node)
+    public static void MapHealth(this IEndpointRouteBuilder routes, NodeContext? node)
     {
         routes.MapRead("/livez", static context => context.Response.WriteAsync("ok\n"));
         routes.MapRead("/readyz", context =>

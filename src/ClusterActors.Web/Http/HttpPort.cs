@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Akka;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors;
@@ -12,26 +11,21 @@ using ClusterActors.Web.Api;
 namespace ClusterActors.Web.Http;
 
 /// <summary>
-/// An Akka extension that opens the HTTP port when the node is ready. To save memory and startup time, Kestrel starts with
+/// Opens the HTTP port when the node is ready. To save memory and startup time, Kestrel starts with
 /// the first connection. A failure here does not affect the node.
 /// </summary>
-internal sealed class HttpPort : IExtension
+internal sealed class HttpPort
 {
-    private sealed class Id(RunningNode node) : ExtensionIdProvider<HttpPort>
-    {
-        public override HttpPort CreateExtension(ExtendedActorSystem system) => new(node);
-    }
-
     private const int Backlog = 512;
 
     // A normal start opens all other ports well within this time.
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource<Uri?> _address = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly RunningNode _node;
+    private readonly NodeContext _node;
     private readonly ILoggingAdapter _log;
 
-    private HttpPort(RunningNode node)
+    private HttpPort(NodeContext node)
     {
         _node = node;
         _log = Logging.GetLogger(node.System, "http");
@@ -39,20 +33,19 @@ internal sealed class HttpPort : IExtension
 
     /// <summary>Returns the URL of a node's HTTP port when it has opened, or <see langword="null"/> if there is none.</summary>
     public static Task<Uri?> AddressIn(ActorSystem system) =>
-        system.TryGetExtension<HttpPort>(out var port) ? port._address.Task : Task.FromResult<Uri?>(null);
+        NodeParts.Find<HttpPort>(system)?._address.Task ?? Task.FromResult<Uri?>(null);
 
     /// <summary>Opens the port when the node is ready. Returns immediately.</summary>
-    public static void Begin(RunningNode node)
+    public static void Begin(NodeContext node)
     {
-        var port = (HttpPort)node.System.RegisterExtension(new Id(node));
+        var port = node.Add(new HttpPort(node));
         var end = new CancellationTokenSource();
         var run = port.RunAsync(end.Token);
-        CoordinatedShutdown.Get(node.System).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "http", async () =>
+        node.System.OnStop(StopStage.Last, "http", async () =>
         {
             await end.CancelAsync().ConfigureAwait(false);
             await run.ConfigureAwait(false);
             end.Dispose();
-            return Done.Instance;
         });
     }
 

@@ -6,6 +6,15 @@ namespace ClusterActors.Web.Http;
 /// <summary>Adds the HTTP port to a node: dashboard, API, health probes and metrics.</summary>
 public static class HttpRegistration
 {
+    private sealed class Feature : INodeFeature
+    {
+        public void Start(StartStage stage, NodeContext node)
+        {
+            if (stage == StartStage.Probes && node.Settings.Http.Enabled && node.Find<HttpPort>() is null)
+                HttpPort.Begin(node);
+        }
+    }
+
     /// <summary>
     /// Adds the port that the <c>http</c> settings describe. Call it after <c>AddClusterActors</c>. The port opens when the node
     /// is ready, or after 5 seconds of a slow start. If it cannot open, the node logs a warning and keeps running.
@@ -14,16 +23,10 @@ public static class HttpRegistration
     public static AkkaConfigurationBuilder AddClusterActorsHttp(this AkkaConfigurationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.AddSetup(new NodeStartingSetup(Open)).AddStartup((system, _) =>
+        return builder.AddNodeFeature(new Feature()).AddStartup((system, _) =>
         {
-            if (RunningNode.In(system) is null)
+            if (NodeContext.In(system) is null)
                 throw new InvalidOperationException($"{nameof(AddClusterActorsHttp)} requires a node. Call AddClusterActors first.");
         });
-    }
-
-    private static void Open(RunningNode node)
-    {
-        if (node.Settings.Http.Enabled)
-            HttpPort.Begin(node);
     }
 }

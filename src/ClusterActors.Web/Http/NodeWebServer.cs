@@ -15,7 +15,7 @@ internal static class NodeWebServer
 {
     private const string EvictedLine = "Closed an old HTTP connection from {Remote} to admit a new one: {Limit} connections are open";
 
-    public static async Task RunAsync(RunningNode node, ClaimedListener listener, PortTls? tls, HistoryRecorder history, ILoggingAdapter log, CancellationToken stop)
+    public static async Task RunAsync(NodeContext node, ClaimedListener listener, PortTls? tls, HistoryRecorder history, ILoggingAdapter log, CancellationToken stop)
     {
         var (settings, live) = (node.Settings, node.Live);
         await using var managers = ManagerPool.Of(node);

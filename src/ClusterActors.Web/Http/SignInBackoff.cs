@@ -1,3 +1,5 @@
+using ClusterActors.Protocol;
+
 namespace ClusterActors.Web.Http;
 
 /// <summary>
@@ -19,5 +21,5 @@ internal sealed record SignInBackoff(int Count, DateTimeOffset Last)
     public SignInBackoff Add(DateTimeOffset now) => new(now - Last > ResetAfter ? 1 : Count + 1, now);
 
     /// <summary>The delay for the latest failure.</summary>
-    public TimeSpan Wait => MinDelay * Math.Pow(2, Math.Min(Count, 10) - 1) is var wait && wait < MaxDelay ? wait : MaxDelay;
+    public TimeSpan Wait => Backoff.Pause(MinDelay, MaxDelay, Count - 1);
 }

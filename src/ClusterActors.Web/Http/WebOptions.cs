@@ -25,7 +25,7 @@ internal sealed record WebOptions
     public TicketEndpoint? Ticket { get; init; }
 
     /// <summary>The node, or <see langword="null"/> in a standalone dashboard.</summary>
-    public RunningNode? Node { get; init; }
+    public NodeContext? Node { get; init; }
 
     public required TimeProvider Time { get; init; }
 

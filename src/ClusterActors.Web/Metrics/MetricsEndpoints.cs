@@ -18,7 +18,7 @@ internal static class MetricsEndpoints
     /// <summary>
     /// Maps <c>/metrics</c>. To save memory, OpenTelemetry starts with the first scrape, which includes earlier counts.
     /// </summary>
-    public static void MapMetrics(this IEndpointRouteBuilder routes, RunningNode node)
+    public static void MapMetrics(this IEndpointRouteBuilder routes, NodeContext node)
     {
         if (OtelEnvironment.OfProcess.IsDisabled)
         {
@@ -31,7 +31,7 @@ internal static class MetricsEndpoints
         routes.MapRead(Path, context => scrape.Value(context));
     }
 
-    private static RequestDelegate Begin(IApplicationBuilder app, RunningNode node)
+    private static RequestDelegate Begin(IApplicationBuilder app, NodeContext node)
     {
         var provider = Sdk.CreateMeterProviderBuilder().AddNode(node).AddPrometheusExporter(Configure).Build();
         node.System.RegisterOnTermination(provider.Dispose);

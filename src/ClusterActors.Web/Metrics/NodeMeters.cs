@@ -12,7 +12,7 @@ internal static class NodeMeters
     private const string Service = "cluster-actors";
 
     /// <summary>Adds the meters and the resource of a node. Other nodes in this process are excluded.</summary>
-    public static MeterProviderBuilder AddNode(this MeterProviderBuilder builder, RunningNode node) => builder
+    public static MeterProviderBuilder AddNode(this MeterProviderBuilder builder, NodeContext node) => builder
         .ConfigureResource(resource => Describe(resource, node.Settings.Node))
         .AddMeter(NodeMetrics.MeterName, Runtime)
         .AddView(instrument => instrument.Meter.Name == Runtime || instrument.Meter.Scope == node.System ? null : MetricStreamConfiguration.Drop);

@@ -15,12 +15,12 @@ internal static class OtlpExport
     /// <summary>Starts the export after the node has been added to its actor system.</summary>
     public static AkkaConfigurationBuilder AddOtlpExport(this AkkaConfigurationBuilder builder) => builder.AddStartup((system, _) =>
     {
-        if (RunningNode.In(system) is { } node
+        if (NodeContext.In(system) is { } node
             && OtelEnvironment.OfProcess.FindCollector(warning => system.Log.Warning("{Warning}", warning)) is { } collector)
             Begin(node, collector);
     });
 
-    private static void Begin(RunningNode node, Uri collector)
+    private static void Begin(NodeContext node, Uri collector)
     {
         var (log, throttle) = (node.System.Log, LogThrottle.Of(node.System));
         var endpoint = collector.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');

@@ -3,6 +3,7 @@ using Akka.TestKit.Xunit2;
 using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Tests.Manager;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;
@@ -53,7 +54,7 @@ public sealed class DiskWatchdogSpecs() : TestKit(AkkaReference.Read())
     {
         var probe = Sys.ActorOf(DiskProbeActor.Props(Path.Combine(_files.Root, "missing"), _ => 7));
 
-        probe.Tell(DiskProbeActor.Run.Instance);
+        probe.Tell(new DiskProbeActor.Run());
 
         var completed = await ExpectMsgAsync<DiskProbeActor.Completed>(Eventually.Limit);
         Assert.Equal(7, completed.FreeBytes);
@@ -84,6 +85,6 @@ public sealed class DiskWatchdogSpecs() : TestKit(AkkaReference.Read())
     private void Start(Func<string, long> freeBytes)
     {
         var options = new DiskWatchdogOptions("worker-1", _files.Root, TimeSpan.FromMilliseconds(100), _origins, DiskProbeActor.Props(_files.Root, freeBytes));
-        Sys.ActorOf(DiskWatchdogActor.Props(options)).Tell(PrimaryCommands.Subscribe.Instance);
+        Sys.ActorOf(DiskWatchdogActor.Props(options)).Tell(new SubscribeToStore());
     }
 }

@@ -267,12 +267,12 @@ public class PrimaryActorSpecs : TestKit
     {
         var (store, actor) = await OpenAsync();
         await PutAsync(store, "a", "1");
-        actor.Tell(PrimaryCommands.Subscribe.Instance);
-        await ExpectMsgAsync(new PrimaryEvents.Status(true, null));
+        actor.Tell(new SubscribeToStore());
+        await ExpectMsgAsync(new LocalStoreStatus(true, null));
 
         Volatile.Write(ref _free, 999);
 
-        var full = await ExpectMsgAsync<PrimaryEvents.Status>(Eventually.Limit);
+        var full = await ExpectMsgAsync<LocalStoreStatus>(Eventually.Limit);
         Assert.Equal("the disk of this server is full: 999 bytes are free and 1000 are needed (store.reserve)", full.Refusal);
         Assert.Equal(DataOutcome.Refused(DataRefusal.Unavailable(full.Refusal!)), await PutAsync(store, "a", "2"));
         Assert.Equal($"1 0.{Started}.2", Get(store, "a"));
@@ -280,7 +280,7 @@ public class PrimaryActorSpecs : TestKit
 
         Volatile.Write(ref _free, 1000);
 
-        Assert.Null((await ExpectMsgAsync<PrimaryEvents.Status>(Eventually.Limit)).Refusal);
+        Assert.Null((await ExpectMsgAsync<LocalStoreStatus>(Eventually.Limit)).Refusal);
         Assert.Equal(DataResult.Written, (await PutAsync(store, "a", "2")).Result);
         await Eventually.HoldsAsync(() => Published is { State: OriginState.Serving, Acks: AckLevel.Local }, "reports say so");
     }
@@ -294,10 +294,10 @@ public class PrimaryActorSpecs : TestKit
         await PutAsync(store, "a", "1");
         await PutAsync(store, "b", "1");
         await PutAsync(store, "short-lived", "1", seconds: 60);
-        actor.Tell(PrimaryCommands.Subscribe.Instance);
-        await ExpectMsgAsync(new PrimaryEvents.Status(true, null), Eventually.Limit);
+        actor.Tell(new SubscribeToStore());
+        await ExpectMsgAsync(new LocalStoreStatus(true, null), Eventually.Limit);
         Volatile.Write(ref _free, 500);
-        await ExpectMsgAsync<PrimaryEvents.Status>(Eventually.Limit);
+        await ExpectMsgAsync<LocalStoreStatus>(Eventually.Limit);
 
         var (put, removal) = (PutAsync(store, "c", "1"), WriteAsync(store, DataWriteKind.Remove, "a"));
         Pass(TimeSpan.FromMinutes(2));

@@ -59,6 +59,7 @@ public class ExchangeActorSpecs : TestKit
 
     private IActorRef Start(IBusinessHandler handler) => Sys.ActorOf(ExchangeActor.Props(new ExchangeSettings
     {
+        Gateway = ActorRefs.Nobody,
         Node = "w-1",
         Handler = handler,
         Failures = new HandlerFailures(Log, handler.GetType().Name),

@@ -27,7 +27,7 @@ public sealed class WorkerRosterSpecs : IDisposable
             Log = NoLogger.Instance,
             Throttle = _throttle,
         },
-        new WorkerDiscovery("w-1", ActorRefs.Nobody));
+        new WorkerDiscovery("w-1", ActorRefs.Nobody, ActorRefs.Nobody));
 
     public void Dispose() => _throttle.Dispose();
 

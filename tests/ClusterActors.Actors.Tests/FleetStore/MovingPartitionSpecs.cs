@@ -104,7 +104,7 @@ public sealed class MovingPartitionSpecs : TestKit
     {
         var early = await AcceptLinkAsync();
 
-        _router.Actor.Tell(PartitionEvents.HandedOver.Instance);
+        _router.Actor.Tell(new PartitionEvents.HandedOver());
 
         Assert.Equal(StoreStatus.WritesEnded, (await NextResponseAsync(early)).Status);
         Assert.Equal(StoreStatus.WritesEnded, (await NextResponseAsync(await AcceptLinkAsync())).Status);

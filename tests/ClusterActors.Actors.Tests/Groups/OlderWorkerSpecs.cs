@@ -47,7 +47,7 @@ public sealed class OlderWorkerSpecs
 
         // It cannot disconnect a user, and the backend, the log and the metrics report that.
         using var meter = new MeterReader(node.System);
-        var reply = await NodeParts.Of(node.System).Host.Push!.ExecuteAsync(new PushRequest(PushAction.Disconnect) { User = "bo" });
+        var reply = await NodeContext.Of(node.System).Get<BusinessHost>().Push!.ExecuteAsync(new PushRequest(PushAction.Disconnect) { User = "bo" });
         Assert.Equal("""{"unconfirmed":["old"]}""", reply.Text);
         await node.HasLoggedAsync("cannot disconnect a user");
         await meter.ShowsAsync("delivery.dropped_messages", 1);

@@ -2,7 +2,11 @@ using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Membership;
+using ClusterActors.Protocol.Backup;
 using ClusterActors.TestSupport;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
@@ -66,10 +70,19 @@ internal sealed class LinkHost : IAsyncDisposable
         var startup = new Startup(clusterPort: true, businessPorts: 0);
         var manager = new ManagerOnDemand(() => host.Manager.Ref);
         manager.Begin();
-        var plan = new GatewayOptions(
-            settings ?? Settings, io, loops, new ConnectionLimit(100), new ConnectionLimit(100), manager, startup, time, Random.Shared, host.Gate,
-            withAuthority ? host.Authority.Ref : null, Backup: withBackup ? host.Backup.Ref : null);
-        host.Gateway = system.ActorOf(GatewayActor.Props(plan), "gateway");
+        var routes = new RequestRoutes();
+        var options = new GatewayOptions(settings ?? Settings, io, loops, new ConnectionLimit(100), new ConnectionLimit(100), routes, startup, time, Random.Shared);
+        host.Gateway = system.ActorOf(GatewayActor.Props(options), "gateway");
+        var links = new ManagerLinks(manager, host.Gate, withAuthority ? host.Authority.Ref : null);
+        new ManagerRoutes(links, options.Settings, host.Gateway).AddTo(routes);
+        MembershipFeature.RouteQueries(routes, new LivingCluster(), host.Gateway);
+        if (withBackup)
+        {
+            routes.Add<BackupStreamRequest>((stream, source) => LocalStoreFeature.StreamTo(host.Backup.Ref, stream, source));
+            system.EventStream.Subscribe(host.Backup.Ref, typeof(PeerLinkEvents.ServeAlone));
+        }
+
+        host.Gateway.Tell(new GatewayCommands.Listen(links));
         host.Port = (await startup.Ready.WaitAsync(Eventually.Limit)).ClusterPort!.Value;
         return host;
     }

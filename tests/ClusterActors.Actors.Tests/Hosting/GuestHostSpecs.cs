@@ -106,7 +106,7 @@ public sealed class GuestHostSpecs
         Assert.DoesNotContain("ClusterActors", own.Settings.SupervisorStrategyClass + string.Concat(own.Settings.Loggers), StringComparison.Ordinal);
         await app.HasLoggedAsync("ready: node guest");
         var node = services.GetRequiredService<HostedNode>().System;
-        Assert.Same(services.GetRequiredService<IServiceScopeFactory>(), HandlerServices.ScopesOf(node));
+        Assert.Same(services.GetRequiredService<IServiceScopeFactory>(), NodeContext.Of(node).Scopes);
         await app.StopAsync();
         await Task.WhenAll(own.WhenTerminated, node.WhenTerminated).WaitAsync(Eventually.Limit);
     }

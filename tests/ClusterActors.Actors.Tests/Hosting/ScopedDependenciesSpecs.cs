@@ -120,7 +120,7 @@ public sealed class ScopedDependenciesSpecs
         await using var node = await TestNode.StartAsync(
             $"clustersSwitch = 0, worker.handler = \"{typeof(Worker.BusinessHandlersSpecs.Mine).AssemblyQualifiedName}\"");
 
-        using var scope = HandlerServices.ScopesOf(node.System)!.CreateScope();
+        using var scope = NodeContext.Of(node.System).Scopes!.CreateScope();
 
         Assert.Equal("Hello Bo", scope.ServiceProvider.GetRequiredService<IGreetings>().For("Bo"));
     }

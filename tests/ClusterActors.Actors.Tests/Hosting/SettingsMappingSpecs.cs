@@ -15,7 +15,7 @@ public class SettingsMappingSpecs
     [Fact]
     public void Every_setting_of_connections_and_links_reaches_the_gateway()
     {
-        var settings = SettingsMapping.ToGateway(Read("""
+        var settings = GatewayFeature.ToGateway(Read("""
             node = n-1, host = "10.0.0.7", port = [7070], clustersPort = 9393, clustersRole = 1, clustersServer = ["10.0.0.1:9292", "10.0.0.2:9292"]
             connection { handshakeTimeout = 6s, maxHandshakeBytes = 2048, maxHttpHeadBytes = 4096, maxMessageBytes = 2MiB, pingAfter = 20s, idleTimeout = 90s, keepAlive = 30s, backlog = 77 }
             links { redialMin = 300ms, redialMax = 20s, timeout = 15s }
@@ -36,12 +36,12 @@ public class SettingsMappingSpecs
 
     [Fact]
     public void A_command_may_take_the_manager_longer_than_it_may_take_the_worker() =>
-        Assert.Equal(TimeSpan.FromSeconds(125), SettingsMapping.ToGateway(Read("manager.commandTimeout = 1m")).CommandAnswerLimit);
+        Assert.Equal(TimeSpan.FromSeconds(125), GatewayFeature.ToGateway(Read("manager.commandTimeout = 1m")).CommandAnswerLimit);
 
     [Fact]
     public void The_transport_gets_its_bounds()
     {
-        var settings = SettingsMapping.ToTransport(Read(
+        var settings = NodeContext.ToTransport(Read(
             "connection { outputHighWater = 128KiB, outputLimit = 2MiB, slowConsumerTimeout = 5s, closeTimeout = 3s }").Connection, 1L << 30);
 
         Assert.Equal(
@@ -57,7 +57,7 @@ public class SettingsMappingSpecs
     [InlineData("connection { totalOutputLimit = 5MiB, totalInputLimit = 6MiB }", 1L << 30, 5, 6)]
     public void All_connections_together_may_hold_a_part_of_the_memory(string hocon, long memory, int output, int input)
     {
-        var settings = SettingsMapping.ToTransport(Read(hocon).Connection, memory);
+        var settings = NodeContext.ToTransport(Read(hocon).Connection, memory);
 
         Assert.Equal((output, input), (settings.TotalOutputLimit >> 20, settings.TotalInputLimit >> 20));
         Assert.Equal(TimeSpan.FromMinutes(5), settings.MessageTimeout);
@@ -66,7 +66,7 @@ public class SettingsMappingSpecs
     [Fact]
     public void The_manager_gets_its_times_and_bounds()
     {
-        var settings = SettingsMapping.ToManager(Read("""
+        var settings = ManagerFeature.ToManager(Read("""
             node = m-1, report.interval = 2s, allocation.leaseTime = 20s
             manager { forgetAfter = 30s, keepGone = 1m, maxServers = 50, commandTimeout = 7s }
             compat { lateAfter = 100s, maxClientCount = 500 }
@@ -86,7 +86,7 @@ public class SettingsMappingSpecs
     [InlineData("clustersSwitch = 0", false, 0, 0, true, false)] // alone
     public void Each_role_gets_what_it_needs(string hocon, bool clusterPort, int portals, int managers, bool worker, bool manager)
     {
-        var settings = SettingsMapping.ToGateway(Read(hocon));
+        var settings = GatewayFeature.ToGateway(Read(hocon));
 
         Assert.Equal(
             (clusterPort, portals, managers, worker, manager),
@@ -95,14 +95,14 @@ public class SettingsMappingSpecs
 
     [Fact]
     public void The_old_form_of_allocations_is_chosen_by_its_word() =>
-        Assert.True(SettingsMapping.ToGateway(Read("compat.allocationReply = cshbbrain")).CshBBrainAllocationReplies);
+        Assert.True(GatewayFeature.ToGateway(Read("compat.allocationReply = cshbbrain")).CshBBrainAllocationReplies);
 
     [Theory]
     [InlineData("epoll", PollEngine.Epoll)]
     [InlineData("sockets", PollEngine.Sockets)]
     [InlineData("auto", PollEngine.Auto)]
     public void The_engine_is_chosen_by_its_word(string word, PollEngine engine) =>
-        Assert.Equal(engine, SettingsMapping.ToEngine(Read($"connection.engine = {word}").Connection.Engine));
+        Assert.Equal(engine, RuntimeFeature.ToEngine(Read($"connection.engine = {word}").Connection.Engine));
 
     [Fact]
     public void Numbers_of_threads_come_from_the_settings_or_from_the_cores()
@@ -110,10 +110,10 @@ public class SettingsMappingSpecs
         var told = Read("worker { threads = 11, readerWriters = 7 }");
         var untold = Read("worker { threads = 0, readerWriters = 0 }");
 
-        Assert.Equal((11, 7), (SettingsMapping.Threads(told), SettingsMapping.ReaderWriters(told)));
+        Assert.Equal((11, 7), (WorkerFeature.Threads(told), RuntimeFeature.ReaderWriters(told)));
         Assert.Equal(
             (Math.Max(2, Environment.ProcessorCount), Math.Max(1, Environment.ProcessorCount / 2)),
-            (SettingsMapping.Threads(untold), SettingsMapping.ReaderWriters(untold)));
+            (WorkerFeature.Threads(untold), RuntimeFeature.ReaderWriters(untold)));
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public class SettingsMappingSpecs
     {
         var settings = Read("worker { maxThreads = 1, maxReaderWriters = 1, maxPorts = 3 }");
 
-        Assert.Equal((1, 1), (SettingsMapping.Threads(settings), SettingsMapping.ReaderWriters(settings)));
-        Assert.Equal(new WorkerLimits(1, 1, 3), SettingsMapping.ToLimits(settings.Worker));
+        Assert.Equal((1, 1), (WorkerFeature.Threads(settings), RuntimeFeature.ReaderWriters(settings)));
+        Assert.Equal(new WorkerLimits(1, 1, 3), WorkerFeature.ToLimits(settings.Worker));
     }
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Actors.Tests.Harness;
@@ -114,8 +115,8 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
         Assert.Equal(target.Id, reply.Find("node"));
         await target.HoldsAsync();
         Assert.Equal((1, 0), (target.Managers, other.Managers));
-        Assert.Contains(new LeadershipEvents.Dial("w:1", Reports: true), other.Dials);
-        Assert.Contains(new LeadershipEvents.Dial("w:1", Reports: true), target.Dials); // itself, to report there
+        Assert.Contains(new GatewayCommands.DialManager("w:1", Reports: true), other.Dials);
+        Assert.Contains(new GatewayCommands.DialManager("w:1", Reports: true), target.Dials); // itself, to report there
         await TakenAsync(target, other);
     }
 
@@ -130,7 +131,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
 
         var late = Worker("w:2", managers);
 
-        await Eventually.HoldsAsync(() => late.Dials.Contains(new LeadershipEvents.Dial("w:1", Reports: true)), "it dials the holder");
+        await Eventually.HoldsAsync(() => late.Dials.Contains(new GatewayCommands.DialManager("w:1", Reports: true)), "it dials the holder");
         await TakenAsync(target, late);
     }
 
@@ -219,7 +220,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
         var epoch = managers[0].Gate.Epoch!.Value;
         await Eventually.HoldsAsync(() => Successor.Of(managers[0].Gate.Newest!, managers[0].Gate.Now) is not null, "another one votes");
 
-        await managers[0].Authority.Ask<LeadershipEvents.Left>(LeadershipCommands.Leave.Instance, Eventually.Limit);
+        await managers[0].Authority.Ask<LeadershipEvents.Left>(new LeadershipCommands.Leave(), Eventually.Limit);
 
         Assert.Null(managers[0].Gate.Epoch);
         await Eventually.HoldsAsync(() => managers[1..].Any(manager => manager.Gate.Epoch > epoch), "another one holds it");

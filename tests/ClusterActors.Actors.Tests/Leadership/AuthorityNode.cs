@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Akka.Actor;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Leadership.Files;
 using ClusterActors.Actors.Leadership.Rules;
@@ -25,7 +26,7 @@ internal sealed class AuthorityNode
         {
             if (message is LeadershipCommands.Open)
                 _node.Authority.Tell(message);
-            if (message is not LeadershipEvents.Dial dial)
+            if (message is not GatewayCommands.DialManager dial)
                 return;
             _node.Dials.Enqueue(dial);
             _node.Link(dial.Name);
@@ -99,7 +100,7 @@ internal sealed class AuthorityNode
     /// <summary>Gets the commands that the fence let in.</summary>
     public ScriptedActor Commands { get; }
 
-    public ConcurrentQueue<LeadershipEvents.Dial> Dials { get; } = new();
+    public ConcurrentQueue<GatewayCommands.DialManager> Dials { get; } = new();
 
     /// <summary>How often this node began to manage.</summary>
     public int Managers => _managers;

@@ -89,9 +89,9 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
         await holder.Manager.NextAsync<LeadershipEvents.LeaderChanged>();
         var link = new ScriptedActor(_fleet.System, "link");
         holder.Authority.Tell(new LeadershipEvents.StatusReceived(link.Ref, Accepted: true, Standing("w:1")));
-        await link.NextAsync<LinkCommands.Introduce>();
-        await link.NextAsync<LinkCommands.Announce>();
-        var take = (WorkerRequest.Claim)(await link.NextAsync<LinkCommands.Notify>()).Message.Message;
+        await link.NextAsync<PeerNotices.Introduce>();
+        await link.NextAsync<PeerNotices.Announce>();
+        var take = (WorkerRequest.Claim)(await link.NextAsync<PeerNotices.Notify>()).Message.Message;
 
         holder.Authority.Tell(Order(link), holder.Manager.Ref);
         holder.Authority.Tell(new LeadershipEvents.MessageReceived(link.Ref, new WorkerReply(
@@ -134,7 +134,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
         var second = new ScriptedActor(_fleet.System, "second");
         foreach (var link in (ScriptedActor[])[first, second])
             holder.Authority.Tell(new LeadershipEvents.StatusReceived(link.Ref, Accepted: true, Standing("w:1")));
-        await second.NextAsync<LinkCommands.Introduce>();
+        await second.NextAsync<PeerNotices.Introduce>();
         _fleet.System.Stop(first.Ref);
         holder.Authority.Tell(new LeadershipEvents.StatusReceived(second.Ref, Accepted: true, Standing("w:1") with { Workers = 5 }));
         await Eventually.HoldsAsync(() => holder.Gate.Newest!.Servers["w:1"].Status.Workers == 5, "the news");
@@ -150,7 +150,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     {
         var holder = await HolderAsync();
 
-        await holder.Authority.Ask<LeadershipEvents.Left>(LeadershipCommands.Leave.Instance, Eventually.Limit);
+        await holder.Authority.Ask<LeadershipEvents.Left>(new LeadershipCommands.Leave(), Eventually.Limit);
 
         Assert.NotNull(holder.Gate.Epoch);
     }

@@ -34,19 +34,19 @@ internal sealed class StubLink : UntypedActor
             case Terminated:
                 Context.Stop(Self);
                 break;
-            case Arrived { Said: LinkCommands.Notify notify }:
+            case Arrived { Said: PeerNotices.Notify notify }:
                 _authority.Tell(new LeadershipEvents.MessageReceived(Self, notify.Message));
                 break;
-            case Arrived { Said: LinkCommands.Introduce introduce }:
+            case Arrived { Said: PeerNotices.Introduce introduce }:
                 _authority.Tell(new LeadershipEvents.StatusReceived(Self, _accepted, introduce.Standing));
                 break;
-            case Arrived { Said: LinkCommands.Announce announce }:
+            case Arrived { Said: PeerNotices.Announce announce }:
                 _authority.Tell(new LeadershipEvents.Moved(announce.Leader, announce.Epoch));
                 break;
             case Arrived { Said: LinkCommands.Send send }:
                 _authority.Tell(new CommandEvents.Received(send.Request, "a manager"));
                 break;
-            case LinkCommands.Notify or LinkCommands.Introduce or LinkCommands.Announce or LinkCommands.Send:
+            case PeerNotices.Notify or PeerNotices.Introduce or PeerNotices.Announce or LinkCommands.Send:
                 _end.Tell(new Arrived(message));
                 break;
         }

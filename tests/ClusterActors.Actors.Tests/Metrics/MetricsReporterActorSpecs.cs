@@ -139,5 +139,6 @@ public sealed class MetricsReporterActorSpecs : IAsyncLifetime
     }
 
     private IActorRef Start(TimeSpan interval) => _system.ActorOf(MetricsReporterActor.Props(
-        new ReporterSettings("node-9", 3, interval), new FixedSampler(), _worker.Ref, _gateway.Ref, _commands.Ref, Gates.Open(), new ManagerOnDemand(() => ActorRefs.Nobody), _origins));
+        new ReporterSettings("node-9", 3, interval), new FixedSampler(), _worker.Ref, _gateway.Ref, _commands.Ref, Gates.Open(), new ManagerOnDemand(() => ActorRefs.Nobody),
+            [report => report with { Origins = _origins.Current }]));
 }

@@ -88,7 +88,7 @@ public sealed class PushSpecs(PushFleet fleet) : IClassFixture<PushFleet>
     {
         using var publisher = fleet.Publisher(1);
         using var client = await fleet.ConnectAsync(2, "flo", "lag");
-        var budget = NodeParts.Of(fleet.Nodes[1].System).Host.GroupService!.Budget;
+        var budget = NodeContext.Of(fleet.Nodes[1].System).Get<BusinessHost>().GroupService!.Budget;
         Assert.True(budget.TryTake((int)SendBudget.MaxBytes));
 
         var sending = publisher.SendAsync(PushTarget.User("flo"), "second");

@@ -100,7 +100,7 @@ internal sealed class WebNode : IAsyncDisposable
     }
 
     /// <summary>The port of its clients.</summary>
-    public async Task<int> BusinessPortAsync() => (await RunningNode.In(System)!.Startup.Ready).BusinessPorts[0];
+    public async Task<int> BusinessPortAsync() => (await NodeContext.In(System)!.Startup.Ready).BusinessPorts[0];
 
     /// <summary>Asks, with headers as <c>Name: value</c>.</summary>
     public async Task<HttpResponseMessage> SendAsync(string method, string path, string? json = null, params string[] headers)

@@ -81,7 +81,7 @@ public sealed class HealthSpecs
         var system = host.Services.GetRequiredService<ActorSystem>();
         var starting = host.StartAsync();
 
-        await Eventually.HoldsAsync(() => system.HasExtension<HttpPort>(), "the HTTP port is on its way");
+        await Eventually.HoldsAsync(() => NodeParts.Find<HttpPort>(system) is not null, "the HTTP port is on its way");
         using var client = new HttpClient { BaseAddress = await HttpPort.AddressIn(system).WaitAsync(Eventually.Limit) };
         Assert.Equal("ok\n", await client.GetStringAsync(new Uri("/livez", UriKind.Relative)));
         using var response = await client.GetAsync(new Uri("/readyz", UriKind.Relative));

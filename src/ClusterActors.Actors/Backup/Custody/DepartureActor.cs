@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup.Partitions;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Commands;
@@ -17,15 +17,9 @@ namespace ClusterActors.Actors.Backup.Custody;
 /// </summary>
 internal sealed class DepartureActor : UntypedActor, IWithTimers
 {
-    private sealed record Ask : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Ask Instance { get; } = new();
-    }
+    private sealed record Ask : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record TimeIsUp : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static TimeIsUp Instance { get; } = new();
-    }
+    private sealed record TimeIsUp : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(250);
 
@@ -36,7 +30,6 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
     private readonly Departure _departure = Departure.Of(Context.System);
     private readonly DepartureOptions _options;
     private readonly MarkerFile _marker;
-    private IActorRef _gateway = ActorRefs.Nobody;
     private Action _done = () => { };
     private LastCopiesReply? _last;
     private int _failures;
@@ -64,9 +57,6 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case BackupCommands.Begin begin:
-                _gateway = begin.Gateway;
-                break;
             case WorkerCommands.Execute { Command: ServerCommand.Decommission(var on) } execute:
                 Sender.Tell(new WorkerEvents.Executed(execute.Run, Decommission(on)));
                 break;
@@ -75,8 +65,8 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
                 break;
             case DepartureCommands.HandOver order:
                 _done = order.Done;
-                Timers.StartSingleTimer(nameof(TimeIsUp), TimeIsUp.Instance, order.Limit);
-                Self.Tell(Ask.Instance);
+                Timers.StartSingleTimer(nameof(TimeIsUp), new TimeIsUp(), order.Limit);
+                Self.Tell(new Ask());
                 Become(HandingOver);
                 break;
             case WorkerEvents.Executed or GatewayEvents.LastCopiesAnswered:
@@ -92,7 +82,7 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Ask:
-                _gateway.Tell(new GatewayCommands.AskLastCopies(_options.Node));
+                _options.Gateway.Tell(new GatewayCommands.AskLastCopies(_options.Node));
                 break;
             case GatewayEvents.LastCopiesAnswered answered when LastCopiesReply.Read(answered.Reply) is { } last:
                 HandleLastCopies(last);
@@ -101,7 +91,7 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
                 FinishWithoutLeader(answered.Reply.Code == FailureCode.UnknownAction ? "it runs an older version" : answered.Reply.Msg);
                 break;
             case GatewayEvents.LastCopiesAnswered:
-                Timers.StartSingleTimer(nameof(Ask), Ask.Instance, AskInterval);
+                Timers.StartSingleTimer(nameof(Ask), new Ask(), AskInterval);
                 break;
             case TimeIsUp when _last is null:
                 FinishWithoutLeader("it did not reply");
@@ -135,7 +125,7 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
             if (!hasWaited)
                 _log.Info("This worker has the last complete copy of {Origins}, so it stops when another worker has one", string.Join(", ", last.Stores));
             _options.Backup!.Tell(new BackupCommands.Hurry(last.Leaving));
-            Timers.StartSingleTimer(nameof(Ask), Ask.Instance, AskInterval);
+            Timers.StartSingleTimer(nameof(Ask), new Ask(), AskInterval);
         }
     }
 
@@ -187,21 +177,25 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
     private void Evacuate(bool on)
     {
         _options.Worker.Tell(new WorkerCommands.Execute(0, new ServerCommand.Drain(on)));
-        _options.Partitions?.Tell(new PartitionCommands.Evacuate(on));
+        _options.Partitions?.Tell(new DepartureCommands.Evacuate(on));
     }
 }
 
 /// <summary>Configures a <see cref="DepartureActor"/>.</summary>
 /// <param name="Node">Node id of this worker.</param>
 /// <param name="Directory">Its data directory.</param>
+/// <param name="Gateway">Sends requests to the leader.</param>
 /// <param name="Worker">Executes the drain.</param>
 /// <param name="Backup">Has the local stores; null if the handler uses none.</param>
 /// <param name="Partitions">Has the partitions of the fleet store, if any.</param>
-internal sealed record DepartureOptions(string Node, string Directory, IActorRef Worker, IActorRef? Backup, IActorRef? Partitions);
+internal sealed record DepartureOptions(string Node, string Directory, IActorRef Gateway, IActorRef Worker, IActorRef? Backup, IActorRef? Partitions);
 
 /// <summary>Commands for the <see cref="DepartureActor"/>.</summary>
 internal static class DepartureCommands
 {
+    /// <summary>Sent to the partitions. Has the leader move all partitions away from this worker, or lets it hold partitions again.</summary>
+    public sealed record Evacuate(bool On) : INoSerializationVerificationNeeded;
+
     /// <summary>The worker is about to stop.</summary>
     /// <param name="Limit">The longest wait.</param>
     /// <param name="Done">Called when the shutdown may continue.</param>
@@ -209,13 +203,8 @@ internal static class DepartureCommands
 }
 
 /// <summary>Whether the worker of an actor system is being decommissioned, for its reports. Thread-safe.</summary>
-internal sealed class Departure : IExtension
+internal sealed class Departure
 {
-    private sealed class Id : ExtensionIdProvider<Departure>
-    {
-        public override Departure CreateExtension(ExtendedActorSystem system) => new();
-    }
-
     private volatile object? _isDecommissioned;
 
     /// <summary>Null until the <see cref="DepartureActor"/> has started.</summary>
@@ -225,22 +214,5 @@ internal sealed class Departure : IExtension
         set => _isDecommissioned = value;
     }
 
-    public static Departure Of(ActorSystem system) => new Id().Apply(system);
-
-    /// <summary>Makes a phase of the coordinated shutdown wait for the hand-over of local stores, unless a store is broken.</summary>
-    public static void DelayShutdown(ActorSystem system, string phase, TimeSpan limit, IActorRef departure)
-    {
-        var shutdown = CoordinatedShutdown.Get(system);
-        shutdown.AddTask(phase, "hand-over-local-stores", async () =>
-        {
-            if (shutdown.ShutdownReason is StoreBrokenReason)
-                return Akka.Done.Instance;
-
-            // The actor keeps the time limit itself, unless its disk is stalled.
-            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            departure.Tell(new DepartureCommands.HandOver(limit, () => done.TrySetResult()), ActorRefs.NoSender);
-            await done.Task.WaitAsync(limit + TimeSpan.FromSeconds(1)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return Akka.Done.Instance;
-        });
-    }
+    public static Departure Of(ActorSystem system) => NodeParts.GetOrAdd(system, static _ => new Departure());
 }

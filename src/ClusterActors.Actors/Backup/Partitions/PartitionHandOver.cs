@@ -35,7 +35,7 @@ internal sealed class PartitionHandOver(PartitionsOptions options, Action done, 
         _isDone = true;
         LogRest(slots, reason);
         if (!options.Partitions.Table.Rows.Any(row => row.Primary == node || row.Successor == node))
-            options.Router.Tell(PartitionEvents.HandedOver.Instance, ActorRefs.NoSender);
+            options.Router.Tell(new PartitionEvents.HandedOver(), ActorRefs.NoSender);
         done();
         return false;
     }

@@ -124,7 +124,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
         if (order.What == BackupOrder.Scrub != isServed)
             return isServed ? $"{node} is already the primary of {_origin}" : $"{node} is not the primary of {_origin}; 'backup status' shows which worker is";
         if (isServed)
-            _primary!.Tell(PrimaryCommands.Scrub.Instance);
+            _primary!.Tell(new PrimaryCommands.Scrub());
         else if (_primary is null)
             StartPrimary(new PrimaryCommands.TakeOver(order.Force));
         else if (_role == Role.Starting)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Backup.Custody;
 using ClusterActors.Actors.Backup.Planner;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
@@ -20,14 +21,11 @@ namespace ClusterActors.Actors.Backup.Partitions;
 /// <summary>
 /// Supervises this worker's partitions of the fleet store. It reports them to the leader, and does what the table in the reply
 /// says. A standalone server is the primary of all partitions from their first use. It blocks on the disk, so it has its own
-/// thread. It stashes messages until the gateway is available, then becomes <see cref="Running"/>.
+/// thread.
 /// </summary>
-internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnboundedStash
+internal sealed class PartitionsActor : UntypedActor, IWithTimers
 {
-    private sealed record Report : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Report Instance { get; } = new();
-    }
+    private sealed record Report : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private static readonly TimeSpan HurriedInterval = TimeSpan.FromMilliseconds(50);
 
@@ -35,7 +33,6 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
     private readonly PartitionsOptions _options;
     private readonly PartitionFiles _files;
     private readonly RememberedRegisters _registers = new();
-    private IActorRef _gateway = ActorRefs.Nobody;
     private PartitionSlot[] _slots = [];
     private PlacementTable? _saved;
     private PartitionEvents.Placed _placed = new(PlacementTable.Unused, null, IsRefused: false);
@@ -61,8 +58,6 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public IStash Stash { get; set; } = null!;
-
     private TimeSpan Now => _options.Stores.Clock.GetElapsedTime(0);
 
     private PlacementTable Table => _placed.Table;
@@ -74,24 +69,16 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
     // The planner replaces a failed primary, and a failed replica reopens when its primary reconnects.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(Decider.From(Directive.Stop));
 
-    protected override void OnReceive(object message)
+    protected override void PreStart()
     {
-        if (message is not BackupCommands.Begin begin)
-        {
-            Stash.Stash();
-            return;
-        }
-
-        (_gateway, _answeredAt) = (begin.Gateway, Now);
-        Become(Running);
-        Stash.UnstashAll();
+        _answeredAt = Now;
         if (_options.Rules.IsStandalone)
             return;
         TryFiles(() => _registers.Add(_saved = _files.Load()));
         SendReport();
     }
 
-    private void Running(object message)
+    protected override void OnReceive(object message)
     {
         switch (message)
         {
@@ -109,7 +96,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
                 _isWanted = true;
                 Hurry();
                 break;
-            case PartitionCommands.Evacuate evacuate:
+            case DepartureCommands.Evacuate evacuate:
                 _isEvacuating = evacuate.On;
                 Hurry();
                 break;
@@ -177,7 +164,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
             return;
         _reportAt = Now + delay;
         if (delay > TimeSpan.Zero)
-            Timers.StartSingleTimer(nameof(Report), Report.Instance, delay);
+            Timers.StartSingleTimer(nameof(Report), new Report(), delay);
         else
             SendReport();
     }
@@ -196,7 +183,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
         var (statuses, free) = (Statuses(), _slots.Length > 0 ? FreeBytes() : null);
         var claims = _registers.ClaimsFor(Table);
         string[] unreachable = [.. _options.Partitions.Unreachable.Where(peer => Now - peer.Value >= _options.Planner.CutAfter).Select(peer => peer.Key)];
-        _gateway.Tell(new GatewayCommands.AskPlacement(PlacementJson.Write(new PartitionsReport(_options.Stores.Node, address)
+        _options.Stores.Gateway.Tell(new GatewayCommands.AskPlacement(PlacementJson.Write(new PartitionsReport(_options.Stores.Node, address)
         {
             Store = _saved?.Store,
             Wants = _isWanted && _saved is null ? _options.Count : 0,
@@ -263,7 +250,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
         if (_placed.IsRefused)
             return;
         if (_slots.Any(slot => slot.IsHeld))
-            _gateway.Tell(GatewayCommands.RedialManagers.Instance);
+            _options.Stores.Gateway.Tell(new GatewayCommands.RedialManagers());
         if (_slots.Length == 0 && _saved is { Addresses.Count: > 0 } saved && Now - _answeredAt > _options.Planner.LiveFor)
             TryFiles(() => Apply(saved, problem));
         else
@@ -311,7 +298,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers, IWithUnbounde
         Publish(new PartitionEvents.Placed(table, problem, IsRefused: false));
         if (isFirst)
         {
-            _slots = [.. Enumerable.Range(0, table.Rows.Length).Select(number => new PartitionSlot(number, _options, _files, _gateway, Context, _log))];
+            _slots = [.. Enumerable.Range(0, table.Rows.Length).Select(number => new PartitionSlot(number, _options, _files, _options.Stores.Gateway, Context, _log))];
             foreach (var slot in _slots)
                 slot.Open();
         }

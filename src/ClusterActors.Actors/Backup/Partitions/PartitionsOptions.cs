@@ -64,13 +64,7 @@ internal sealed record PartitionsOptions
 internal static class PartitionCommands
 {
     /// <summary>A request is waiting for a partition. Fetches a newer table soon, and creates the store if there is none.</summary>
-    public sealed record Refresh : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Refresh Instance { get; } = new();
-    }
-
-    /// <summary>Has the leader move all partitions away from this worker, or lets it hold partitions again.</summary>
-    public sealed record Evacuate(bool On) : INoSerializationVerificationNeeded;
+    public sealed record Refresh : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The node is stopping. Moves the partitions away as far as that is possible in time, and then calls <c>Done</c>.</summary>
     public sealed record HandOver(Action Done) : INoSerializationVerificationNeeded;
@@ -86,8 +80,5 @@ internal static class PartitionEvents
     public sealed record Placed(PlacementTable Table, string? Problem, bool IsRefused) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>This worker is stopping, and all its primaries have moved.</summary>
-    public sealed record HandedOver : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static HandedOver Instance { get; } = new();
-    }
+    public sealed record HandedOver : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }

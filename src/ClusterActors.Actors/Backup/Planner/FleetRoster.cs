@@ -45,8 +45,3 @@ internal sealed record FleetRoster(ImmutableArray<string> Workers, ImmutableArra
         return first.SequenceEqual(Workers) && stopped.SequenceEqual(Stopped) ? this : new FleetRoster([.. first], [.. stopped]);
     }
 }
-
-/// <summary>What a primary of a partition aims for.</summary>
-/// <param name="Replicas">The number of replicas.</param>
-/// <param name="KeepsReplica">See <see cref="Rules.BackupRules.KeepsReplica"/>.</param>
-internal sealed record Redundancy(int Replicas, bool KeepsReplica);

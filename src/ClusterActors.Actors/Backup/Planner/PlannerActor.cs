@@ -19,10 +19,7 @@ namespace ClusterActors.Actors.Backup.Planner;
 /// </summary>
 internal sealed class PlannerActor : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The state of one epoch.</summary>
     private sealed record Term(long Epoch, PlannerFacts Facts)
@@ -70,7 +67,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
     public static Props Props(PlannerRules rules, LeadershipGate gate, IActorRef authority, PlacementBoard board) =>
         Akka.Actor.Props.Create(() => new PlannerActor(rules, gate, authority, board));
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _rules.ReportInterval * 2);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), _rules.ReportInterval * 2);
 
     protected override void OnReceive(object message)
     {

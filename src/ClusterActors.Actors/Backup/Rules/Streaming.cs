@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ClusterActors.Protocol.Data;
 using ClusterActors.Store.Log;
 
 namespace ClusterActors.Actors.Backup.Rules;

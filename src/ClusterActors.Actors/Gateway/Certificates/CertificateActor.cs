@@ -12,10 +12,7 @@ namespace ClusterActors.Actors.Gateway.Certificates;
 /// </summary>
 internal sealed class CertificateActor : UntypedActor
 {
-    private sealed record Poll : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Poll Instance { get; } = new();
-    }
+    private sealed record Poll : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The problems and warnings that were seen for one certificate.</summary>
     private sealed class Watched(PortTls tls)
@@ -53,7 +50,7 @@ internal sealed class CertificateActor : UntypedActor
         }
 
         var self = Self;
-        _timer = _time.CreateTimer(_ => self.Tell(Poll.Instance, ActorRefs.NoSender), null, Interval, Interval);
+        _timer = _time.CreateTimer(_ => self.Tell(new Poll(), ActorRefs.NoSender), null, Interval, Interval);
     }
 
     protected override void PostStop() => _timer?.Dispose();

@@ -19,16 +19,10 @@ namespace ClusterActors.Actors.Gateway.Clients;
 internal sealed class ClientActor : AcceptedActor
 {
     /// <summary>Worker threads are being removed: their clients move to other threads.</summary>
-    internal sealed record ThreadsWithdrawn : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static ThreadsWithdrawn Instance { get; } = new();
-    }
+    internal sealed record ThreadsWithdrawn : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The other workers know that the client's user is connected here.</summary>
-    private sealed record Reachable : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Reachable Instance { get; } = new();
-    }
+    private sealed record Reachable : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>How long a close waits for a running call before the connection ends and the call is cancelled.</summary>
     private static readonly TimeSpan CloseGrace = TimeSpan.FromSeconds(2);
@@ -220,7 +214,7 @@ internal sealed class ClientActor : AcceptedActor
 
         // Only the gatekeeper names a user, and reading is still paused when it has decided.
         if (_context.AddToUserGroup?.Invoke(_handle) is { IsCompleted: false } announced)
-            announced.PipeTo(Self, success: static () => Reachable.Instance);
+            announced.PipeTo(Self, success: static () => new Reachable());
         else
             StartDispatching();
     }

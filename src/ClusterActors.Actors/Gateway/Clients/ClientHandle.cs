@@ -21,16 +21,10 @@ namespace ClusterActors.Actors.Gateway.Clients;
 internal sealed partial class ClientHandle(Connection connection, IActorRef actor, ClientContext context) : IClient
 {
     /// <summary>Frames were pushed: <see cref="WritePushes"/>.</summary>
-    internal sealed record PushesWait : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static PushesWait Instance { get; } = new();
-    }
+    internal sealed record PushesWait : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The client's output has passed its limit, so the connection is closed immediately.</summary>
-    internal sealed record Overrun : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Overrun Instance { get; } = new();
-    }
+    internal sealed record Overrun : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The handler wants the connection closed.</summary>
     internal sealed record CloseAsked(string Reason) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -229,7 +223,7 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
         if (Volatile.Read(ref _pushedBytes) - Volatile.Read(ref _largestPush) > context.OutputLimit)
         {
             _gone = true;
-            Tell(Overrun.Instance);
+            Tell(new Overrun());
             return false;
         }
 
@@ -265,7 +259,7 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
 
         // One notification serves all pushes that the event loop takes together.
         if (before is null)
-            Tell(PushesWait.Instance);
+            Tell(new PushesWait());
     }
 
     private void Divert(Push push) => Divert(() =>

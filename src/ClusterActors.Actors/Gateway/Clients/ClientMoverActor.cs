@@ -24,10 +24,7 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
 
     private sealed record Collected(Order Order, List<ClientHandle> Clients) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record Step : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Step Instance { get; } = new();
-    }
+    private sealed record Step : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed class Order(ServerCommand.MoveClients command, Action<int> started)
     {
@@ -138,7 +135,7 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
             static client => client.IsGone, static client => client.MoveLast);
         (_order, _move, _steppedAt, _progress.Moving) = (null, move, Now, move.Left);
         order.Started(move.Left);
-        Timers.StartPeriodicTimer(nameof(Step), Step.Instance, StepInterval);
+        Timers.StartPeriodicTimer(nameof(Step), new Step(), StepInterval);
     }
 
     private void Advance(ClientMove<ClientHandle> move)

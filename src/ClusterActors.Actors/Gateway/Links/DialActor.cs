@@ -18,10 +18,7 @@ internal sealed class DialActor : UntypedActor, IWithTimers
     private sealed record Connected(Socket Socket) : INoSerializationVerificationNeeded;
 
     /// <summary>The peer disconnected before an event loop adopted the socket.</summary>
-    private sealed record NotAdopted : INoSerializationVerificationNeeded
-    {
-        public static NotAdopted Instance { get; } = new();
-    }
+    private sealed record NotAdopted : INoSerializationVerificationNeeded;
 
     private sealed class Factory(Func<Connection, IActorRef, Props> link, IActorRef dialer, bool isForReserved) : IConnectionFactory
     {
@@ -123,7 +120,7 @@ internal sealed class DialActor : UntypedActor, IWithTimers
             return;
         }
 
-        Timers.StartSingleTimer(nameof(NotAdopted), NotAdopted.Instance, _options.Settings.HandshakeTimeout);
+        Timers.StartSingleTimer(nameof(NotAdopted), new NotAdopted(), _options.Settings.HandshakeTimeout);
         Become(Following);
     }
 
@@ -208,4 +205,20 @@ internal sealed class PeerLinksActor : UntypedActor
         else
             _links.Add(Context.ActorOf(DialActor.Props(address, link, _options, isForReserved)), fail);
     }
+}
+
+/// <summary>The outcome of a handshake with a manager.</summary>
+internal enum HandshakeEnd
+{
+    /// <summary>The manager understood the handshake and either accepted it or refused it with a reason.</summary>
+    Understood,
+
+    /// <summary>The peer accepted the connection but did not respond.</summary>
+    Unanswered,
+
+    /// <summary>
+    /// The CshBBrain handshake succeeded, but the echo shows that the manager is not a CshBBrain server (PROTOCOL.md section
+    /// 1.2).
+    /// </summary>
+    NotCshBBrain,
 }

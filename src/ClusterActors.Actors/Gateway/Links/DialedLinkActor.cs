@@ -269,19 +269,3 @@ internal sealed record DialProtocol(string Name, bool TakesAnyEcho)
     /// <summary>Returns the protocol to use after a link is lost. Another server may have the address by then.</summary>
     public DialProtocol AfterLink() => this with { TakesAnyEcho = false };
 }
-
-/// <summary>The outcome of a handshake with a manager.</summary>
-internal enum HandshakeEnd
-{
-    /// <summary>The manager understood the handshake and either accepted it or refused it with a reason.</summary>
-    Understood,
-
-    /// <summary>The peer accepted the connection but did not respond.</summary>
-    Unanswered,
-
-    /// <summary>
-    /// The CshBBrain handshake succeeded, but the echo shows that the manager is not a CshBBrain server (PROTOCOL.md section
-    /// 1.2).
-    /// </summary>
-    NotCshBBrain,
-}

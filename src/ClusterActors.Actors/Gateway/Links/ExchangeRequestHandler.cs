@@ -1,8 +1,5 @@
-using System.Buffers;
-using System.Globalization;
 using Akka.Actor;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 
@@ -12,21 +9,39 @@ namespace ClusterActors.Actors.Gateway.Links;
 /// Passes the exchange requests of an accepted link to this node's handler (PROTOCOL.md section 4.11), and writes the
 /// replies as they complete. Reading continues meanwhile.
 /// </summary>
-internal sealed class ExchangeRequestHandler(RequestContext context, Connection connection)
+/// <param name="exchange">Receives the requests; null if this node runs no handler.</param>
+/// <param name="connection">The link's connection.</param>
+/// <param name="maxMessageBytes">The size limit of a reply.</param>
+internal sealed class ExchangeRequestHandler(IActorRef? exchange, Connection connection, int maxMessageBytes) : ILinkHandler
 {
     private const int MaxPending = 64;
 
     private int _open;
 
-    /// <summary>Whether replies are pending.</summary>
-    public bool IsWaiting => _open > 0;
+    public bool IsBusy => _open > 0;
 
     /// <summary>Raises a connection's output limit so that it holds this many messages of the maximum size.</summary>
     public static ConnectionSettings Bounds(ConnectionSettings usual, int messages, int maxBytes) =>
         usual with { OutputLimit = (int)Math.Min(int.MaxValue, Math.Max(usual.OutputLimit, (long)messages * maxBytes)) };
 
+    public bool TryReceive(Message message, IActorRef link)
+    {
+        if (message is not ExchangeRequest request)
+            return false;
+        Ask(request, link);
+        return true;
+    }
+
+    public bool TryAnswer(object message)
+    {
+        if (message is not ExchangeLinkCommands.Answer answer)
+            return false;
+        Answer(answer);
+        return true;
+    }
+
     /// <summary>Forwards a request, or refuses it immediately.</summary>
-    public void Ask(ExchangeRequest request, IActorRef self)
+    private void Ask(ExchangeRequest request, IActorRef self)
     {
         if (WhyNot() is { } refusal)
         {
@@ -35,14 +50,14 @@ internal sealed class ExchangeRequestHandler(RequestContext context, Connection 
         }
 
         if (_open++ == 0)
-            connection.Settings = Bounds(connection.Settings, MaxPending, context.Settings.MaxMessageBytes);
+            connection.Settings = Bounds(connection.Settings, MaxPending, maxMessageBytes);
         if (request is { Node: { } node, Address: { } address } && PeerAddress.Of(address, connection.Remote.Address) is { Port: > 0 } peer)
-            context.Exchange!.Tell(new ExchangeEvents.PeerConnected(node, new Configuration.HostAndPort(peer.Ip, peer.Port)), self);
-        context.Exchange!.Tell(new ExchangeLinkEvents.Came(self, request.Node ?? connection.Remote.ToString(), request), self);
+            exchange!.Tell(new ExchangeEvents.PeerConnected(node, new Configuration.HostAndPort(peer.Ip, peer.Port)), self);
+        exchange!.Tell(new ExchangeLinkEvents.Came(self, request.Node ?? connection.Remote.ToString(), request), self);
     }
 
     /// <summary>Writes a reply, unless the link is closing.</summary>
-    public void Answer(ExchangeLinkCommands.Answer answer)
+    private void Answer(ExchangeLinkCommands.Answer answer)
     {
         _open--;
         if (connection.IsClosing)
@@ -54,15 +69,14 @@ internal sealed class ExchangeRequestHandler(RequestContext context, Connection 
             return;
         }
 
-        var limit = context.Settings.MaxMessageBytes;
-        var size = connection.Output.WriteExchange(new ExchangeAnswer(content.Kind == MessageKind.Text, content.Payload) { Seq = seq }, limit);
-        if (size > limit)
-            connection.Output.WriteMessage(Reply.Failed(FailureCode.OutOfRange, $"the reply would have {size} bytes; the limit is {limit}") with { Seq = seq });
+        var size = connection.Output.WriteExchange(new ExchangeAnswer(content.Kind == MessageKind.Text, content.Payload) { Seq = seq }, maxMessageBytes);
+        if (size > maxMessageBytes)
+            connection.Output.WriteMessage(Reply.Failed(FailureCode.OutOfRange, $"the reply would have {size} bytes; the limit is {maxMessageBytes}") with { Seq = seq });
     }
 
-    private Reply? WhyNot() => context switch
+    private Reply? WhyNot() => exchange switch
     {
-        { Exchange: null } => Reply.Failed(FailureCode.UnknownAction, "this server runs no handler; send the request to a worker"),
+        null => Reply.Failed(FailureCode.UnknownAction, "this server runs no handler; send the request to a worker"),
         _ when _open >= MaxPending => Reply.Failed(FailureCode.NoCapacity, $"{MaxPending} requests of this link are already pending; wait for their replies"),
         _ => null,
     };

@@ -30,14 +30,14 @@ internal sealed class LeadershipCodec(IActorRef? authority, Connection connectio
     {
         Message? outgoing = message switch
         {
-            LinkCommands.Notify { Message: RegisterReplicaRequest or RegisterReplicaReply } notify => LeadershipMessageWriter.Write(notify.Message) with { Seq = NotificationSeq },
-            LinkCommands.Notify notify => LeadershipMessageWriter.Write(notify.Message),
-            LinkCommands.Introduce introduce => LeadershipMessageWriter.Write(introduce.Standing),
-            LinkCommands.Announce announce => Move(announce),
+            PeerNotices.Notify { Message: RegisterReplicaRequest or RegisterReplicaReply } notify => LeadershipMessageWriter.Write(notify.Message) with { Seq = NotificationSeq },
+            PeerNotices.Notify notify => LeadershipMessageWriter.Write(notify.Message),
+            PeerNotices.Introduce introduce => LeadershipMessageWriter.Write(introduce.Standing),
+            PeerNotices.Announce announce => Move(announce),
             _ => null,
         };
         if (outgoing is null)
-            return message is LinkCommands.Announce;
+            return message is PeerNotices.Announce;
         if (isCshBBrain || connection.IsClosing || connection.PendingOutput >= MaxPendingBytes)
             return true;
         connection.Output.WriteMessage(outgoing);
@@ -63,7 +63,7 @@ internal sealed class LeadershipCodec(IActorRef? authority, Connection connectio
         }
     }
 
-    private static AuthorityMove? Move(LinkCommands.Announce announce) => HostAndPort.TryParse(announce.Leader, out var address)
+    private static AuthorityMove? Move(PeerNotices.Announce announce) => HostAndPort.TryParse(announce.Leader, out var address)
         ? new AuthorityMove { Seq = NotificationSeq, Ip = address.Host, Port = address.Port, Epoch = announce.Epoch }
         : null;
 

@@ -3,7 +3,6 @@ using System.Net;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Logs;
-using ClusterActors.Actors.Manager.Commands;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Backup;
@@ -117,6 +116,11 @@ internal sealed class ProvenLink(LinkProofs proofs, AccessScope scope, AccessPol
 /// </summary>
 internal sealed class LinkAuthenticator(RequestContext context, Connection connection, ILoggingAdapter log, LogThrottle throttle)
 {
+    public const string NoRegisters = "registers are available only to servers, on the leader's cluster port";
+
+    /// <summary>The operator name of a command that has none.</summary>
+    public const string Anonymous = "anonymous";
+
     private readonly AccessPolicy _policy = context.Settings.Access;
     private AccessScope _scope = context.Settings.Access.AsksForProof ? AccessScope.Anonymous : AccessScope.Node;
     private HandshakeRequest? _request;
@@ -172,7 +176,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     public bool Refuses(Message message, out string? closeReason)
     {
         closeReason = null;
-        var needed = _policy.Needed(message);
+        var needed = message is FeatureRequest request ? context.Routes.ScopeOf(request) : _policy.Needed(message);
         var isUnproven = needed > _scope;
         if ((isUnproven ? WhatIsMissing(needed) : WhyNotHere(message)) is not { } reason)
             return false;
@@ -203,8 +207,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
         _ when IsOrder(message) && !context.IsClusterPort => "commands are not accepted on a client port; send them to the cluster port of a manager",
         _ when IsOrder(message) && _isCshBBrain => "an existing CshBBrain server may send reports and receive commands, but may not send commands",
         ClusterQuery or InventoryRequest.Stopping or RoomsRequest when !context.IsClusterPort => "send this query to the cluster port of a server",
-        RegisterRequest when !context.IsClusterPort || _isCshBBrain || context.Authority is null =>
-            "registers are available only to servers, on the leader's cluster port",
+        RegisterRequest when !context.IsClusterPort || _isCshBBrain => NoRegisters,
         ExchangeRequest when !context.IsClusterPort => "handler data is exchanged only over the cluster port",
         BackupStreamRequest when _isCshBBrain => "an existing CshBBrain server has no backups",
         _ => null,
@@ -230,6 +233,6 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
             : (order.GetType().Name, null, null);
         throttle.Log(log, LogLevel.InfoLevel, $"order {connection.Remote.Address} {order.GetType().Name} {FailureCode.NotAuthorized}",
             "audit: {Command} for {Node} by {By} from {From}: not done, {Code}: {Reason}",
-            what, Wording.Name(node ?? "none"), Wording.Name(by ?? CommandOrders.Anonymous), connection.Remote.Address, FailureCode.NotAuthorized, reason);
+            what, Wording.Name(node ?? "none"), Wording.Name(by ?? Anonymous), connection.Remote.Address, FailureCode.NotAuthorized, reason);
     }
 }

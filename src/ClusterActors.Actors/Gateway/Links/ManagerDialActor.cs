@@ -3,7 +3,6 @@ using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Protocol.Frames;
-using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Gateway.Links;
 
@@ -13,10 +12,7 @@ namespace ClusterActors.Actors.Gateway.Links;
 /// </summary>
 internal sealed class ManagerDialActor : UntypedActor, IWithTimers
 {
-    private sealed record Redial : INoSerializationVerificationNeeded
-    {
-        public static Redial Instance { get; } = new();
-    }
+    private sealed record Redial : INoSerializationVerificationNeeded;
 
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
 
@@ -24,6 +20,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     private readonly HostAndPort _address;
     private readonly GatewayOptions _options;
     private readonly GatewaySettings _settings;
+    private readonly IActorRef? _leadership;
     private RedialBackoff _backoff;
     private bool _reports;
     private bool _isCshBBrain;
@@ -37,8 +34,9 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     private long _lossLoggedAt;
     private bool _isRepeating;
 
-    public ManagerDialActor(HostAndPort address, bool reports, GatewayOptions options)
+    public ManagerDialActor(HostAndPort address, bool reports, GatewayOptions options, IActorRef? leadership)
     {
+        _leadership = leadership;
         _address = address;
         _reports = reports;
         _options = options;
@@ -49,8 +47,8 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <remarks><paramref name="reports"/> is true if the peer is a manager that this server reports to.</remarks>
-    public static Props Props(HostAndPort address, bool reports, GatewayOptions options) =>
-        Akka.Actor.Props.Create(() => new ManagerDialActor(address, reports, options));
+    public static Props Props(HostAndPort address, bool reports, GatewayOptions options, IActorRef? leadership) =>
+        Akka.Actor.Props.Create(() => new ManagerDialActor(address, reports, options, leadership));
 
     // A crashed attempt is retried after a pause, like any other failed attempt.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
@@ -154,10 +152,10 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
 
     private void Dial()
     {
-        var (options, protocol, name) = (_options, _protocol, _address.ToString());
+        var (options, leadership, protocol, name) = (_options, _leadership, _protocol, _address.ToString());
         _dialedAt = options.Time.GetTimestamp();
         Context.ActorOf(DialActor.Props(
-            _address, (connection, dialer) => DialedLinkActor.Props(connection, options.Settings, protocol, dialer, options.Authority, name), options, firstAddress: _firstAddress));
+            _address, (connection, dialer) => DialedLinkActor.Props(connection, options.Settings, protocol, dialer, leadership, name), options, firstAddress: _firstAddress));
         Become(Dialing);
     }
 
@@ -218,109 +216,7 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
         _lastFailure = reason;
 
         (var pause, _backoff) = _backoff.Fail(_options.Random.NextDouble());
-        Timers.StartSingleTimer(nameof(Redial), Redial.Instance, pause);
+        Timers.StartSingleTimer(nameof(Redial), new Redial(), pause);
         Become(Waiting);
-    }
-}
-
-/// <summary>
-/// Exponential backoff with jitter for redialing a manager. A link that lasted less than the pause before it counts as a
-/// failure, so a manager that closes links immediately is not dialed faster than an unreachable one.
-/// </summary>
-/// <param name="Min">First pause.</param>
-/// <param name="Max">Longest pause.</param>
-/// <param name="Attempt">Failures since the last success.</param>
-internal sealed record RedialBackoff(TimeSpan Min, TimeSpan Max, int Attempt = 0)
-{
-    private const int MaxDoublings = 20;
-
-    /// <summary>The pause before the next attempt, and the state after it.</summary>
-    /// <param name="random">In [0, 1). Spreads the redials of a fleet over half of the pause.</param>
-    public (TimeSpan Pause, RedialBackoff Next) Fail(double random)
-    {
-        var pause = Full(Attempt) * (0.5 + (random / 2));
-        return (pause, this with { Attempt = Attempt + 1 });
-    }
-
-    /// <summary>The state after a link that lived for a time.</summary>
-    public RedialBackoff Lost(TimeSpan lived) => Attempt > 0 && lived < Full(Attempt - 1) ? this : this with { Attempt = 0 };
-
-    private TimeSpan Full(int attempt)
-    {
-        var doubled = Min * Math.Pow(2, Math.Min(attempt, MaxDoublings));
-        return doubled < Max ? doubled : Max;
-    }
-}
-
-/// <summary>
-/// Paces a link's reports to the manager: at most one in flight, and no faster than the manager can use them. Faster
-/// reports are merged into the newest one, with all their leases and events, so a flood does not load the manager.
-/// </summary>
-internal sealed class ReportRelay(TimeProvider time)
-{
-    private const int MaxLeases = 10_000;
-
-    /// <summary>The minimum time between two forwarded reports.</summary>
-    public static readonly TimeSpan Spacing = TimeSpan.FromMilliseconds(50);
-
-    /// <summary>
-    /// The timeout of a receipt. A manager that failed on a report sends none, and without a timeout the server would stay
-    /// late forever.
-    /// </summary>
-    public static readonly TimeSpan ReceiptLimit = TimeSpan.FromSeconds(5);
-
-    private ServerReport? _waiting;
-    private bool _inFlight;
-    private bool _waits;
-    private long _forwardedAt;
-
-    /// <summary>Whether a report of this link has ever been forwarded.</summary>
-    public bool HasReported { get; private set; }
-
-    /// <summary>Stores a received report.</summary>
-    public void Add(ServerReport report)
-    {
-        if (_waiting is { Leases.Count: > 0 } earlier)
-            report = report with { Leases = [.. earlier.Leases.Concat(report.Leases).TakeLast(MaxLeases)] };
-        if (_waiting is { Events.Count: > 0 } eventful)
-            report = report with { Events = [.. eventful.Events.Concat(report.Events).TakeLast(FleetEvent.MaxReported)] };
-        _waiting = report;
-    }
-
-    /// <summary>Returns the report to forward now, if one is due.</summary>
-    /// <param name="wait">The delay after which to call <see cref="IsDue"/>. It is returned only once per wait.</param>
-    public ServerReport? Next(out TimeSpan? wait)
-    {
-        wait = null;
-        if (_waiting is not { } report || _waits)
-            return null;
-        var since = HasReported ? time.GetElapsedTime(_forwardedAt) : TimeSpan.MaxValue;
-        if (_inFlight && since < ReceiptLimit)
-            return null;
-        if (since < Spacing)
-        {
-            _waits = true;
-            wait = Spacing - since;
-            return null;
-        }
-
-        return Forward(report);
-    }
-
-    /// <summary>Returns the waiting report even if it is not due, so that the link's next message cannot overtake it.</summary>
-    public ServerReport? Flush() => _waiting is { } report ? Forward(report) : null;
-
-    /// <summary>Notes that the manager has accepted or refused the report in flight.</summary>
-    public void Receipt() => _inFlight = false;
-
-    /// <summary>Notes that the delay from <see cref="Next"/> has elapsed.</summary>
-    public void IsDue() => _waits = false;
-
-    private ServerReport Forward(ServerReport report)
-    {
-        _waiting = null;
-        _inFlight = HasReported = true;
-        _forwardedAt = time.GetTimestamp();
-        return report;
     }
 }

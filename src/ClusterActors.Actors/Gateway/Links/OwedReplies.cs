@@ -1,9 +1,4 @@
-using System.Buffers;
-using System.Globalization;
-using Akka.Actor;
-using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway.Links;
 

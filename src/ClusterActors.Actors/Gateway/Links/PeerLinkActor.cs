@@ -112,7 +112,7 @@ internal sealed class PeerIntake(IActorRef link)
     public void Release(int bytes)
     {
         if (MayReadOn(Interlocked.Add(ref _bytes, -bytes)))
-            link.Tell(PeerLinkCommands.ReadOn.Instance, ActorRefs.NoSender);
+            link.Tell(new PeerLinkCommands.ReadOn(), ActorRefs.NoSender);
     }
 
     private bool MayReadOn(long bytes) => bytes <= MaxBytes / 2 && Volatile.Read(ref _isFull) == 1 && Interlocked.Exchange(ref _isFull, 0) == 1;

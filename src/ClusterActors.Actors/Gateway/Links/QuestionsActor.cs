@@ -18,10 +18,7 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
     /// <param name="Dials">The actors that maintain the links to the managers.</param>
     public sealed record AskCluster(IReadOnlyList<string> Known, IReadOnlyDictionary<HostAndPort, IActorRef> Dials) : INoSerializationVerificationNeeded;
 
-    private sealed record Late : INoSerializationVerificationNeeded
-    {
-        public static Late Instance { get; } = new();
-    }
+    private sealed record Late : INoSerializationVerificationNeeded;
 
     private sealed record Question(Action<Reply?> Answer, Action<string> Fail);
 
@@ -92,7 +89,7 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
 
         _pending = _pending.Add(++_last, question, Now + _timeout);
         if (!Timers.IsTimerActive(nameof(Late)))
-            Timers.StartSingleTimer(nameof(Late), Late.Instance, _timeout);
+            Timers.StartSingleTimer(nameof(Late), new Late(), _timeout);
         dial.Tell(new LinkEvents.Ask(request with { Seq = string.Create(CultureInfo.InvariantCulture, $"{SeqPrefix}{_last}") }, Self));
     }
 
@@ -104,7 +101,7 @@ internal sealed class QuestionsActor : UntypedActor, IWithTimers
         foreach (var question in late)
             question.Fail($"the leader did not answer within {_timeout.TotalSeconds:0.#} s");
         if (!_pending.IsEmpty)
-            Timers.StartSingleTimer(nameof(Late), Late.Instance, _pending.NextDue - now);
+            Timers.StartSingleTimer(nameof(Late), new Late(), _pending.NextDue - now);
     }
 
     /// <summary>Forwards a manager's reply. A missing, late or malformed reply is dropped.</summary>

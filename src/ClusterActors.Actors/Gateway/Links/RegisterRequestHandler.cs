@@ -1,10 +1,6 @@
-using System.Buffers;
-using System.Globalization;
 using Akka.Actor;
 using ClusterActors.Actors.Leadership;
-using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway.Links;
 
@@ -45,27 +41,10 @@ internal sealed class RegisterRequestHandler(IActorRef? authority, LeadershipGat
 
     private Reply? WhyNot(RegisterRequest request) => request switch
     {
+        _ when authority is null => Reply.Failed(FailureCode.NotAuthorized, LinkAuthenticator.NoRegisters),
         { Seq: null } => Reply.Failed(FailureCode.BadRequest, "action 48 needs seq: its replies come in any order"),
         { Value: not null } when IsSecond => Reply.Failed(FailureCode.DuplicateNode, "another server already uses this name (node), so this server cannot take over its data"),
         _ when _open >= MaxPending => Reply.Failed(FailureCode.NoCapacity, $"{MaxPending} register requests of this link are already pending; wait for their replies"),
         _ => null,
     };
-}
-
-/// <summary>Replies to queries for the live Akka.Cluster (PROTOCOL.md section 4.7), and forwards the members they list.</summary>
-internal sealed class ClusterRequestHandler(RequestContext context)
-{
-    // Queries normally arrive once per second. Faster ones get a reply but are not forwarded.
-    private static readonly TimeSpan Spacing = TimeSpan.FromMilliseconds(500);
-
-    private long? _forwardedAt;
-
-    public void Answer(ClusterQuery query, LinkId link, IBufferWriter<byte> output)
-    {
-        output.WriteMessage((context.Cluster?.Current ?? ClusterAnswer.None).ToReply(query.Seq));
-        if (query.Known.Count == 0 || (_forwardedAt is { } at && context.Time.GetElapsedTime(at) < Spacing))
-            return;
-        _forwardedAt = context.Time.GetTimestamp();
-        context.Gateway.Tell(new GatewayEvents.ClusterTold(link, query.Known), Akka.Actor.ActorRefs.NoSender);
-    }
 }

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using ClusterActors.Actors.Manager;
-using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Gateway.Links;
 

@@ -6,9 +6,7 @@ using ClusterActors.Actors.Leadership;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Protocol;
-using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Protocol.Partitions;
 
 namespace ClusterActors.Actors.Gateway.Links;
 
@@ -20,15 +18,13 @@ namespace ClusterActors.Actors.Gateway.Links;
 internal sealed class SelfLinkActor : UntypedActor, IWithTimers
 {
     /// <summary>The next report may be forwarded now.</summary>
-    private sealed record ReportDue : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static ReportDue Instance { get; } = new();
-    }
+    private sealed record ReportDue : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly HostAndPort _address;
     private readonly string _name;
-    private readonly GatewayOptions _options;
+    private readonly RequestRoutes _routes;
+    private readonly LeadershipGate _gate;
     private readonly IActorRef _manager;
     private readonly IActorRef _authority;
     private readonly LinkedServer _server;
@@ -38,26 +34,28 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
     private int _unanswered;
     private bool _isLeaving;
 
-    public SelfLinkActor(HostAndPort address, string name, GatewayOptions options)
+    public SelfLinkActor(HostAndPort address, string name, GatewayOptions options, ManagerLinks links)
     {
         _address = address;
         _name = name;
-        _options = options;
-        _manager = options.Manager.Current!;
-        _authority = options.Authority!;
+        _routes = options.Routes;
+        _gate = links.Gate;
+        _manager = links.Manager.Current!;
+        _authority = links.Authority!;
         var (ip, port) = PeerAddress.Of(new HostAndPort(options.Settings.Host, address.Port).ToString(), IPAddress.Parse(address.Host));
         _server = new LinkedServer(new LinkId(options.Loops.NextId().Value), PeerKind.ClusterActors, ip, port);
         _relay = new ReportRelay(options.Time);
-        _registers = new RegisterRequestHandler(_authority, options.Gate);
+        _registers = new RegisterRequestHandler(_authority, _gate);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <param name="address">The address at which this server would dial itself. Used in the log.</param>
     /// <param name="name">This server's name among the voters.</param>
-    /// <param name="options">The gateway's options. They must include a manager and a leadership actor.</param>
-    public static Props Props(HostAndPort address, string name, GatewayOptions options) =>
-        Akka.Actor.Props.Create(() => new SelfLinkActor(address, name, options));
+    /// <param name="options">The gateway's options.</param>
+    /// <param name="links">Must include a manager and a leadership actor.</param>
+    public static Props Props(HostAndPort address, string name, GatewayOptions options, ManagerLinks links) =>
+        Akka.Actor.Props.Create(() => new SelfLinkActor(address, name, options, links));
 
     // A failed request gets no reply, and its caller times out.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
@@ -96,10 +94,10 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
             case CommandEvents.Answered answered:
                 HandleAnswer(answered.Reply);
                 break;
-            case LinkCommands.Notify notify:
+            case PeerNotices.Notify notify:
                 _authority.Tell(new LeadershipEvents.MessageReceived(Self, notify.Message));
                 break;
-            case LinkCommands.Announce announce:
+            case PeerNotices.Announce announce:
                 _authority.Tell(new LeadershipEvents.Moved(announce.Leader, announce.Epoch));
                 break;
             case LinkEvents.Ask ask:
@@ -112,7 +110,7 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
                 _isLeaving = true;
                 EndWhenAnswered();
                 break;
-            case LinkCommands.Introduce or LinkEvents.Reports:
+            case PeerNotices.Introduce or LinkEvents.Reports:
                 // This server knows itself, and reports to itself from the start.
                 break;
             default:
@@ -126,7 +124,7 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
         if (_relay.Next(out var wait) is { } report)
             _manager.Tell(new ManagerEvents.ServerReported(_server, report));
         else if (wait is { } later)
-            Timers.StartSingleTimer(nameof(ReportDue), ReportDue.Instance, later);
+            Timers.StartSingleTimer(nameof(ReportDue), new ReportDue(), later);
     }
 
     private void HandleReceipt(ManagerEvents.IReportReceipt receipt)
@@ -154,9 +152,9 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
             return;
 
         // The final check before sending (A4). The process may have been paused since the decision.
-        if (!_options.Gate.MayAct(command.Epoch))
+        if (!_gate.MayAct(command.Epoch))
         {
-            _manager.Tell(new ManagerEvents.CommandAnswered(_server.Link, LeadershipReplies.NotAuthority(_options.Gate) with { Seq = command.Seq }));
+            _manager.Tell(new ManagerEvents.CommandAnswered(_server.Link, LeadershipReplies.NotAuthority(_gate) with { Seq = command.Seq }));
             return;
         }
 
@@ -177,12 +175,8 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
     private void Ask(LinkEvents.Ask ask)
     {
         _asker = ask.ReplyTo;
-        if (ask.Request is PlacementRequest && _options.Planner is { } planner)
-            Context.ActorOf(LocalRequestActor.Props(ask, _address.Host, planner, _options.Gate));
-        else if (ask.Request is InventoryRequest && _options.Inventory is { } inventory)
-            Context.ActorOf(LocalRequestActor.Props(ask, _address.Host, inventory, _options.Gate));
-        else if (ask.Request is not RegisterRequest register)
-            Context.ActorOf(LocalRequestActor.Props(ask, _address.Host, _manager, _options.Gate));
+        if (ask.Request is not RegisterRequest register)
+            Context.ActorOf(LocalRequestActor.Props(ask, _address.Host, _routes));
         else if (_registers.Ask(register, Self) is { } refusal)
             ask.ReplyTo.Tell(new LinkEvents.Answered(register.Seq!, refusal));
     }
@@ -191,61 +185,5 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
     {
         if (_isLeaving && _unanswered == 0)
             Context.Stop(Self);
-    }
-}
-
-/// <summary>
-/// Sends one request from this node to its own manager and replies as a remote link would. It stops after the reply or the
-/// caller's timeout.
-/// </summary>
-internal sealed class LocalRequestActor : UntypedActor
-{
-    private readonly LinkEvents.Ask _ask;
-    private readonly string _from;
-    private readonly IActorRef _manager;
-    private readonly LeadershipGate _gate;
-
-    public LocalRequestActor(LinkEvents.Ask ask, string from, IActorRef manager, LeadershipGate gate)
-    {
-        _ask = ask;
-        _from = from;
-        _manager = manager;
-        _gate = gate;
-    }
-
-    /// <param name="ask">The request and its caller.</param>
-    /// <param name="from">This server's address.</param>
-    /// <param name="manager">This node's manager, or its planner or inventory for their requests.</param>
-    /// <param name="gate">Checks whether the reply may still be sent.</param>
-    public static Props Props(LinkEvents.Ask ask, string from, IActorRef manager, LeadershipGate gate) =>
-        Akka.Actor.Props.Create(() => new LocalRequestActor(ask, from, manager, gate));
-
-    protected override void PreStart()
-    {
-        if ((_ask.Request is PlacementRequest or InventoryRequest ? _ask.Request : ManagerReplies.Question(_ask.Request, _from)) is { } question)
-        {
-            _manager.Tell(question);
-            Context.SetReceiveTimeout(QuestionsActor.RequestTimeout);
-        }
-        else
-        {
-            Answer(Reply.Failed(FailureCode.UnknownAction, "this server does not support this request") with { Seq = _ask.Request.Seq });
-        }
-    }
-
-    protected override void OnReceive(object message)
-    {
-        if (message is ReceiveTimeout)
-            Context.Stop(Self);
-        else if (ManagerReplies.Of(message, _ask.Request, _gate) is { } reply)
-            Answer(reply);
-        else
-            Unhandled(message);
-    }
-
-    private void Answer(Reply reply)
-    {
-        _ask.ReplyTo.Tell(new LinkEvents.Answered(_ask.Request.Seq!, reply));
-        Context.Stop(Self);
     }
 }

@@ -5,6 +5,7 @@ using System.Security.Authentication.ExtendedProtection;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor.Setup;
+using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Transport.Tls;
 

@@ -12,10 +12,7 @@ namespace ClusterActors.Actors.Leadership.Registers;
 /// </summary>
 internal sealed class RegistersActor : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded;
 
     private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(250);
 
@@ -91,7 +88,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
         if (_leader is not null || epoch is not { } held || held <= _newest)
             return;
         _newest = held;
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickEvery);
+        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickEvery);
         var state = Gate.Newest!.State;
         Apply(RegisterRules.StartReading(state.Self, state.Voters, held, Gate.Now));
     }
@@ -170,10 +167,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 internal static class RegisterCommands
 {
     /// <summary>Notifies the registers that this node gained or lost an epoch. The gate has the current one.</summary>
-    public sealed record EpochChanged : INoSerializationVerificationNeeded
-    {
-        public static EpochChanged Instance { get; } = new();
-    }
+    public sealed record EpochChanged : INoSerializationVerificationNeeded;
 
     /// <summary>Asks the leadership actor to send a message to a server. The message may be lost.</summary>
     public sealed record Post(string To, LeadershipMessage Message) : INoSerializationVerificationNeeded, IDeadLetterSuppression;

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace ClusterActors.Actors.Leadership.Rules;
 
 /// <summary>The candidate's rules: starting, winning and abandoning an election.</summary>

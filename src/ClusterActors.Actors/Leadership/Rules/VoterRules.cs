@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace ClusterActors.Actors.Leadership.Rules;
 
 /// <summary>How a voter replies to candidates, leaders and workers that lost their fence.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
@@ -111,7 +112,7 @@ internal static class CommandAnswers
 internal static class CommandOrders
 {
     /// <summary>The operator name of a command that has none.</summary>
-    public const string Anonymous = "anonymous";
+    public const string Anonymous = LinkAuthenticator.Anonymous;
 
     /// <summary>Handles one command. <paramref name="ticket"/> is a unique id for the caller that waits for the reply.</summary>
     public static CommandStep Enqueue(ManagerState state, ManagerQueries.Command order, long ticket, TimeSpan now, Func<string> newSeq)

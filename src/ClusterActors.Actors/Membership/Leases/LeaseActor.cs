@@ -18,10 +18,7 @@ namespace ClusterActors.Actors.Membership.Leases;
 /// </remarks>
 internal sealed class LeaseActor : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The actor's name, which is the same on all members.</summary>
     public const string Name = "lease";
@@ -155,7 +152,7 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
         if (_isOut || !(IsHost || _otherHosts.Count > 0))
             Timers.Cancel(nameof(Tick));
         else if (!Timers.IsTimerActive(nameof(Tick)))
-            Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TimeSpan.Zero, Interval);
+            Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, Interval);
     }
 
     private void OnTick()

@@ -22,10 +22,7 @@ internal sealed class RoomDepartureActor : UntypedActor, IWithTimers
     /// <param name="Done">Completes when the region is empty, or when no shard can move.</param>
     public sealed record Depart(IActorRef Region, TaskCompletionSource Done) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The actor's name, which is the same on all workers.</summary>
     public const string Name = "room-departure";
@@ -66,7 +63,7 @@ internal sealed class RoomDepartureActor : UntypedActor, IWithTimers
                 break;
             case Depart departure:
                 _departure = departure;
-                Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, Interval);
+                Timers.StartPeriodicTimer(nameof(Tick), new Tick(), Interval);
                 Continue(departure);
                 break;
             case Tick:

@@ -28,15 +28,9 @@ internal sealed class RoomLinkActor : UntypedActor
     public sealed record UseRegion(IActorRef Region) : INoSerializationVerificationNeeded;
 
     /// <summary>The region is about to hand off its shards. It can stop only when no request waits in it.</summary>
-    public sealed record Leaving : INoSerializationVerificationNeeded
-    {
-        public static Leaving Instance { get; } = new();
-    }
+    public sealed record Leaving : INoSerializationVerificationNeeded;
 
-    private sealed record Flush : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Flush Instance { get; } = new();
-    }
+    private sealed record Flush : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Another worker with rooms.</summary>
     private sealed class Peer(ICanTell link)
@@ -91,7 +85,7 @@ internal sealed class RoomLinkActor : UntypedActor
     protected override void PreStart()
     {
         _holdTimer = TimeProvider.System.CreateTimer(
-            static self => ((IActorRef)self!).Tell(Flush.Instance, ActorRefs.NoSender), Self, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            static self => ((IActorRef)self!).Tell(new Flush(), ActorRefs.NoSender), Self, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.ReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(AllDeadLetters));
     }
@@ -250,7 +244,7 @@ internal sealed class RoomLinkActor : UntypedActor
     private void ScheduleFlush()
     {
         if (!_isFlushDue)
-            ThreadPool.UnsafeQueueUserWorkItem(static self => self.Tell(Flush.Instance, ActorRefs.NoSender), Self, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(static self => self.Tell(new Flush(), ActorRefs.NoSender), Self, preferLocal: false);
         _isFlushDue = true;
     }
 

@@ -15,10 +15,7 @@ namespace ClusterActors.Actors.Rooms.Sharding;
 /// </summary>
 internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
 {
-    private sealed record TimedOut : INoSerializationVerificationNeeded
-    {
-        public static TimedOut Instance { get; } = new();
-    }
+    private sealed record TimedOut : INoSerializationVerificationNeeded;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
@@ -64,7 +61,7 @@ internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
                 .Tell(RoomReportActor.Query(_request, readsStore: member.Address.Equals(_storeReader)), Self);
         }
 
-        Timers.StartSingleTimer(nameof(TimedOut), TimedOut.Instance, _request.Deletes ? RoomDeletion.Timeout + TimeSpan.FromSeconds(1) : Timeout);
+        Timers.StartSingleTimer(nameof(TimedOut), new TimedOut(), _request.Deletes ? RoomDeletion.Timeout + TimeSpan.FromSeconds(1) : Timeout);
         StopIfComplete();
     }
 
@@ -119,6 +116,10 @@ internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
 /// <summary>Starts a <see cref="RoomSurveyActor"/> for each request of an operator, up to a limit. It stops a child that fails.</summary>
 internal sealed class RoomSurveysActor : UntypedActor
 {
+    /// <summary>The reply to a request about rooms while this node is outside the cluster.</summary>
+    public static readonly Reply NotAMember = Reply.Failed(
+        FailureCode.Unreachable, "this server is not in the Akka.Cluster, so it cannot see rooms; it may still be joining, or akkaMember is off");
+
     private const int MaxSurveys = 32;
 
     public static Props Props() => Akka.Actor.Props.Create(() => new RoomSurveysActor());
@@ -130,7 +131,7 @@ internal sealed class RoomSurveysActor : UntypedActor
         if (message is not RoomsRequest request)
             Unhandled(message);
         else if (Cluster.Get(Context.System).State.Members.Count == 0)
-            Sender.Tell(LivingCluster.NotAMember);
+            Sender.Tell(RoomSurveysActor.NotAMember);
         else if (Context.GetChildren().Count() >= MaxSurveys)
             Sender.Tell(Reply.Failed(FailureCode.NoCapacity, $"{MaxSurveys} requests about rooms are already in progress; try again"));
         else

@@ -98,7 +98,7 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
         link.Tell(new RoomLinkActor.UseRegion(region));
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "bypass-the-room-region", () =>
         {
-            link.Tell(RoomLinkActor.Leaving.Instance);
+            link.Tell(new RoomLinkActor.Leaving());
             return Task.FromResult(Done.Instance);
         });
         Volatile.Write(ref _running, new Running(link, lease, region, departure));

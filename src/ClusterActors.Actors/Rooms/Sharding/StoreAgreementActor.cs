@@ -14,10 +14,7 @@ namespace ClusterActors.Actors.Rooms.Sharding;
 /// <remarks>The query is the text <c>store?</c>. The reply is <c>+</c> if accepted or else <c>-</c>, and then the store's identity.</remarks>
 internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts stopping) : UntypedActor, IWithTimers
 {
-    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Tick Instance { get; } = new();
-    }
+    private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The actor's name, which is the same on all workers.</summary>
     public const string Name = "room-store-agreement";
@@ -43,7 +40,7 @@ internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts sto
 
     protected override void PreStart()
     {
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, Interval);
+        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), Interval);
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberUp), typeof(ClusterEvent.MemberRemoved));
     }
 

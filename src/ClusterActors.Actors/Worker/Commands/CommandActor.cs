@@ -214,9 +214,6 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
     }
 }
 
-/// <summary>A command request, with the link that gets the reply and the address of the sending manager.</summary>
-internal sealed record CommandCall(IActorRef Link, CommandRequest Request, string Manager);
-
 /// <summary>The limits of the command queue.</summary>
 /// <param name="Node">Node id of this server.</param>
 internal sealed record CommandSettings(string Node)

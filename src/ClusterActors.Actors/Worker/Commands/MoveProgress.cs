@@ -1,15 +1,11 @@
 using Akka.Actor;
+using ClusterActors.Actors.Hosting;
 
 namespace ClusterActors.Actors.Worker.Commands;
 
 /// <summary>The figures about moving clients that a worker reports. Thread-safe.</summary>
-internal sealed class MoveProgress : IExtension
+internal sealed class MoveProgress
 {
-    private sealed class Id : ExtensionIdProvider<MoveProgress>
-    {
-        public override MoveProgress CreateExtension(ExtendedActorSystem system) => new();
-    }
-
     private volatile int _moving;
     private volatile bool _isPaced;
     private volatile Func<int>? _countMovable;
@@ -31,7 +27,7 @@ internal sealed class MoveProgress : IExtension
     /// <summary>The number of clients that a rebalance may move; null if this node moves no clients.</summary>
     public int? Movable => _countMovable?.Invoke();
 
-    public static MoveProgress Of(ActorSystem system) => new Id().Apply(system);
+    public static MoveProgress Of(ActorSystem system) => NodeParts.GetOrAdd(system, static _ => new MoveProgress());
 
     public void CountMovableWith(Func<int> count) => _countMovable = count;
 }

@@ -126,23 +126,6 @@ internal sealed record WorkerCommandQueue(CommandSettings Settings)
     }
 }
 
-/// <summary>An action that the <see cref="WorkerCommandQueue"/> has decided on.</summary>
-internal abstract record CommandEffect
-{
-    private CommandEffect()
-    {
-    }
-
-    /// <summary>Start a command as execution number <paramref name="Run"/>.</summary>
-    internal sealed record Begin(long Run, CommandRequest Request) : CommandEffect;
-
-    /// <summary>Reply to a call. <paramref name="Repeated"/> means that the command ran for an earlier call.</summary>
-    internal sealed record Answer(CommandCall Call, Reply Reply, bool Repeated = false) : CommandEffect;
-
-    /// <summary>Report the real result of a command that got the reply <c>timeout</c>.</summary>
-    internal sealed record Late(CommandCall Call, Reply Reply) : CommandEffect;
-}
-
 /// <summary>Identifies duplicates of a command. It includes the sender, because managers may use the same numbers.</summary>
 internal sealed record CommandKey(string Seq, string? By)
 {
@@ -195,29 +178,4 @@ internal sealed record QueuedCommand(ImmutableList<CommandCall> Calls, TimeSpan 
     public ServerCommand Command => Calls[0].Request.Command;
 
     public CommandKey? Key => CommandKey.Of(Calls[0].Request);
-}
-
-/// <summary>The result of executing a command.</summary>
-internal abstract record CommandOutcome
-{
-    private CommandOutcome()
-    {
-    }
-
-    /// <summary>The command succeeded. The reply contains the old and the new value.</summary>
-    internal sealed record Done(string Before, string After) : CommandOutcome
-    {
-        /// <summary>Additional values for the reply.</summary>
-        public IReadOnlyList<Parameter> Values { get; init; } = [];
-
-        /// <summary>
-        /// The change to persist if <c>worker.keepChanges</c> is on; <see langword="null"/> if it is never persisted.
-        /// </summary>
-        public WorkerChanges? Change { get; init; }
-    }
-
-    /// <summary>
-    /// The command was refused with a <see cref="FailureCode"/> and a human-readable reason. Nothing has changed.
-    /// </summary>
-    internal sealed record Refused(string Code, string Reason) : CommandOutcome;
 }

@@ -10,10 +10,7 @@ namespace ClusterActors.Actors.Worker.Processors;
 /// </summary>
 internal sealed class ProcessorActor : UntypedActor, IWithTimers
 {
-    private sealed record Sample : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Sample Instance { get; } = new();
-    }
+    private sealed record Sample : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Func<long> _rounds;
@@ -35,7 +32,7 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
             return;
         Release();
         _busyness = _busyness.At(_rounds());
-        Timers.StartPeriodicTimer(nameof(Sample), Sample.Instance, Busyness.SampleInterval);
+        Timers.StartPeriodicTimer(nameof(Sample), new Sample(), Busyness.SampleInterval);
     }
 
     protected override void PostStop() => Release();

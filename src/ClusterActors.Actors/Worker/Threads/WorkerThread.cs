@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Protocol.Messages;
@@ -130,15 +129,9 @@ internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
     /// <summary>Lets the thread finish its queue within a timeout, then stops.</summary>
     public sealed record Finish(TimeSpan Timeout) : INoSerializationVerificationNeeded;
 
-    private sealed record Ended : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static Ended Instance { get; } = new();
-    }
+    private sealed record Ended : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private sealed record FinishTimedOut : INoSerializationVerificationNeeded
-    {
-        public static FinishTimedOut Instance { get; } = new();
-    }
+    private sealed record FinishTimedOut : INoSerializationVerificationNeeded;
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly WorkerThread _thread;
@@ -152,7 +145,7 @@ internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         var self = Self;
-        _thread.Start(() => self.Tell(Ended.Instance, ActorRefs.NoSender));
+        _thread.Start(() => self.Tell(new Ended(), ActorRefs.NoSender));
     }
 
     protected override void PostStop() => _thread.Abandon();
@@ -163,7 +156,7 @@ internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
         {
             case Finish finish:
                 _thread.Retire();
-                Timers.StartSingleTimer(nameof(FinishTimedOut), FinishTimedOut.Instance, finish.Timeout);
+                Timers.StartSingleTimer(nameof(FinishTimedOut), new FinishTimedOut(), finish.Timeout);
                 break;
             case Ended:
                 Context.Stop(Self);

@@ -159,6 +159,7 @@ public sealed class AdoptedStoreSpecs : IAsyncLifetime, IDisposable
 
     private void Start(TimeSpan? adoptAfter = null)
     {
+        Func<bool> namesPrimaries = () => _namesPrimaries;
         _backup = _system.ActorOf(BackupActor.Props(new BackupActorOptions
         {
             Node = "b",
@@ -177,8 +178,7 @@ public sealed class AdoptedStoreSpecs : IAsyncLifetime, IDisposable
             FreeBytes = _ => long.MaxValue,
             Time = TimeProvider.System,
             Clock = TimeProvider.System,
+            Gateway = _system.ActorOf(Props.Create(() => new Leader(namesPrimaries))),
         }));
-        Func<bool> namesPrimaries = () => _namesPrimaries;
-        _backup.Tell(new BackupCommands.Begin(_system.ActorOf(Props.Create(() => new Leader(namesPrimaries)))));
     }
 }

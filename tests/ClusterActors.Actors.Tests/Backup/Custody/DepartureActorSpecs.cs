@@ -91,12 +91,11 @@ public sealed class DepartureActorSpecs : IAsyncLifetime, IDisposable
         await EndsWithAsync("[WARNING]", "older version");
     }
 
-    private IActorRef Start() => _system.ActorOf(DepartureActor.Props(new DepartureOptions("b", _files.Root, _worker.Ref, _backup.Ref, _partitions.Ref)));
+    private IActorRef Start() => _system.ActorOf(DepartureActor.Props(new DepartureOptions("b", _files.Root, _gateway.Ref, _worker.Ref, _backup.Ref, _partitions.Ref)));
 
     private IActorRef HandOver(TimeSpan limit)
     {
         var actor = Start();
-        actor.Tell(new BackupCommands.Begin(_gateway.Ref));
         actor.Tell(new DepartureCommands.HandOver(limit, _done.SetResult));
         return actor;
     }
@@ -119,6 +118,6 @@ public sealed class DepartureActorSpecs : IAsyncLifetime, IDisposable
     private async Task EvacuatesAsync(bool on)
     {
         Assert.Equal(new ServerCommand.Drain(on), (await _worker.NextAsync<WorkerCommands.Execute>()).Message.Command);
-        Assert.Equal(new PartitionCommands.Evacuate(on), (await _partitions.NextAsync<PartitionCommands.Evacuate>()).Message);
+        Assert.Equal(new DepartureCommands.Evacuate(on), (await _partitions.NextAsync<DepartureCommands.Evacuate>()).Message);
     }
 }

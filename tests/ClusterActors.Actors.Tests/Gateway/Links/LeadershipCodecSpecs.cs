@@ -87,9 +87,9 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
         var (peer, link) = await LinkedAsync();
         using var _ = peer;
 
-        link.Tell(new LinkCommands.Notify(new Transfer(Self, Set, 9)));
-        link.Tell(new LinkCommands.Introduce(new PeerStatus(Self.Node, Self.Run, Set, "m-1", 2, 3, null)));
-        link.Tell(new LinkCommands.Announce("[::1]:9292", 9));
+        link.Tell(new PeerNotices.Notify(new Transfer(Self, Set, 9)));
+        link.Tell(new PeerNotices.Introduce(new PeerStatus(Self.Node, Self.Run, Set, "m-1", 2, 3, null)));
+        link.Tell(new PeerNotices.Announce("[::1]:9292", 9));
 
         Assert.Equal($"action=65&from=127.0.0.1:9292&run=run-1&set=0:{Set.Hash}&epoch=9", await peer.ReadAnyTextAsync());
         Assert.Equal($"action=69&from=127.0.0.1:9292&run=run-1&set=0:{Set.Hash}&node=m-1&role=2&workers=3", await peer.ReadAnyTextAsync());
@@ -102,9 +102,9 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
         var (peer, link) = await LinkedAsync("Protocol");
         using var _ = peer;
 
-        link.Tell(new LinkCommands.Notify(new Transfer(Self, Set, 9)));
-        link.Tell(new LinkCommands.Introduce(new PeerStatus(Self.Node, Self.Run, Set, "m-1", 2, 3, null)));
-        link.Tell(new LinkCommands.Announce("10.0.0.2:9292", 9));
+        link.Tell(new PeerNotices.Notify(new Transfer(Self, Set, 9)));
+        link.Tell(new PeerNotices.Introduce(new PeerStatus(Self.Node, Self.Run, Set, "m-1", 2, 3, null)));
+        link.Tell(new PeerNotices.Announce("10.0.0.2:9292", 9));
 
         await peer.SendTextAsync("action=1&seq=next");
         Assert.Equal("action=1000&seq=next", await peer.ReadAnyTextAsync());
@@ -117,7 +117,7 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
         var (peer, link) = await LinkedAsync();
         using var _ = peer;
         for (var seq = 0; seq < Count; seq++)
-            link.Tell(new LinkCommands.Notify(new VoterRequest.Renew(Self, Set, seq, 9)));
+            link.Tell(new PeerNotices.Notify(new VoterRequest.Renew(Self, Set, seq, 9)));
         await peer.SendTextAsync("action=99&seq=end");
 
         // The reply comes behind all that was written before it.
@@ -126,7 +126,7 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
             read++;
 
         Assert.InRange(read, 1, Count - 1);
-        link.Tell(new LinkCommands.Notify(new Transfer(Self, Set, 9)));
+        link.Tell(new PeerNotices.Notify(new Transfer(Self, Set, 9)));
         await peer.ReadNoticeAsync(65);
     }
 }

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Protocol.Access;
 using ClusterActors.TestSupport;

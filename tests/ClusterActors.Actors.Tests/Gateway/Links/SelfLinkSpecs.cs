@@ -99,8 +99,8 @@ public sealed class SelfLinkSpecs : IAsyncLifetime
     public async Task What_is_said_about_authority_comes_back_to_it()
     {
         var take = new WorkerRequest.Claim(new ManagerRun(Name, "r"), new VoterSetId(1, "h"), 1, 7);
-        _link.Tell(new LinkCommands.Notify(take));
-        _link.Tell(new LinkCommands.Announce("10.0.0.2:9292", 8));
+        _link.Tell(new PeerNotices.Notify(take));
+        _link.Tell(new PeerNotices.Announce("10.0.0.2:9292", 8));
 
         Assert.Equal(new LeadershipEvents.MessageReceived(_link, take), (await Host.Authority.NextAsync<LeadershipEvents.MessageReceived>()).Message);
         Assert.Equal(new LeadershipEvents.Moved("10.0.0.2:9292", 8), (await Host.Authority.NextAsync<LeadershipEvents.Moved>()).Message);

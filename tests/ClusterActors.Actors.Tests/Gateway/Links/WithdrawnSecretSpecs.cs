@@ -32,7 +32,7 @@ public class WithdrawnSecretSpecs
         await worker.HasLoggedAsync("Reporting to the manager");
 
         // This secret has no file, so the polls leave it alone.
-        var live = RunningNode.In(worker.System)!.Live;
+        var live = NodeContext.In(worker.System)!.Live;
         live.Replace(live.Current with { Security = live.Current.Security.With(SecretKind.Fleet, new SecretPair(Secrets.Other)) });
 
         await worker.HasLoggedAsync("because its secret has been withdrawn");

@@ -1,4 +1,5 @@
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Actors.Gateway.Remote;
 using ClusterActors.Protocol.Access;
 

@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using Akka.Actor.Dsl;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Certificates;
 using ClusterActors.Actors.Gateway.Remote;
 using ClusterActors.TestSupport;
 

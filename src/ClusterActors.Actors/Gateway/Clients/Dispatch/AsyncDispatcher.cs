@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 
 namespace ClusterActors.Actors.Gateway.Clients.Dispatch;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using Akka.Dispatch;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Transport.Connections;
 

@@ -1,19 +1,19 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Data;
 
-namespace ClusterActors.Actors.FleetStore;
+namespace ClusterActors.Actors.Data;
 
 /// <summary>
 /// Finds the watched keys and prefixes that match a key, with one lookup per prefix length in use. Names come from
-/// <see cref="WatchTable.NameOf"/>. One thread changes it, and any thread searches.
+/// <see cref="WatchTable.NameOf"/>. One thread at a time changes it, and any thread searches.
 /// </summary>
 internal sealed class WatchedNames<T>
     where T : class
 {
     private readonly ConcurrentDictionary<byte[], T> _values = new(BytesComparer.Instance);
     private volatile ImmutableDictionary<int, int> _prefixLengths = ImmutableDictionary<int, int>.Empty;
+    private volatile int _count;
 
     public ICollection<T> Values => _values.Values;
 
@@ -34,7 +34,7 @@ internal sealed class WatchedNames<T>
     /// <summary>Returns the values of all names that match a key; null if there are none.</summary>
     public List<T>? Matching(ReadOnlySpan<byte> key)
     {
-        if (key.Length > DataLimits.MaxKeyBytes)
+        if (_count == 0 || key.Length > DataLimits.MaxKeyBytes)
             return null;
         var values = _values.GetAlternateLookup<ReadOnlySpan<byte>>();
         Span<byte> name = stackalloc byte[1 + key.Length];
@@ -53,6 +53,7 @@ internal sealed class WatchedNames<T>
 
     private void Count(byte[] name, int change)
     {
+        _count += change;
         if (name[0] != WatchTable.PrefixMark)
             return;
         var count = _prefixLengths.GetValueOrDefault(name.Length) + change;

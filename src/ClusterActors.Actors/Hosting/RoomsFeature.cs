@@ -3,22 +3,30 @@ using Akka.DependencyInjection;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Rooms;
+using ClusterActors.Actors.Rooms.Sharding;
 using ClusterActors.Actors.Rooms.Storage;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Actors.Hosting;
 
-/// <summary>Connects the rooms that the handler's container has registered to their node.</summary>
-internal static class RoomsStart
+/// <summary>Connects the rooms that the handler's container has registered to their node, and answers requests about rooms.</summary>
+internal sealed class RoomsFeature : INodeFeature
 {
+    // Null while this node has no membership system.
+    private volatile IActorRef? _surveys;
+
     /// <summary>Returns the rooms of a node whose handler has been created; <see langword="null"/> if none is registered.</summary>
     /// <exception cref="StartupException">The rooms or their options are invalid.</exception>
-    public static RoomRuntime? Find(ActorSystem system)
+    public static RoomRuntime? Find(NodeContext node)
     {
-        using var scope = HandlerServices.ScopesOf(system)?.CreateScope();
+        var system = node.System;
+        using var scope = node.Scopes?.CreateScope();
         var services = scope?.ServiceProvider
             ?? (system.Settings.Setup.Get<DependencyResolverSetup>().HasValue ? DependencyResolver.For(system).Resolver.GetService<IServiceProvider>() : null);
         try
@@ -27,7 +35,7 @@ internal static class RoomsStart
 
             // The fleet store must know of its use before it starts.
             if (runtime is not null)
-                _ = StoreOf(runtime, system);
+                _ = StoreOf(runtime, node);
             return runtime;
         }
         catch (Exception failure)
@@ -36,35 +44,47 @@ internal static class RoomsStart
         }
     }
 
-    /// <summary>Starts the rooms of a node, if it has any.</summary>
-    /// <param name="node">The node. Its worker, if it has one, has started.</param>
-    /// <param name="cluster">Creates the router of a member of the fleet's Akka.Cluster; <see langword="null"/> on any other node.</param>
-    public static void Run(StartContext node, Func<RoomRuntime, IRoomRouter>? cluster)
+    public void Start(StartStage stage, NodeContext node)
     {
-        if (Find(node.System) is not { } runtime)
+        if (stage == StartStage.Prepare)
+            Find(node);
+        if (stage != StartStage.Services)
             return;
+        var membership = node.Find<FleetMembership>();
+        membership?.SystemCreated += system =>
+        {
+            _surveys = system.ActorOf(RoomSurveysActor.Props(), "room-surveys");
+            system.RegisterOnTermination(() => _surveys = null);
+        };
+        node.Get<RequestRoutes>().Add<RoomsRequest>((request, _) => _surveys is { } surveys ? new Route(surveys, request) : Route.Refuse(RoomSurveysActor.NotAMember));
+        if (Find(node) is { } runtime)
+            Run(node, runtime, membership);
+    }
+
+    private static void Run(NodeContext node, RoomRuntime runtime, FleetMembership? membership)
+    {
         node.System.RegisterOnTermination(runtime.Dispose);
-        var maxMessageBytes = node.Settings.Connection.MaxMessageBytes;
-        var audience = new RoomAudience(node.Parts.Host, node.Parts.Host.GroupService, maxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, maxMessageBytes / 2));
-        runtime.Attach(new RoomNode(StoreOf(runtime, node.System), audience, node.Time), node.System, node.Metrics.Meter);
-        if (ProblemOf(node.Settings, isMember: cluster is not null) is { } problem)
+        var (host, maxMessageBytes) = (node.Get<IBusinessHost>(), node.Settings.Connection.MaxMessageBytes);
+        var audience = new RoomAudience(host, node.Find<ISubscriberGroups>(), maxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, maxMessageBytes / 2));
+        runtime.Attach(new RoomNode(StoreOf(runtime, node), audience, node.Time), node.System, node.Metrics.Meter);
+        if (ProblemOf(node.Settings, isMember: membership is not null) is { } problem)
         {
             node.System.Log.Warning("Calls to rooms will fail. {Problem}", problem);
             runtime.Start(new RefusingRouter(problem));
             return;
         }
 
-        runtime.Start(cluster is null ? StartLocalParent(node.System, runtime) : cluster(runtime));
+        runtime.Start(membership is null ? StartLocalParent(node.System, runtime) : StartShards(node, runtime, membership));
         var keeper = node.System.ActorOf(RoomKeeperActor.Props(runtime), "room-keeper");
-        node.Parts.Host.Stopping.Register(() => node.System.Stop(keeper));
-        WatchStore(node, runtime, isAlone: cluster is null);
-        if (cluster is null)
+        host.Stopping.Register(() => node.System.Stop(keeper));
+        WatchStore(node, runtime, isAlone: membership is null);
+        if (membership is null)
             ReportReadiness(node.System, runtime);
-        new ThreadPoolGuard(runtime).Start(node.Parts.Host.Stopping);
+        new ThreadPoolGuard(runtime).Start(host.Stopping);
     }
 
     /// <summary>Keeps the node unready while its store is not accepted. In a fleet, call it once the node has joined.</summary>
-    public static void ReportReadiness(ActorSystem system, RoomRuntime runtime)
+    private static void ReportReadiness(ActorSystem system, RoomRuntime runtime)
     {
         var readiness = Readiness.Of(system);
         runtime.Hosting.Changed += (_, _) => Report();
@@ -78,7 +98,7 @@ internal static class RoomsStart
         }
     }
 
-    private static void WatchStore(StartContext node, RoomRuntime runtime, bool isAlone)
+    private static void WatchStore(NodeContext node, RoomRuntime runtime, bool isAlone)
     {
         var isFleetStore = runtime.Node.Store is FleetRoomStore;
         if (isFleetStore)
@@ -88,11 +108,11 @@ internal static class RoomsStart
         if (isFleetStore && isAlone)
             return;
         var probe = node.System.ActorOf(StoreProbeActor.Props(runtime, isAlone), "room-store-probe");
-        node.Parts.Host.Stopping.Register(() => node.System.Stop(probe));
+        node.Get<IBusinessHost>().Stopping.Register(() => node.System.Stop(probe));
     }
 
-    private static IRoomStore StoreOf(RoomRuntime runtime, ActorSystem system) =>
-        runtime.Services.GetService<IRoomStore>() ?? new FleetRoomStore(NodeParts.Of(system).UseFleetStore());
+    private static IRoomStore StoreOf(RoomRuntime runtime, NodeContext node) =>
+        runtime.Services.GetService<IRoomStore>() ?? new FleetRoomStore(node.Get<UseFleetStore>()());
 
     private static string? ProblemOf(NodeSettings settings, bool isMember) => settings switch
     {
@@ -109,15 +129,30 @@ internal static class RoomsStart
     private static LocalRoomsActor.Router StartLocalParent(ActorSystem system, RoomRuntime runtime)
     {
         var parent = system.ActorOf(LocalRoomsActor.Props(runtime), "rooms");
-
-        // After the clients have left, because the handler's last calls may use rooms.
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "stop-rooms", async () =>
+        system.OnStop(StopStage.AfterClients, "stop-rooms", () =>
         {
             var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             parent.Tell(new LocalRoomsActor.StopAll(stopped, ForGood: true));
-            await stopped.Task.ConfigureAwait(false);
-            return Akka.Done.Instance;
+            return stopped.Task;
         });
         return new LocalRoomsActor.Router(parent);
+    }
+
+    private static ShardedRooms StartShards(NodeContext node, RoomRuntime runtime, FleetMembership membership)
+    {
+        var rooms = new ShardedRooms(runtime, node.Settings.Node);
+        membership.Host(rooms.Workload, () => ReportReadiness(node.System, runtime));
+        node.System.OnStop(StopStage.HandOver, "hand-over-rooms", async () =>
+        {
+            Readiness.Of(node.System).BeginHandOver();
+            var (moved, limit) = (rooms.HandOverAsync(), node.Settings.FleetStore.HandOverTimeout / 2);
+            await moved.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!moved.IsCompleted)
+            {
+                node.System.Log.Warning(
+                    "Not all rooms have moved within {Seconds:0.#} s (half of fleetStore.handOverTimeout). The rest move together, so their calls wait longer", limit.TotalSeconds);
+            }
+        });
+        return rooms;
     }
 }

@@ -1,0 +1,129 @@
+using System.Diagnostics.Metrics;
+using Akka.Actor;
+using ClusterActors.Actors.Backup.Partitions;
+using ClusterActors.Actors.Backup.Planner;
+using ClusterActors.Actors.FleetStore;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Actors.Inventory;
+using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Inventory;
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Actors.Hosting;
+
+/// <summary>Starts the fleet store: a worker's router and partitions, and the planner and inventory that serve while the node leads.</summary>
+internal sealed class FleetStoreFeature : INodeFeature
+{
+    // A sync blocks its thread, so a fast disk serves several. More threads than this only make the batches smaller.
+    private const int MaxThreads = 8;
+
+    private static readonly (StoreStatus Status, string Name)[] Results =
+    [
+        (StoreStatus.Done, "done"), (StoreStatus.NotFound, "not_found"), (StoreStatus.Conflict, "conflict"),
+        (StoreStatus.Invalid, "invalid"), (StoreStatus.Unavailable, "unavailable"), (StoreStatus.Unknown, "unknown"),
+    ];
+
+    public void Start(StartStage stage, NodeContext node)
+    {
+        if (stage == StartStage.Create)
+            CreateRouter(node);
+        else if (stage == StartStage.Stores && node.Handler is not null)
+            StartPartitions(node);
+        else if (stage == StartStage.Services && node.FindActor<LeadershipActor>() is { } leadership)
+            StartPlanning(node, leadership);
+    }
+
+    private static void CreateRouter(NodeContext node)
+    {
+        var router = node.Add(new StoreRouter(new PartitionStores(node.Settings.Node, BootClock.Instance), node.Settings.FleetStore.Timeout, BootClock.Instance));
+        var store = new FleetStoreService(router);
+        node.Add<UseFleetStore>(() =>
+        {
+            router.Partitions.IsUsed = true;
+            return store;
+        });
+        if (node.Setup.Handler is null)
+            router.Close("this node runs no worker, and only workers can use the fleet store");
+        else
+            router.Actor = node.System.ActorOf(StoreRouterActor.Props(router), "fleet-store");
+    }
+
+    private static void StartPartitions(NodeContext node)
+    {
+        var (system, settings, router) = (node.System, node.Settings, node.Get<StoreRouter>());
+        var (readiness, gate, threads) = (Readiness.Of(system), node.Get<LeadershipGate>(), Math.Min(Environment.ProcessorCount, MaxThreads));
+        if (router.Partitions.IsUsed && settings.ClustersSwitch)
+            readiness.StoreProblem = "this server is waiting for the leader to send the placement of the fleet store";
+        var options = new PartitionsOptions
+        {
+            Stores = LocalStoreFeature.OptionsOf(node),
+            Partitions = router.Partitions,
+            Count = settings.FleetStore.Partitions,
+            MemoryBytes = settings.FleetStore.Memory,
+            Holds = settings.FleetStore.HoldsPartitions,
+            Grows = settings.Backup.Grows,
+            KeepsReplica = settings.Backup.KeepsReplica,
+            HandOverTimeout = settings.FleetStore.HandOverTimeout,
+            Router = router.Actor,
+            Address = () => gate.Newest?.State.Self.Node,
+            LockDirectory = RuntimeFeature.LocksAtStartup(node) ? () => { } : () => RuntimeFeature.LockFolder(node),
+            SetReadiness = problem => readiness.StoreProblem = problem,
+            PrimaryDispatcher = new SharedThreads(system, "partition-primaries", threads).DispatcherOf,
+            ReplicaDispatcher = new SharedThreads(system, "partition-replicas", threads).DispatcherOf,
+        };
+        var partitions = node.StartActor<WorkerContracts.IPartitions>(PartitionsActor.Props(options), "partitions");
+        router.Actor.Tell(new RouterCommands.Begin(partitions, options.Stores.Gateway), ActorRefs.NoSender);
+        RegisterInstruments(node.Metrics.Meter, router);
+        node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) => LocalStoreFeature.IsLocal(stream) ? null : LocalStoreFeature.StreamTo(partitions, stream, source));
+        node.Get<WorkerAdditions>().Outputs.Add(("calls to the fleet store", router.FlushAsync));
+        system.OnStop(StopStage.HandOver, "hand-over-partitions", () =>
+        {
+            // The actor keeps the time limit itself, unless its disk is stalled.
+            var moved = NodeStages.StepAsync(done => partitions.Tell(new PartitionCommands.HandOver(done), ActorRefs.NoSender), options.HandOverTimeout + TimeSpan.FromSeconds(1));
+            if (!router.Partitions.HasHeld || !settings.ClustersSwitch)
+                return Task.CompletedTask;
+            readiness.BeginHandOver();
+            return moved;
+        });
+    }
+
+    private static void StartPlanning(NodeContext node, IActorRef leadership)
+    {
+        var (settings, gate, board) = (node.Settings, node.Get<LeadershipGate>(), new PlacementBoard());
+        var rules = new PlannerRules(settings.Authority.Lease, settings.Backup.Copies) { Grows = settings.Backup.Grows };
+        var planner = node.System.ActorOf(PlannerActor.Props(rules, gate, leadership, board), "planner");
+        var options = new InventoryOptions
+        {
+            Node = settings.Node,
+            Gate = gate,
+            Leadership = leadership,
+            Manager = node.Get<ManagerOnDemand>(),
+            Board = board,
+            Metrics = new InventoryMetrics(node.Metrics.Meter, ManagerFigures.Of(node.System), node.Time),
+            Lease = settings.Authority.Lease,
+            Copies = settings.Backup.Copies,
+            Time = node.Time,
+        };
+        var inventory = node.System.ActorOf(InventoryActor.Props(options), "inventory");
+        var (routes, leader) = (node.Get<RequestRoutes>(), node.Get<ManagerRoutes>());
+        routes.Add<PlacementRequest>((request, source) => source.IsClusterPort ? leader.To(planner, request, request) : null);
+        routes.Add<InventoryRequest>((request, _) => leader.OnManager(inventory, request, request));
+    }
+
+    private static void RegisterInstruments(Meter meter, StoreRouter router)
+    {
+        meter.CreateObservableCounter<long>(
+            "clusteractors.store.calls",
+            () => router.Partitions.Table.Store is null && !router.Partitions.IsUsed
+                ? []
+                : Results.Select(result => new Measurement<long>(router.CountOf(result.Status), KeyValuePair.Create<string, object?>("clusteractors.result", result.Name))),
+            "{call}",
+            "Calls to the fleet store that were made on this worker, by result.");
+        meter.CreateObservableUpDownCounter("clusteractors.store.pending_calls", () => (long)router.Pending, "{call}", "Calls to the fleet store that have not completed.");
+        meter.CreateObservableCounter("clusteractors.store.watch_resets", () => router.Resets, "{reset}", "Notices to watchers that they may have missed changes.");
+    }
+}

@@ -1,0 +1,103 @@
+using System.Net;
+using Akka.Actor;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Certificates;
+using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Protocol.Handshake;
+using ClusterActors.Protocol.Reloading;
+using ClusterActors.Transport.Listening;
+using ClusterActors.Transport.Loops;
+using ClusterActors.Transport.Tls;
+
+namespace ClusterActors.Actors.Hosting;
+
+/// <summary>Creates the gateway before all features that use it, and lets it listen after they have added their routes.</summary>
+internal sealed class GatewayFeature : INodeFeature
+{
+    // A manager replies within twice the command timeout: once in its queue, once waiting for the worker.
+    private static readonly TimeSpan CommandAnswerMargin = TimeSpan.FromSeconds(5);
+
+    public static GatewaySettings ToGateway(NodeSettings settings) => ToGateway(settings, new LiveSettings(settings));
+
+    public static GatewaySettings ToGateway(NodeSettings settings, LiveSettings live) => new()
+    {
+        Live = live,
+        Node = settings.Node,
+        Host = settings.Host,
+        ClusterHost = settings.ClustersHost,
+        ClusterEndpoint = settings.ClustersSwitch ? ListenAddress.Endpoint(settings.ClustersBindAddress, settings.ClustersPort) : null,
+        PortalEndpoints = settings.RunsWorker
+            ? []
+            : [.. settings.Ports.Select(port => ListenAddress.Endpoint(settings.BusinessBindAddress, port))],
+        Managers = settings.ClustersSwitch ? settings.ClustersServer : [],
+        Witnesses = settings.ClustersSwitch ? settings.ClustersWitness : [],
+        IsWorker = settings.RunsWorker,
+        IsManager = settings.RunsManager,
+        OtherManager = settings.ClustersServer.Count > 0 ? settings.ClustersServer[0] : null,
+        Listen = new ListenSettings { Backlog = settings.Connection.Backlog, KeepAlive = settings.Connection.KeepAlive },
+        HandshakeTimeout = settings.Connection.HandshakeTimeout,
+        MaxHandshakeBytes = settings.Connection.MaxHandshakeBytes,
+        MaxHttpHeadBytes = settings.Connection.MaxHttpHeadBytes,
+        MaxMessageBytes = settings.Connection.MaxMessageBytes,
+        Compresses = settings.Connection.Compression,
+        PingAfter = settings.Connection.PingAfter,
+        IdleTimeout = settings.Connection.IdleTimeout,
+        LinkTimeout = settings.Links.Timeout,
+        RedialMin = settings.Links.RedialMin,
+        RedialMax = settings.Links.RedialMax,
+        CommandAnswerLimit = (settings.Manager.CommandTimeout * 2) + CommandAnswerMargin,
+        Page = settings.RunsWorker ? WorkerPage.Of(settings.Worker) : null,
+        CurrentOrigins = live.Derive(OriginsOf),
+        Proxies = TrustedProxies.Of(settings.Security),
+        Access = new AccessPolicy(() => live.Current.Security, settings.Compat.Peers),
+        ClusterTls = settings.Security.Secret is null ? null : new TlsRole.Listener(OwnCertificate.Create(), TakesPlain: true),
+        BusinessTls = new BusinessTls(settings.Tls),
+        CshBBrainAllocationReplies = settings.Compat.AllocationReply == Configuration.AllocationReply.CshBBrain,
+    };
+
+    public void Start(StartStage stage, NodeContext node)
+    {
+        if (stage == StartStage.Transport)
+            Create(node);
+        else if (stage == StartStage.Services)
+            StartReloader(node);
+        else if (stage == StartStage.Listen)
+            node.GetActor<GatewayActor>().Tell(new GatewayCommands.Listen(node.Get<IManagerLinks>()), ActorRefs.NoSender);
+    }
+
+    private static void Create(NodeContext node)
+    {
+        var settings = node.Add(ToGateway(node.Settings, node.Live));
+        if (settings.BusinessTls is { All.Count: > 0 } tls)
+        {
+            node.System.ActorOf(CertificateActor.Props(tls.All, node.Time), "certificates");
+            node.Metrics.Meter.CreateObservableGauge(
+                "clusteractors.certificate.time_left",
+                () => (tls.All.Min(each => each.Current.End) - node.Time.GetUtcNow()).TotalSeconds,
+                "s",
+                "Time until the first client port certificate expires; negative after expiry.");
+        }
+
+        var links = new ConnectionLimit(node.Settings.Links.MaxCount) { RollCall = new RollCall(node.Loops, node.Time) };
+        var portalClients = new ConnectionLimit(node.Settings.Worker.MaxClientCount) { RollCall = new RollCall(node.Loops, node.Time) };
+        node.Live.Changed += (_, next) => (links.Limit, portalClients.Limit) = (next.Links.MaxCount, next.Worker.MaxClientCount);
+        var options = new GatewayOptions(
+            settings, node.GetActor<IoActor>(), node.Loops, links, portalClients, node.Add(new RequestRoutes()), node.Startup, node.Time, Random.Shared);
+        node.StartActor<GatewayActor>(GatewayActor.Props(options), "gateway");
+    }
+
+    private static void StartReloader(NodeContext node)
+    {
+        var reloader = node.Live.Reloader = node.System.ActorOf(ReloadActor.Props(node.Live, node.Time), "reload");
+        node.Get<RequestRoutes>().Add<ReloadRequest>((request, source) => new Route(reloader, new ReloadOrder(request, source.Address)));
+    }
+
+    /// <summary>A public port accepts every web origin unless origins are configured.</summary>
+    private static OriginPolicy? OriginsOf(NodeSettings settings)
+    {
+        var isPublic = !IPAddress.IsLoopback(settings.BusinessBindAddress);
+        return isPublic && settings.Security.AllowedOrigins is [PageOrigin.Opaque] ? null : new OriginPolicy(settings.Security.AllowedOrigins, isPublic);
+    }
+}

@@ -1,0 +1,120 @@
+using Akka.Actor;
+using ClusterActors.Actors.Backup;
+using ClusterActors.Actors.Backup.Custody;
+using ClusterActors.Actors.Backup.Rules;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Data;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol.Backup;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Partitions;
+using ClusterActors.Store.Entries;
+using ClusterActors.Transport.Loops;
+
+namespace ClusterActors.Actors.Hosting;
+
+/// <summary>Starts the local stores of a worker whose handler uses data, and the actor that hands a worker's data over when it goes.</summary>
+/// <param name="stores">The stores that the worker serves.</param>
+internal sealed class LocalStoreFeature(OriginStores stores) : INodeFeature
+{
+    /// <summary>Returns the options of the local stores, which the partitions share.</summary>
+    public static BackupActorOptions OptionsOf(NodeContext node) =>
+        ToBackup(node.Settings, node.Get<OriginStores>(), node.Get<OriginStatusTable>(), node.Startup, node.Time) with { Gateway = node.GetActor<GatewayActor>() };
+
+    /// <summary>Returns the route of a link that offers itself to an actor as a replication stream.</summary>
+    public static Route StreamTo(IActorRef target, BackupStreamRequest stream, RequestSource source) =>
+        new(target, new PeerLinkEvents.Offered(source.Link, stream.Origin, stream.Use, stream.Node))
+        {
+            Service = "the backup service",
+            Timeout = Route.QueryTimeout,
+            ToReply = static answer => answer switch
+            {
+                PeerLinkCommands.Accept accept => Reply.Done(new Parameter("node", accept.Node)),
+                PeerLinkCommands.Refuse refuse => Reply.Failed(refuse.Code, refuse.Msg),
+                _ => null,
+            },
+        };
+
+    /// <summary>Whether a stream concerns a local store, and not the fleet store.</summary>
+    public static bool IsLocal(BackupStreamRequest stream) => stream.Use != StreamUse.Forward && FleetPartitions.NumberOf(stream.Origin) is null;
+
+    public void Start(StartStage stage, NodeContext node)
+    {
+        switch (stage)
+        {
+            case StartStage.Create:
+                node.Add<IDataOrigins>(node.Add(stores));
+                node.Add(new OriginStatusTable());
+                break;
+            case StartStage.Prepare when node.Handler is { UsesData: true }:
+                EntryStore.CheckLibrary();
+                break;
+            case StartStage.Prepare:
+                stores.Own.Refuse(DataRefusal.Unavailable("this node has no store; it needs a worker whose handler returns true from UsesData"));
+                break;
+            case StartStage.Stores when node.Handler is { UsesData: true }:
+                StartStores(node);
+                break;
+            case StartStage.Commands when node.Handler is not null && node.Settings.ClustersSwitch:
+                StartDeparture(node);
+                break;
+        }
+    }
+
+    private static void StartDeparture(NodeContext node)
+    {
+        var (settings, origins, state) = (node.Settings, node.Get<OriginStatusTable>(), Departure.Of(node.System));
+        var options = new DepartureOptions(
+            settings.Node, NodeFolder.PathOf(settings.DataDirectory, settings.Node, ""), node.GetActor<GatewayActor>(), node.GetActor<WorkerContracts.IWorker>(),
+            node.FindActor<WorkerContracts.ILocalStores>(), node.FindActor<WorkerContracts.IPartitions>());
+        var departure = node.StartActor<WorkerContracts.IDeparture>(DepartureActor.Props(options), "departure");
+        node.Get<WorkerAdditions>().Reports.Add(report => report with { Origins = origins.Current, Decommissioned = state.IsDecommissioned });
+
+        // The actor keeps the time limit itself, unless its disk is stalled.
+        var limit = settings.FleetStore.HandOverTimeout;
+        node.System.OnStop(StopStage.HandOver, "hand-over-local-stores", () => CoordinatedShutdown.Get(node.System).ShutdownReason is StoreBrokenReason
+            ? Task.CompletedTask
+            : NodeStages.StepAsync(done => departure.Tell(new DepartureCommands.HandOver(limit, done), ActorRefs.NoSender), limit + TimeSpan.FromSeconds(1)));
+    }
+
+    private static BackupActorOptions ToBackup(NodeSettings settings, OriginStores stores, OriginStatusTable origins, Startup startup, TimeProvider time) => new()
+    {
+        Node = settings.Node,
+        Host = settings.ClustersHost,
+        Directory = NodeFolder.PathOf(settings.DataDirectory, settings.Node, ""),
+        SegmentBytes = settings.Store.SegmentSize,
+        MemoryBytes = settings.Store.Memory,
+        ReserveBytes = settings.Store.Reserve,
+        StallTimeout = settings.Store.StallTimeout,
+        KeepBytes = settings.Backup.Keep,
+        ScrubInterval = settings.Backup.ScrubEvery,
+        Rules = new BackupRules
+        {
+            Lease = settings.Authority.Lease,
+            Replicas = settings.Backup.Copies,
+            Acks = settings.Backup.Acks,
+            Degrades = settings.Backup.Degrades,
+            IsStandalone = !settings.ClustersSwitch,
+        },
+        AdoptAfter = settings.Backup.AdoptAfter,
+        Stores = stores,
+        Origins = origins,
+        Startup = startup,
+        FreeBytes = directory => new DriveInfo(directory).AvailableFreeSpace,
+        Time = time,
+        Clock = BootClock.Instance,
+    };
+
+    private void StartStores(NodeContext node)
+    {
+        var options = OptionsOf(node) with { Loop = new StoreLoop(node.GetActor<IoActor>()) };
+        StoreInstruments.RegisterData(node.Metrics.Meter, options.Origins, () => options.FreeBytes(options.Directory));
+        var backup = node.StartActor<WorkerContracts.ILocalStores>(BackupActor.Props(options), "backup");
+        node.System.EventStream.Subscribe(backup, typeof(PeerLinkEvents.ServeAlone));
+        node.Get<RequestRoutes>().Add<BackupStreamRequest>((stream, source) => IsLocal(stream) ? StreamTo(backup, stream, source) : null);
+        node.Get<WorkerAdditions>().Outputs.Add(("writes", () => DataExtensions.WriteAsync(stores.Own, PrimaryWrite.Barrier)));
+    }
+}

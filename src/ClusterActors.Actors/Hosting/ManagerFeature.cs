@@ -1,0 +1,74 @@
+using Akka.Actor;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Leadership.Files;
+using ClusterActors.Actors.Manager;
+using ClusterActors.Actors.Worker;
+
+namespace ClusterActors.Actors.Hosting;
+
+/// <summary>Starts leader election and the manager, and routes their requests.</summary>
+internal sealed class ManagerFeature : INodeFeature
+{
+    public static Manager.ManagerSettings ToManager(NodeSettings settings) => new()
+    {
+        Node = settings.Node,
+        LeaseTime = settings.Allocation.LeaseTime,
+        RebalancesSlowly = settings.Allocation.RebalancesSlowly,
+        ReportInterval = settings.Report.Interval,
+        CshBBrainLateAfter = settings.Compat.LateAfter,
+        CshBBrainMaxClientCount = settings.Compat.MaxClientCount,
+        ForgetAfter = settings.Manager.ForgetAfter,
+        KeepGone = settings.Manager.KeepGone,
+        MaxServers = settings.Manager.MaxServers,
+        CommandTimeout = settings.Manager.CommandTimeout,
+    };
+
+    public void Start(StartStage stage, NodeContext node)
+    {
+        if (stage == StartStage.Create)
+            node.Add(new LeadershipGate(BootClock.Instance));
+        else if (stage == StartStage.Leadership)
+            Start(node, node.Get<LeadershipGate>(), node.GetActor<GatewayActor>());
+    }
+
+    private static void Start(NodeContext node, LeadershipGate gate, IActorRef gateway)
+    {
+        // A worker also becomes a manager when leadership is handed over to it, which it can be only after the gateway listens.
+        var manager = node.Add(new ManagerOnDemand(() => node.System.ActorOf(
+            ManagerActor.Props(ToManager(node.Settings), node.Time, Random.Shared, gate, node.GetActor<LeadershipActor>()), "manager")));
+        var links = new ManagerLinks(manager, gate, node.Settings.ClustersSwitch ? StartLeadership(node, manager, gate, gateway) : null);
+        node.Add<IManagerLinks>(links);
+        node.Add(new ManagerRoutes(links, node.Get<GatewaySettings>(), gateway)).AddTo(node.Get<RequestRoutes>());
+        if (node.Settings.RunsManager)
+            node.Register<ManagerActor>(manager.Begin());
+    }
+
+    private static IActorRef StartLeadership(NodeContext node, ManagerOnDemand manager, LeadershipGate gate, IActorRef gateway)
+    {
+        var readiness = Readiness.Of(node.System);
+        readiness.FleetProblem = FleetContact.NotJoined;
+        var options = ToLeadership(node.Settings, manager, node.FindActor<WorkerContracts.ICommands>(), gate);
+        var leadership = node.StartActor<LeadershipActor>(LeadershipActor.Props(options), "authority");
+        ManagerInstruments.RegisterManager(node.Metrics.Meter, ManagerFigures.Of(node.System));
+        ManagerInstruments.RegisterLeadership(node.Metrics.Meter, gate, readiness);
+        node.System.ActorOf(FleetContactActor.Props(isWorker: node.Handler is not null, gate, gateway), "fleet-contact");
+        return leadership;
+    }
+
+    private static LeadershipOptions ToLeadership(NodeSettings settings, ManagerOnDemand manager, IActorRef? commands, LeadershipGate gate) => new()
+    {
+        Node = settings.Node,
+        Lease = settings.Authority.Lease,
+        IsWorker = settings.RunsWorker,
+        Manager = manager,
+        Commands = commands,
+        Gate = gate,
+        Ballots = new BallotFile(settings.DataDirectory, settings.Node),
+        Fences = new FenceFile(settings.DataDirectory, settings.Node),
+        Registers = new RegisterFile(settings.DataDirectory, settings.Node),
+        Random = Random.Shared,
+    };
+}

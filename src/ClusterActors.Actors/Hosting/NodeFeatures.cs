@@ -1,0 +1,58 @@
+using System.Runtime.CompilerServices;
+using Akka.Hosting;
+using ClusterActors.Actors.Backup;
+using ClusterActors.Store.Entries;
+
+namespace ClusterActors.Actors.Hosting;
+
+/// <summary>The features of a node, and their start. <see cref="StartStage"/> and <see cref="StopStage"/> show the order.</summary>
+internal static class NodeFeatures
+{
+    private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, List<INodeFeature>> Added = [];
+
+    /// <summary>Adds a feature to the node of an actor system. In each stage it runs after the built-in ones.</summary>
+    public static AkkaConfigurationBuilder AddNodeFeature(this AkkaConfigurationBuilder builder, INodeFeature feature)
+    {
+        Added.GetOrCreateValue(builder).Add(feature);
+        return builder;
+    }
+
+    /// <summary>Lists the features of a node. The list includes those that are added to the builder later.</summary>
+    public static IEnumerable<INodeFeature> Of(AkkaConfigurationBuilder builder, OriginStores stores)
+    {
+        INodeFeature[] builtIn =
+        [
+            new RuntimeFeature(),
+            new GatewayFeature(),
+            new LocalStoreFeature(stores),
+            new FleetStoreFeature(),
+            new ManagerFeature(),
+            new WorkerFeature(),
+            new MembershipFeature(),
+            new RoomsFeature(),
+            new LeaveFeature(),
+        ];
+        return builtIn.Concat(Added.GetOrCreateValue(builder));
+    }
+
+    /// <summary>Starts a node. Expected failures are reported to its <see cref="Startup"/>.</summary>
+    public static async Task StartAsync(NodeContext node, HandlerSource? handler)
+    {
+        node.Run(StartStage.Probes);
+        try
+        {
+            if (handler is not null)
+                node.Add(await handler.CreateAsync(node.System).ConfigureAwait(false));
+            node.Run(StartStage.Prepare);
+            node.Run(StartStage.Files);
+        }
+        catch (Exception failure) when (failure is StartupException or EntriesLibraryException)
+        {
+            node.Startup.Failed(failure.Message);
+            return;
+        }
+
+        foreach (var stage in Enum.GetValues<StartStage>().Where(stage => stage > StartStage.Files))
+            node.Run(stage);
+    }
+}

@@ -1,0 +1,56 @@
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Telemetry;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Transport.Loops;
+using ClusterActors.Transport.Polling;
+
+namespace ClusterActors.Actors.Hosting;
+
+/// <summary>Starts what every node has: the lock of its folder, its event loops and its meter.</summary>
+internal sealed class RuntimeFeature : INodeFeature
+{
+    public static PollEngine ToEngine(ConnectionEngine engine) => engine switch
+    {
+        ConnectionEngine.Epoll => PollEngine.Epoll,
+        ConnectionEngine.Sockets => PollEngine.Sockets,
+        _ => PollEngine.Auto,
+    };
+
+    public static int ReaderWriters(NodeSettings settings) => settings.Worker.ReaderWriters > 0
+        ? settings.Worker.ReaderWriters
+        : Math.Min(settings.Worker.MaxReaderWriters, Math.Max(1, Environment.ProcessorCount / 2));
+
+    /// <summary>Whether the node locks its folder at startup. Otherwise the first use of the fleet store does.</summary>
+    public static bool LocksAtStartup(NodeContext node) => node.Settings.ClustersSwitch || node.Handler is { UsesData: true };
+
+    /// <exception cref="StartupException">Another process uses the folder.</exception>
+    public static void LockFolder(NodeContext node) =>
+        node.System.RegisterOnTermination(NodeFolderLock.Acquire(node.Settings.DataDirectory, node.Settings.Node, node.System.Log).Dispose);
+
+    public void Start(StartStage stage, NodeContext node)
+    {
+        if (stage == StartStage.Create)
+            node.Add(new WorkerAdditions());
+        else if (stage == StartStage.Files && LocksAtStartup(node))
+            LockFolder(node);
+        else if (stage == StartStage.Transport)
+            StartLoops(node);
+    }
+
+    private static void StartLoops(NodeContext node)
+    {
+        var (system, settings, loops) = (node.System, node.Settings, node.Loops);
+        LogThrottle.Install(system, node.Time);
+        DescriptorLimit.Check(settings, system.Log);
+        var meter = NodeMetrics.Install(system, settings.Node).Meter;
+        node.StartActor<IoActor>(IoActor.Props(loops, ReaderWriters(settings), ToEngine(settings.Connection.Engine), node.Time, reserves: node.Handler is { UsesData: true }), "io");
+        if (HeapActor.IsAllowed)
+            system.ActorOf(HeapActor.Props(), "heap");
+        meter.CreateObservableUpDownCounter<long>("clusteractors.output.usage", () => loops.HeldOutput, "By", "Total pending output for slow clients and links.");
+        meter.CreateObservableUpDownCounter("clusteractors.output.limit", () => (long)loops.Settings.TotalOutputLimit, "By", "Limit of pending output. Above it, the connections with the most are closed.");
+        meter.CreateObservableUpDownCounter<long>("clusteractors.input.usage", () => loops.HeldInput, "By", "Total size of incomplete incoming messages.");
+        meter.CreateObservableUpDownCounter("clusteractors.input.limit", () => (long)loops.Settings.TotalInputLimit, "By", "Limit of incomplete messages. Above it, the connections with the largest and oldest are closed.");
+        meter.CreateObservableUpDownCounter("clusteractors.reader_writer.count", () => loops.Count, "{thread}", "Event loops.");
+    }
+}

@@ -1,0 +1,133 @@
+using Akka.Actor;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Data;
+using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Gateway.Links;
+using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Logs;
+using ClusterActors.Actors.Metrics;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Worker.Commands;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.Transport.Loops;
+
+namespace ClusterActors.Actors.Hosting;
+
+/// <summary>Starts a worker: its handler and client ports, the actor that executes commands, and its reports.</summary>
+internal sealed class WorkerFeature : INodeFeature
+{
+    private WorkerChangesFile? _file;
+    private WorkerChanges _changes = WorkerChanges.None;
+
+    public static int Threads(NodeSettings settings) => settings.Worker.Threads > 0
+        ? settings.Worker.Threads
+        : Math.Min(settings.Worker.MaxThreads, Math.Max(2, Environment.ProcessorCount));
+
+    public static WorkerLimits ToLimits(WorkerSettings worker) => new(worker.MaxThreads, worker.MaxReaderWriters, worker.MaxPorts);
+
+    public void Start(StartStage stage, NodeContext node)
+    {
+        switch (stage)
+        {
+            case StartStage.Create:
+                CreateHost(node);
+                break;
+            case StartStage.Files:
+                ApplyKeptChanges(node);
+                break;
+            case StartStage.Worker:
+                var exchange = node.Handler is { } handler ? node.Add(new WorkerStart(node, handler).Start()).Exchange : null;
+                node.Get<RequestRoutes>().AddHandler((connection, port) => new ExchangeRequestHandler(exchange, connection, port.Settings.MaxMessageBytes));
+                break;
+            case StartStage.Commands when node.Settings.ClustersSwitch && node.Find<StartedWorker>() is { } worker:
+                StartCommands(node, worker);
+                break;
+            case StartStage.Join when node.FindActor<CommandActor>() is { } commands:
+                StartReporter(node, commands);
+                break;
+        }
+    }
+
+    private static void CreateHost(NodeContext node)
+    {
+        var (system, settings, loops, time) = (node.System, node.Settings, node.Loops, node.Time);
+        var clients = new ConnectionLimit(settings.Worker.MaxClientCount) { RollCall = new RollCall(loops, time), Newcomers = ToNewcomers(settings.Worker.Limits, loops, time) };
+        node.Live.Changed += (_, next) =>
+        {
+            var limits = next.Worker.Limits;
+            clients.Limit = next.Worker.MaxClientCount;
+            clients.Newcomers ??= ToNewcomers(limits, loops, time);
+            clients.Newcomers?.Change(limits.ConnectionsPerAddress, limits.NewConnectionsPerSecond);
+            loops.TellConnections(new FramedActor.SettingsChanged());
+        };
+        var broadcaster = new Broadcaster(loops);
+        var order = new DeliveryOrder(loops, broadcaster);
+        var host = new BusinessHost(clients, order)
+        {
+            Node = settings.Node,
+            RunsWorker = node.Setup.Handler is not null,
+            MaxPayloadBytes = settings.Connection.MaxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, settings.Connection.MaxMessageBytes / 2),
+            Log = PartLogger.Of(system, node.Setup.Handler ?? typeof(BusinessHost)),
+            Stopping = WhenLeaving(system),
+            Drain = DrainSignal.Of(system),
+            Moves = MoveProgress.Of(system),
+
+            // The store rejects requests until it is open. The worker removes it if the handler turns out not to use data.
+            Store = node.Get<IDataOrigins>().Own,
+        };
+        node.Add(new WorkerClients(clients, broadcaster, order));
+        node.Add<IBusinessHost>(node.Add(host));
+    }
+
+    /// <summary>Returns a token that is cancelled when the node begins to leave, while its clients are still connected.</summary>
+    private static CancellationToken WhenLeaving(ActorSystem system)
+    {
+        var leaving = new CancellationTokenSource();
+        system.OnStop(StopStage.Leave, "tell-business-code", leaving.CancelAsync);
+        return leaving.Token;
+    }
+
+    /// <summary>The limits on new connections; <see langword="null"/> if there are none.</summary>
+    private static NewcomerLimits? ToNewcomers(ClientLimitSettings limits, LoopGroup loops, TimeProvider time) =>
+        limits is { ConnectionsPerAddress: 0, NewConnectionsPerSecond: 0 }
+            ? null
+            : new NewcomerLimits(limits.ConnectionsPerAddress, limits.NewConnectionsPerSecond, time) { RollCall = new RollCall(loops, time) };
+
+    private static void StartReporter(NodeContext node, IActorRef commands)
+    {
+        var (settings, worker) = (node.Settings, node.GetActor<WorkerActor>());
+        var props = MetricsReporterActor.Props(
+            new ReporterSettings(settings.Node, (int)settings.ClustersRole, settings.Report.Interval) { UrlsOf = PublicAddress.Of(settings) },
+            MachineSampler.Create(node.Time), worker, node.GetActor<GatewayActor>(), commands, node.Get<LeadershipGate>(), node.Get<ManagerOnDemand>(),
+            [.. node.Get<WorkerAdditions>().Reports]);
+        SpreadShutdown.Register(node, worker, node.GetActor<ClientMoverActor>(), node.StartActor<MetricsReporterActor>(props, "metrics-reporter"));
+    }
+
+    private void ApplyKeptChanges(NodeContext node)
+    {
+        var settings = node.Settings;
+        if ((_file = KeptChanges.FileOf(settings)) is null)
+            return;
+        _changes = _file.Load(ToLimits(settings.Worker), settings.ClustersSwitch ? settings.ClustersPort : 0);
+        node.Settings = KeptChanges.Apply(settings, _changes, _file, node.System.Log);
+        node.Startup.ExpectBusinessPorts(node.Settings.Ports.Count);
+    }
+
+    private void StartCommands(NodeContext node, StartedWorker worker)
+    {
+        var mover = node.StartActor<ClientMoverActor>(ClientMoverActor.Props(node.Loops, node.Get<WorkerClients>().Broadcaster), "client-mover");
+        var rule = ResizeRule.ReaderWriters(ToLimits(node.Settings.Worker));
+        var loops = node.System.ActorOf(ReaderWriterActor.Props(node.GetActor<IoActor>(), () => node.Loops.Count, rule), "reader-writers");
+        var props = CommandActor.Props(
+            new CommandSettings(node.Settings.Node), worker.Actor, loops, node.FindActor<WorkerContracts.ILocalStores>(), worker.Exchange, worker.ClientSearch, _file, _changes,
+            node.Time, node.Get<LeadershipGate>(), node.FindActor<WorkerContracts.IPartitions>(), node.FindActor<WorkerContracts.IDeparture>(), mover);
+        node.Register<WorkerContracts.ICommands>(node.StartActor<CommandActor>(props, "commands"));
+    }
+}
+
+/// <summary>The clients of a worker. These objects exist before the worker starts.</summary>
+/// <param name="Slots">The connection slots.</param>
+/// <param name="Broadcaster">Sends to the clients on all event loops.</param>
+/// <param name="Order">Keeps direct sends in order with sends to many clients.</param>
+internal sealed record WorkerClients(ConnectionLimit Slots, Broadcaster Broadcaster, DeliveryOrder Order);

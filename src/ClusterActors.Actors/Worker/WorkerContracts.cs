@@ -1,0 +1,69 @@
+using Akka.Actor;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Actors.Worker;
+
+/// <summary>
+/// Keys of the actors that a feature uses without knowing their type. This file has what the worker, its stores and its rooms
+/// need from each other, so that none of their projects references another.
+/// </summary>
+internal static class WorkerContracts
+{
+    /// <summary>Serves the client ports.</summary>
+    public interface IWorker;
+
+    /// <summary>Executes the commands of managers.</summary>
+    public interface ICommands;
+
+    /// <summary>Has the local stores. It exists only if the handler uses data.</summary>
+    public interface ILocalStores;
+
+    /// <summary>Has the partitions of the fleet store.</summary>
+    public interface IPartitions;
+
+    /// <summary>Decommissions the worker.</summary>
+    public interface IDeparture;
+}
+
+/// <summary>Marks a handler whose clients belong on the event loop that is reserved for the local store.</summary>
+internal interface IRunsOnStoreLoop;
+
+/// <summary>Returns the fleet store for code that is going to use it. Until then, it opens no file and no link.</summary>
+internal delegate IFleetStore UseFleetStore();
+
+/// <summary>Sends the sender a <see cref="LocalStoreStatus"/> or <see cref="DiskStatus"/> now and after every change.</summary>
+internal sealed record SubscribeToStore : INoSerializationVerificationNeeded;
+
+/// <summary>The status of a store.</summary>
+/// <param name="Serves">Whether entries can be read.</param>
+/// <param name="Refusal">Why writes are rejected; <see langword="null"/> while they are accepted.</param>
+/// <param name="IsSettled">Whether the store stays unavailable until an operator acts, for example because it has moved.</param>
+internal sealed record LocalStoreStatus(bool Serves, string? Refusal, bool IsSettled = false) : INoSerializationVerificationNeeded;
+
+/// <summary>The state of the data disk. The watchdog sends it to its subscribers when a stall begins or ends.</summary>
+/// <param name="Stall">Describes the stall; null while the disk responds.</param>
+/// <param name="FreeBytes">Free bytes at the last probe; null if unknown.</param>
+internal sealed record DiskStatus(string? Stall, long? FreeBytes) : INoSerializationVerificationNeeded;
+
+/// <summary>The groups of a worker, as a feature that keeps subscribers in them needs them.</summary>
+internal interface ISubscriberGroups
+{
+    /// <summary>Lists the groups with a prefix that have members on this worker. The task never fails.</summary>
+    Task<IReadOnlyList<string>> ListLocalAsync(string prefix);
+
+    /// <summary>Notifies the members on all workers that they may have missed a message of a certain age.</summary>
+    Task ReportGapAsync(string name, TimeSpan age);
+}
+
+/// <summary>What features add to a worker. They add it before <see cref="Hosting.StartStage.Listen"/>.</summary>
+internal sealed class WorkerAdditions
+{
+    /// <summary>Add their figures to each report. They run on the reporter's thread.</summary>
+    public List<Func<ServerReport, ServerReport>> Reports { get; } = [];
+
+    /// <summary>What the handler sends and stores: a name for the log, and a function that waits for all that was accepted so far.</summary>
+    public List<(string What, Func<Task> Flush)> Outputs { get; } = [];
+
+    /// <summary>Run in a shutdown between the handler's last calls and the flush of each output, so they may be called several times.</summary>
+    public List<Func<Task>> BeforeFlush { get; } = [];
+}

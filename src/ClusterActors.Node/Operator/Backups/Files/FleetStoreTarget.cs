@@ -1,0 +1,124 @@
+using ClusterActors.Client;
+using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Partitions;
+
+namespace ClusterActors.Node.Operator.Backups.Files;
+
+/// <summary>Writes to the fleet store through any worker. It repeats failed requests, at another worker if necessary.</summary>
+internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
+{
+    private const long MinLifetimeMs = 1000;
+    private const long MaxLifetimeMs = DataLimits.MaxExpirySeconds * 1000L;
+
+    private ForwardingLink? _link;
+    private int _attempts;
+
+    private TimeProvider Time => fleet.Console.Time;
+
+    /// <inheritdoc/>
+    public Task<Presence[]> CompareAsync(IReadOnlyList<FileEntry> entries, CancellationToken cancellation) => RunAsync<Presence>(
+        entries,
+        entry => new StoreRequest(0, StoreOperation.Get, StoreRequest.AnyPartition, entry.Utf8Key),
+        (entry, response) => response.Status switch
+        {
+            StoreStatus.NotFound => Presence.Absent,
+            StoreStatus.Done => response.Value.Span.SequenceEqual(entry.Value.Span) ? Presence.Identical : Presence.Different,
+            _ => null,
+        },
+        cancellation);
+
+    /// <inheritdoc/>
+    public Task<bool[]> PutAsync(IReadOnlyList<FileEntry> entries, EntryCondition condition, CancellationToken cancellation) => RunAsync<bool>(
+        entries,
+        entry => new StoreRequest(0, StoreOperation.Put, StoreRequest.AnyPartition, entry.Utf8Key)
+        {
+            Value = entry.Value,
+            Condition = condition,
+            LifetimeMs = entry.RemainingMs(Time) is { } left ? Math.Clamp(left, MinLifetimeMs, MaxLifetimeMs) : 0,
+        },
+        (_, response) => response.Status switch { StoreStatus.Done => true, StoreStatus.Conflict => false, _ => null },
+        cancellation);
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        if (_link is { } link)
+            await link.DisposeAsync();
+        _link = null;
+    }
+
+    /// <summary>Sends a request for each entry, and repeats it until <paramref name="read"/> returns a result.</summary>
+    private async Task<T[]> RunAsync<T>(
+        IReadOnlyList<FileEntry> entries, Func<FileEntry, StoreRequest> request, Func<FileEntry, StoreResponse, T?> read, CancellationToken cancellation)
+        where T : struct
+    {
+        var results = new T?[entries.Count];
+        var (since, problem) = (Time.GetTimestamp(), "");
+        for (int[] pending = [.. Enumerable.Range(0, entries.Count)]; pending.Length > 0;)
+        {
+            try
+            {
+                _link ??= await ConnectAsync(cancellation);
+                await _link.SendAsync([.. pending.Select(index => request(entries[index]))], (sent, response) =>
+                {
+                    var entry = entries[pending[sent]];
+                    if ((results[pending[sent]] = read(entry, response)) is not null)
+                        return;
+                    problem = response.Reason;
+                    if (response.Status is not (StoreStatus.Retry or StoreStatus.Unavailable or StoreStatus.Unknown))
+                        throw new TransferException($"The fleet store refuses the key {ImportOutput.Quote(entry.Key)}: {problem}");
+                }, cancellation);
+            }
+            catch (FleetException failure) when (TransferFleet.IsTransient(failure))
+            {
+                problem = failure.Message;
+                await DisposeAsync();
+            }
+
+            int[] left = [.. pending.Where(index => results[index] is null)];
+            if (left.Length < pending.Length)
+            {
+                since = Time.GetTimestamp();
+            }
+            else
+            {
+                // This worker may be stopping or cut off, so the next attempt uses another one.
+                await DisposeAsync();
+                if (!await fleet.PauseAsync(since, cancellation))
+                    throw new TransferException($"The fleet store is unavailable: {problem}");
+            }
+
+            pending = left;
+        }
+
+        return [.. results.Select(result => result!.Value)];
+    }
+
+    /// <summary>Connects to the first worker that accepts the link. Workers of version 0.6 refuse it.</summary>
+    private async Task<ForwardingLink> ConnectAsync(CancellationToken cancellation)
+    {
+        var view = await fleet.DataAsync(cancellation);
+        if (fleet.IsOld)
+            throw new TransferException($"Manager {view.Leader} runs version 0.6 or older, which has no fleet store. Upgrade the managers first.");
+        ServerAddress[] workers =
+        [
+            .. view.Workers.Where(worker => worker.IsLive)
+                .SelectMany(worker => ServerAddress.TryParse(worker.Address ?? "", out var address, out _) ? [address] : Array.Empty<ServerAddress>()),
+        ];
+        if (workers.Length == 0)
+            throw new NoWorkerException();
+        for (var tried = 1; ; tried++)
+        {
+            try
+            {
+                return await ForwardingLink.OpenAsync(workers[_attempts++ % workers.Length], fleet.Console.By, fleet.Settings, Time, cancellation);
+            }
+            catch (WorkerUnreachableException) when (tried < workers.Length)
+            {
+                // The failure of the last worker is reported.
+            }
+        }
+    }
+
+    private sealed class NoWorkerException() : FleetException("No worker reports to the leader.");
+}

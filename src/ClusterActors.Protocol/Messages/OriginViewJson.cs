@@ -1,0 +1,116 @@
+using System.Text;
+using System.Text.Json;
+using ClusterActors.Protocol.Data;
+
+namespace ClusterActors.Protocol.Messages;
+
+/// <summary>An <see cref="OriginView"/> as an element of <c>origins</c> (PROTOCOL.md section 4.1).</summary>
+internal static class OriginViewJson
+{
+    /// <summary>Returns the origins that fit in a report: the worst ones, in their original order.</summary>
+    public static IReadOnlyList<OriginView> Fitting(IReadOnlyList<OriginView> origins) =>
+        Worst(origins, OriginView.MaxOrigins, origin => (int)origin.State);
+
+    public static void Write(Utf8JsonWriter json, OriginView origin)
+    {
+        json.WriteString("origin"u8, origin.Origin);
+        json.WriteString("state"u8, origin.State.ToWord());
+        if (origin.Why is { } why)
+            json.WriteString("why"u8, Truncate(why));
+        if (origin.Owner is { } owner)
+            json.WriteString("owner"u8, owner);
+        if (origin.IsInCustody)
+            json.WriteBoolean("custody"u8, true);
+        if (origin.Acks is { } acks)
+            json.WriteString("acks"u8, DataWords.Of(acks));
+        json.WriteNumber("wanted"u8, origin.Wanted);
+        WriteNumber(json, "sequence"u8, origin.Sequence);
+        WriteNumber(json, "committed"u8, origin.Committed);
+        WriteNumber(json, "scrubbed"u8, origin.ScrubbedMs);
+        WriteNumber(json, "repaired"u8, origin.Repaired);
+        WriteNumber(json, "done"u8, origin.ProgressDone);
+        WriteNumber(json, "of"u8, origin.ProgressAll);
+        if (origin.Copies.Count == 0)
+            return;
+        json.WritePropertyName("copies"u8);
+        JsonArrays.Write(json, Worst(origin.Copies, OriginView.MaxCopies, Trouble), WriteReplica);
+    }
+
+    public static OriginView? Read(JsonObjectReader members)
+    {
+        var origin = new OriginView(members.Text("origin"), OriginStateWords.FromWord(members.Text("state")))
+        {
+            Why = members.TextIfAny("why"),
+            Owner = members.TextIfAny("owner"),
+            IsInCustody = members.FlagIfAny("custody") ?? false,
+            Acks = members.TextIfAny("acks") is { } acks ? DataWords.ToAckLevel(Encoding.UTF8.GetBytes(acks)) : null,
+            Wanted = (int)members.Whole("wanted", int.MaxValue, 0),
+            Sequence = members.WholeIfAny("sequence", long.MaxValue),
+            Committed = members.WholeIfAny("committed", long.MaxValue),
+            ScrubbedMs = members.WholeIfAny("scrubbed", long.MaxValue),
+            Repaired = (int?)members.WholeIfAny("repaired", int.MaxValue),
+            ProgressDone = members.WholeIfAny("done", long.MaxValue),
+            ProgressAll = members.WholeIfAny("of", long.MaxValue),
+            Copies = members.Objects("copies", ReadReplica, OriginView.MaxCopies),
+        };
+        CheckName(members, "origin", origin.Origin);
+        CheckName(members, "owner", origin.Owner);
+        if (origin.Why is { Length: > OriginView.MaxWhyLength })
+            members.Refuse($"why must have at most {OriginView.MaxWhyLength} characters");
+        return members.Reason is null ? origin : null;
+    }
+
+    public static void WriteReplica(Utf8JsonWriter json, CopyView replica)
+    {
+        json.WriteString("node"u8, replica.Node);
+        json.WriteBoolean("counts"u8, replica.Counts);
+        json.WriteBoolean("there"u8, replica.IsThere);
+        json.WriteNumber("behind"u8, replica.BehindEntries);
+        json.WriteNumber("behindMs"u8, replica.BehindMs);
+    }
+
+    public static CopyView? ReadReplica(JsonObjectReader members)
+    {
+        var replica = new CopyView(
+            members.Text("node"),
+            members.FlagIfAny("counts") ?? false,
+            members.Whole("behind", long.MaxValue, 0),
+            members.Whole("behindMs", long.MaxValue, 0),
+            members.FlagIfAny("there") ?? false);
+        CheckName(members, "node", replica.Node);
+        return members.Reason is null ? replica : null;
+    }
+
+    private static void CheckName(JsonObjectReader members, string member, string? name)
+    {
+        if (name is not null && !CommandRequest.IsName(name))
+            members.Refuse($"{member} {Wording.Quote(name)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
+    }
+
+    private static int Trouble(CopyView replica) => replica switch
+    {
+        { IsThere: false } => 3,
+        { Counts: false } => 2,
+        { BehindEntries: > 0 } => 1,
+        _ => 0,
+    };
+
+    private static IReadOnlyList<T> Worst<T>(IReadOnlyList<T> items, int max, Func<T, int> trouble) => items.Count <= max
+        ? items
+        : [.. items.Index().OrderByDescending(item => trouble(item.Item)).Take(max).OrderBy(item => item.Index).Select(item => item.Item)];
+
+    private static string Truncate(string why)
+    {
+        if (why.Length <= OriginView.MaxWhyLength)
+            return why;
+
+        // Do not split a surrogate pair.
+        return why[..(char.IsHighSurrogate(why[OriginView.MaxWhyLength - 1]) ? OriginView.MaxWhyLength - 1 : OriginView.MaxWhyLength)];
+    }
+
+    private static void WriteNumber(Utf8JsonWriter json, ReadOnlySpan<byte> name, long? number)
+    {
+        if (number is { } value)
+            json.WriteNumber(name, value);
+    }
+}
