@@ -10,7 +10,13 @@ internal sealed class GuardianSupervision : SupervisorStrategyConfigurator
 {
     private sealed class Strategy() : OneForOneStrategy(DefaultDecider)
     {
-        private static readonly string[] NodeAssemblies = ["ClusterActors.Actors", "ClusterActors.Transport", "ClusterActors.Web"];
+        // This assembly references the transport and every duty.
+        private static readonly string?[] NodeAssemblies =
+        [
+            "ClusterActors.Actors",
+            "ClusterActors.Web",
+            .. typeof(Strategy).Assembly.GetReferencedAssemblies().Select(other => other.Name).Where(name => name?.StartsWith("ClusterActors.", StringComparison.Ordinal) == true),
+        ];
 
         private readonly IDecider _ofNode = new DutySupervision().Create().Decider;
 

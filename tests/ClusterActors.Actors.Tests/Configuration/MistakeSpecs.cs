@@ -176,7 +176,7 @@ public class MistakeSpecs
 
             var errors = Loading.Errors(() => Loading.File(file, [], "port=9292", "nonsense"));
 
-            var defaultLine = Array.IndexOf(File.ReadAllLines(Repository.PathOf("src/ClusterActors.Actors/reference.hocon")), "  clustersPort = 9292") + 1;
+            var defaultLine = Array.IndexOf(File.ReadAllLines(Repository.PathOf("src/ClusterActors.Core/reference.hocon")), "  clustersPort = 9292") + 1;
             Assert.Equal(
                 [
                     "--set nonsense: it has no key before an equals sign; expected key=value, as in worker.threads=4.",

@@ -7,7 +7,7 @@ namespace ClusterActors.Actors.Tests.Configuration;
 public class SettingsPageSpecs
 {
     private const string UpdateVariable = "CLUSTERACTORS_UPDATE_DOCS";
-    private const string Source = "src/ClusterActors.Actors/reference.hocon";
+    private const string Source = "src/ClusterActors.Core/reference.hocon";
     private const string Page = "docs/reference/settings.md";
     private const string UpdateCommand = $"{UpdateVariable}=1 dotnet test tests/ClusterActors.Actors.Tests --filter {nameof(SettingsPageSpecs)}";
 

@@ -41,7 +41,7 @@ public class ShippedHoconSpecs
             """);
         var withShortBase = Loading.File(own, NoEnvironment).Settings;
 
-        files.Write("node.hocon", File.ReadAllText(Repository.PathOf("src/ClusterActors.Actors/reference.hocon")));
+        files.Write("node.hocon", File.ReadAllText(Repository.PathOf("src/ClusterActors.Core/reference.hocon")));
         var withFullBase = Loading.File(own, NoEnvironment).Settings;
 
         Assert.Equal(withFullBase.Changed, withShortBase.Changed);

@@ -3,7 +3,7 @@ namespace ClusterActors.Architecture.Tests.Rules;
 /// <summary>
 /// Versions that Directory.Packages.props pins for packages of packages hold inside this repository only. A project outside of it that references
 /// one of ours would get what those packages ask for themselves, and fail to load ours at run time. So a library names each pinned package itself,
-/// or references a project that does.
+/// or references a project that does. ClusterActors.Actors names them for its duties.
 /// </summary>
 internal static class PinnedPackageRule
 {
@@ -13,6 +13,7 @@ internal static class PinnedPackageRule
         return
         [
             .. from project in projects
+               where !ProjectReferenceRule.Duties.Contains(project.Name)
                let named = Named(project, all).ToHashSet()
                from package in project.Pinned
                where !named.Contains(package)

@@ -5,21 +5,36 @@ internal static class ProjectReferenceRule
 {
     private const string WithoutPackages = "ClusterActors.Protocol";
 
+    /// <summary>The projects that ship inside the package ClusterActors.Actors.</summary>
+    public static readonly string[] Duties = Names("Abstractions Core Gateway Manager Worker Backup FleetStore Membership Rooms");
+
+    // A project may also use what its references use.
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
         ["ClusterActors.Protocol"] = [],
         ["ClusterActors.Store"] = [],
         ["ClusterActors.Transport"] = [],
-        ["ClusterActors.Client"] = ["ClusterActors.Protocol"],
-        ["ClusterActors.Actors"] = ["ClusterActors.Protocol", "ClusterActors.Store", "ClusterActors.Transport"],
-        ["ClusterActors.Rooms.PostgreSql"] = ["ClusterActors.Actors"],
-        ["ClusterActors.SignalR"] = ["ClusterActors.Actors"],
-        ["ClusterActors.Testing"] = ["ClusterActors.Actors"],
-        ["ClusterActors.Web"] = ["ClusterActors.Actors", "ClusterActors.Client"],
-        ["ClusterActors.Node"] = ["ClusterActors.Actors", "ClusterActors.Client", "ClusterActors.Web"],
+        ["ClusterActors.Client"] = Names("Protocol"),
+        ["ClusterActors.Abstractions"] = Names("Protocol"),
+        ["ClusterActors.Core"] = Names("Abstractions Store Transport"),
+        ["ClusterActors.Gateway"] = Names("Core"),
+        ["ClusterActors.Manager"] = Names("Gateway"),
+        ["ClusterActors.Worker"] = Names("Manager"),
+        ["ClusterActors.Backup"] = Names("Manager"),
+        ["ClusterActors.FleetStore"] = Names("Backup"),
+        ["ClusterActors.Membership"] = Names("Manager"),
+        ["ClusterActors.Rooms"] = Names("Membership"),
+        ["ClusterActors.Actors"] = [.. Names("Protocol Store Transport"), .. Duties],
+        ["ClusterActors.Rooms.PostgreSql"] = Names("Actors"),
+        ["ClusterActors.SignalR"] = Names("Actors"),
+        ["ClusterActors.Testing"] = Names("Actors"),
+        ["ClusterActors.Web"] = Names("Actors Client"),
+        ["ClusterActors.Node"] = Names("Actors Client Web"),
     };
 
     public static IReadOnlyList<string> Violations(IEnumerable<Project> projects) => [.. projects.SelectMany(Violations)];
+
+    private static string[] Names(string shortNames) => [.. shortNames.Split(' ').Select(name => $"ClusterActors.{name}")];
 
     private static IEnumerable<string> Violations(Project project)
     {

@@ -4,7 +4,7 @@ namespace ClusterActors.Architecture.Tests.Rules;
 
 /// <summary>
 /// One idea per file: it has the name of the type that it is about (<c>Name.cs</c>, or <c>Name.Part.cs</c> for a part) and may hold the small types
-/// that only that type and its callers use; file-scoped namespaces; no file of more than 600 lines; no region.
+/// (below 100 lines) that only that type and its callers use; file-scoped namespaces; no file of more than 600 lines; no region.
 /// </summary>
 /// <remarks>
 /// Reads text, no syntax: the formatting is checked elsewhere, so a type at the top level starts in the first column.
@@ -12,6 +12,7 @@ namespace ClusterActors.Architecture.Tests.Rules;
 internal static partial class SourceFileRule
 {
     private const int MaxLines = 600;
+    private const int MaxLinesOfOtherType = 99;
 
     private static readonly string[] WithoutType = ["Program.cs", "GlobalUsings.cs", "AssemblyInfo.cs"];
 
@@ -28,7 +29,15 @@ internal static partial class SourceFileRule
             yield break;
         if (!FileScopedNamespace().IsMatch(file.Text))
             yield return $"{file.Path} has no file-scoped namespace";
-        var types = TopLevelType().Matches(file.Text).Select(match => match.Groups["name"].Value).ToArray();
+        var matches = TopLevelType().Matches(file.Text);
+        var types = matches.Select(match => match.Groups["name"].Value).ToArray();
+        foreach (var (match, type) in matches.Zip(types).Where(each => each.Second != name.Split('.')[0]))
+        {
+            var declaration = file.Text[match.Index..(match.NextMatch() is { Success: true } next ? next.Index : file.Text.Length)];
+            if (declaration.Split('\n').TakeWhile(line => line != "}").Count() >= MaxLinesOfOtherType)
+                yield return $"{file.Path} hides the large type {type}";
+        }
+
         if (!types.Contains(name.Split('.')[0]))
             yield return types.Length == 0 ? $"{file.Path} holds no type" : $"{file.Path} holds {string.Join(", ", types)}";
     }

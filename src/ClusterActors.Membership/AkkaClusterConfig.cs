@@ -1,0 +1,193 @@
+using System.Globalization;
+using System.Net;
+using Akka.Actor;
+using Akka.Configuration;
+using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors.Configuration.Hocon;
+using ClusterActors.Actors.Gateway.Remote;
+using ClusterActors.Actors.Membership.Leases;
+
+namespace ClusterActors.Actors.Membership;
+
+/// <summary>
+/// The configuration of the membership system. The <c>akka</c> section of the user's file overrides <see cref="Of"/>.
+/// </summary>
+internal static class AkkaClusterConfig
+{
+    /// <summary>The prefix of the Akka.Cluster role that carries the node id, as in <c>node:worker-1</c>.</summary>
+    public const string NodeRolePrefix = "node:";
+
+    private const string Section = "akka";
+    private const string Actor = "actor";
+
+    private static readonly string[] OfMembership = ["remote", "cluster"];
+
+    // keep-majority has no role, because it would then count only that role's members and choose their side.
+    // With tcp-reuse-addr, two nodes that start concurrently would share a port on Linux, where .NET sets SO_REUSEPORT.
+    // A heartbeat pause of three seconds caused false alarms on a busy machine.
+    // A member that restarts at the same address waits for the retry gate and for the removal of its old incarnation.
+    // The gossip and leader-action intervals determine how fast members join and leave.
+    private const string Fixed = """
+        akka {
+          # The node's loggers write this system's log (LogRelayActor). Timers need not be exact, and each tick wakes a thread.
+          loggers = []
+          stdout-loglevel = OFF
+          scheduler.tick-duration = 200ms
+
+          actor.provider = cluster
+          remote {
+            log-remote-lifecycle-events = WARNING
+            retry-gate-closed-for = 1s
+            dot-netty.tcp.tcp-reuse-addr = off
+
+            # Each member writes only to connections that it dialed. Akka.Remote stops reading its own connection once the
+            # peer has dialed too, so replies on it are lost. A member that restarts while it is being dialed would never
+            # join (akka/akka-core#24393).
+            use-passive-connections = off
+          }
+          cluster {
+            log-info = off
+            gossip-interval = 500ms
+            leader-actions-interval = 500ms
+            periodic-tasks-initial-delay = 100ms
+            retry-unsuccessful-join-after = 2s
+            failure-detector.acceptable-heartbeat-pause = 6s
+            run-coordinated-shutdown-when-down = on
+            downing-provider-class = "Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster"
+            split-brain-resolver {
+              active-strategy = keep-majority
+              stable-after = 15s
+              down-all-when-unstable = off
+            }
+          }
+
+          # Timeouts for a graceful leave. Their sum is less than the timeout of MembershipSystemActor.
+          coordinated-shutdown.phases {
+            cluster-leave.timeout = 2s
+            cluster-exiting.timeout = 2s
+            cluster-exiting-done.timeout = 1s
+            cluster-shutdown.timeout = 1s
+            actor-system-terminate.timeout = 1s
+          }
+        }
+        """;
+
+    private static readonly string Leases = $$"""
+        akka.actor {
+          serializers.member-lease = "{{typeof(LeaseSerializer).FullName}}, ClusterActors.Membership"
+          serialization-bindings { "{{typeof(ILeaseMessage).FullName}}, ClusterActors.Membership" = member-lease }
+        }
+        """;
+
+    // The short heartbeat pause is safe, because a member is downed only when its lease has run out too (see Downing).
+    // A downed member has then stopped its actors, so no removal margin is needed. Zero would select stable-after.
+    // A new shard coordinator must be found within the second for which a graceful stop may pause a room.
+    private const string OfHosts = """
+        akka {
+          scheduler.tick-duration = 20ms
+          remote.watch-failure-detector {
+            heartbeat-interval = 250ms
+            acceptable-heartbeat-pause = 3s
+            expected-response-after = 250ms
+            unreachable-nodes-reaper-interval = 250ms
+          }
+          cluster {
+            gossip-interval = 250ms
+            leader-actions-interval = 250ms
+            unreachable-nodes-reaper-interval = 250ms
+            down-removal-margin = 1ms
+            failure-detector {
+              heartbeat-interval = 500ms
+              acceptable-heartbeat-pause = 2s
+            }
+            singleton {
+              hand-over-retry-interval = 250ms
+              min-number-of-hand-over-retries = 120
+            }
+            singleton-proxy.singleton-identification-interval = 250ms
+            sharding {
+              state-store-mode = ddata
+              distributed-data.durable.keys = []
+              retry-interval = 100ms
+              rebalance-interval = 500ms
+              handoff-timeout = 10s
+              shard-start-timeout = 1s
+              waiting-for-state-timeout = 500ms
+              updating-state-timeout = 1s
+              coordinator-failure-backoff = 1s
+              least-shard-allocation-strategy {
+                rebalance-absolute-limit = 16
+                rebalance-relative-limit = 0.2
+              }
+            }
+          }
+          coordinated-shutdown.phases.cluster-sharding-shutdown-region.timeout = 5s
+        }
+        """;
+
+    // With this transport, addresses begin with akka.ssl.tcp://.
+    private static readonly string Proven = $"""
+
+        akka.remote.dot-netty.tcp.transport-class = "{typeof(FleetTransport).AssemblyQualifiedName}"
+        """;
+
+    /// <summary>
+    /// Splits the user's <c>akka</c> section. Akka.Remote and Akka.Cluster settings go to the membership system. The rest
+    /// goes to the node's own actor system, which needs neither.
+    /// </summary>
+    public static (Config Node, Config Membership) Divide(Config file)
+    {
+        var all = AkkaConfigConversion.ToSection(file, Section);
+        if (all.Members.GetValueOrDefault(Section) is not HoconSection akka)
+            return (file, Config.Empty);
+        var rest = akka with { Members = akka.Members.RemoveRange(OfMembership) };
+        if (rest.Members.GetValueOrDefault(Actor) is HoconSection actor)
+            rest = rest with { Members = rest.Members.SetItem(Actor, actor with { Members = actor.Members.Remove("provider") }) };
+        var own = akka with { Members = akka.Members.RemoveRange(akka.Members.Keys.Except(OfMembership)) };
+        return (ToConfig(rest), ToConfig(own));
+
+        Config ToConfig(HoconSection part) => AkkaConfigConversion.ToConfig(all with { Members = all.Members.SetItem(Section, part) });
+    }
+
+    /// <summary>
+    /// Returns the Akka.Remote and Akka.Cluster settings that the application set in code, unless it runs its own cluster.
+    /// </summary>
+    public static Config SetInCode(ActorSystem node) =>
+        ((ExtendedActorSystem)node).Provider is LocalActorRefProvider && OfMembership.Any(part => node.Settings.Config.HasPath($"{Section}.{part}"))
+            ? Divide(node.Settings.Config).Membership
+            : Config.Empty;
+
+    /// <summary>
+    /// Builds a member's configuration. With authentication, the actor system's setup also needs a <see cref="FleetTls"/>.
+    /// </summary>
+    public static Config Of(NodeSettings settings) => IdentityOf(settings).WithFallback(Defaults());
+
+    /// <summary>The settings of every member.</summary>
+    public static Config Defaults() => ConfigurationFactory.ParseString($"{Fixed}\n{Leases}");
+
+    /// <summary>The faster timings of a member that runs rooms or users' actors. They cost more CPU when idle.</summary>
+    public static Config HostDefaults() => ConfigurationFactory.ParseString(OfHosts);
+
+    /// <summary>The address, transport and roles of a member.</summary>
+    public static Config IdentityOf(NodeSettings settings)
+    {
+        var bind = ListenAddress.Endpoint(settings.ClustersBindAddress, settings.AkkaPort);
+        var role = ((int)settings.ClustersRole).ToString(CultureInfo.InvariantCulture);
+        var own = string.Create(CultureInfo.InvariantCulture, $$"""
+            akka.remote.dot-netty.tcp {
+              hostname = "{{bind.Address}}"
+              port = {{bind.Port}}
+              public-hostname = "{{PublicHost(settings.ClustersHost)}}"
+            }
+            akka.cluster.roles = ["{{NodeRolePrefix}}{{settings.Node}}", "role:{{role}}"]
+            """);
+        return ConfigurationFactory.ParseString(settings.Security.AsksForProof ? own + Proven : own);
+    }
+
+    /// <summary>The node id that a member carries, or null when it carries none.</summary>
+    public static string? NodeOf(IEnumerable<string> roles) =>
+        roles.FirstOrDefault(role => role.StartsWith(NodeRolePrefix, StringComparison.Ordinal))?[NodeRolePrefix.Length..];
+
+    // Normalize the address, so that two spellings do not create two members.
+    private static string PublicHost(string host) => IPAddress.TryParse(host, out var ip) ? ip.ToString() : host;
+}

@@ -1,0 +1,106 @@
+using Akka;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using ClusterActors.Actors.Membership;
+using ClusterActors.Actors.Membership.Leases;
+
+namespace ClusterActors.Actors.Rooms.Sharding;
+
+/// <summary>
+/// Runs a worker's rooms in one Akka.Cluster.Sharding region. It outlives the membership systems: it starts the region in each
+/// new one, and tells callers to retry while there is none.
+/// </summary>
+internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRouter
+{
+    private sealed record Running(IActorRef Link, MemberLease Lease, IActorRef Region, IActorRef Departure);
+
+    private sealed class Parent(MemberLease lease, RoomHosting hosting) : IRoomParent
+    {
+        public bool MayAct => lease.IsHeld && hosting.State.IsAccepted;
+
+        public string WhyNot => hosting.State.WhyNotReady is { } problem
+            ? $"The room's worker may not run it, because {problem}."
+            : "The room's worker may have been removed from the cluster.";
+
+        public object Passivate { get; } = new Passivate(StopRoom.Instance);
+    }
+
+    /// <summary>The Akka.Cluster role of the workers that have rooms.</summary>
+    public const string Role = "fleet:rooms";
+
+    private const string TypeName = "rooms";
+
+    // Rooms stop themselves when idle and check the lease themselves. Settings for users' actors must not change that.
+    private const string Region = $"""
+        role = "{Role}"
+        state-store-mode = ddata
+        remember-entities = off
+        passivate-idle-entity-after = off
+        buffer-size = 20000
+        rebalance-interval = 100ms
+        use-lease = ""
+        """;
+
+    private Running? _running;
+
+    /// <summary>What to run in each membership system.</summary>
+    public MemberWorkload Workload => new([Role, StoreAgreementActor.Role], Serializers(), StartAsync);
+
+    /// <inheritdoc/>
+    public void Send(RoomRequest request)
+    {
+        if (Volatile.Read(ref _running) is { Lease.IsHeld: true } running)
+            running.Link.Tell(request, ActorRefs.NoSender);
+        else
+            request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Retry, "this worker has no lease from the fleet's leader; check that there is a leader and that akkaPort is open between all nodes"));
+    }
+
+    /// <summary>Has this worker's shards moved to the workers that stay. Completes when they have moved, or cannot.</summary>
+    public Task HandOverAsync()
+    {
+        if (Volatile.Read(ref _running) is not { Lease.IsHeld: true } running)
+            return Task.CompletedTask;
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        running.Departure.Tell(new RoomDepartureActor.Depart(running.Region, done), ActorRefs.NoSender);
+        return done.Task;
+    }
+
+    /// <summary>The settings that register <see cref="RoomSerializer"/>.</summary>
+    public static Config Serializers() => ConfigurationFactory.ParseString($$"""
+        akka.actor {
+          serializers.rooms = "{{typeof(RoomSerializer).FullName}}, ClusterActors.Rooms"
+          serialization-bindings { "{{typeof(IRoomMessage).FullName}}, ClusterActors.Rooms" = rooms }
+        }
+        """);
+
+    private void OnWorkerLost()
+    {
+        runtime.Caller.ResendAll();
+        _ = LostMessages.CheckSubscribedAsync(runtime);
+    }
+
+    private async Task StartAsync(ActorSystem system)
+    {
+        var lease = MemberLease.Of(system);
+        var link = system.ActorOf(RoomLinkActor.Props(runtime.Replies, runtime.TryDeliver, OnWorkerLost), RoomLinkActor.Name);
+        system.ActorOf(RoomReportActor.Props(runtime, node), RoomReportActor.Name);
+        var (stopping, cluster) = (new StoppingHosts(), Akka.Cluster.Cluster.Get(system));
+        var departure = system.ActorOf(RoomDepartureActor.Props(stopping), RoomDepartureActor.Name);
+        system.ActorOf(StoreAgreementActor.Props(runtime.Hosting, stopping), StoreAgreementActor.Name);
+        var placement = new ShardPlacement(ShardAllocationStrategy.LeastShardAllocationStrategy(ShardPlacement.MaxMoves, relativeLimit: 1), () => stopping.HostsOf(cluster));
+        var sharding = ClusterSharding.Get(system);
+        var (own, all) = (ConfigurationFactory.ParseString(Region), system.Settings.Config);
+        var settings = ClusterShardingSettings.Create(own.WithFallback(all.GetConfig("akka.cluster.sharding")), own.WithFallback(all.GetConfig("akka.cluster.singleton")));
+        var region = await sharding
+            .StartAsync(TypeName, runtime.EntityProps(new Parent(lease, runtime.Hosting)), settings, new RoomShards(link), placement, StopRoom.Instance)
+            .ConfigureAwait(false);
+        link.Tell(new RoomLinkActor.UseRegion(region));
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "bypass-the-room-region", () =>
+        {
+            link.Tell(new RoomLinkActor.Leaving());
+            return Task.FromResult(Done.Instance);
+        });
+        Volatile.Write(ref _running, new Running(link, lease, region, departure));
+    }
+}

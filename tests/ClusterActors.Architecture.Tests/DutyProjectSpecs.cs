@@ -1,0 +1,50 @@
+using ClusterActors.Architecture.Tests.Rules;
+using Mono.Cecil;
+
+namespace ClusterActors.Architecture.Tests;
+
+/// <summary>The duties are projects of their own, and users see them as the one package ClusterActors.Actors.</summary>
+public class DutyProjectSpecs
+{
+    private const string Package = "ClusterActors.Actors";
+    private const int MaxLines = 14_000;
+
+    public static TheoryData<string> Duties => [.. ProjectReferenceRule.Duties];
+
+    [Theory]
+    [MemberData(nameof(Duties))]
+    public void A_duty_stays_within_its_size_limit(string duty) => Assert.InRange(
+        SourceTree.Files.Where(file => file.Path.Split(Path.DirectorySeparatorChar)[1] == duty).Sum(file => file.Text.Count(letter => letter == '\n')), 1, MaxLines);
+
+    [Theory]
+    [MemberData(nameof(Duties))]
+    public void The_package_depends_on_every_package_that_a_duty_needs(string duty)
+    {
+        var all = SourceTree.Projects.ToDictionary(project => project.Name);
+
+        Assert.Contains(duty, all[Package].Projects);
+        Assert.Empty(all[duty].Packages.Except(all[Package].Packages).Except(all["ClusterActors.Transport"].Packages));
+    }
+
+    [Fact]
+    public void Every_public_type_of_a_duty_is_forwarded_from_the_package_assembly()
+    {
+        var forwarded = ModuleOf(Package).ExportedTypes.Select(type => type.FullName);
+        var moved = ProjectReferenceRule.Duties.SelectMany(duty => ModuleOf(duty).Types).Where(type => type.IsPublic).Select(type => type.FullName).ToArray();
+
+        Assert.NotEmpty(moved);
+        Assert.Empty(moved.Except(forwarded));
+    }
+
+    [Theory]
+    [InlineData("ClusterActors.Actors.DutySupervision")]
+    [InlineData("ClusterActors.Actors.Hosting.GuardianSupervision")]
+    [InlineData("ClusterActors.Actors.Hosting.ThreadDispatcherConfigurator")]
+    [InlineData("ClusterActors.Actors.Logs.ConsoleLogger")]
+    [InlineData("ClusterActors.Actors.Logs.HostLogger")]
+    [InlineData("ClusterActors.Actors.Logs.JsonLogger")]
+    [InlineData("ClusterActors.Actors.Logs.LogFormatter")]
+    public void A_type_that_Akka_settings_name_resolves_in_the_package_assembly(string type) => Assert.NotNull(Type.GetType($"{type}, {Package}"));
+
+    private static ModuleDefinition ModuleOf(string project) => Assemblies.Product.First(type => type.Module.Assembly.Name.Name == project).Module;
+}
