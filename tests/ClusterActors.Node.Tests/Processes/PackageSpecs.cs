@@ -19,7 +19,7 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
 
         public async Task InitializeAsync()
         {
-            await DotnetAsync(NodeProcess.Root, "pack", "-o", Within("packages"), "--artifacts-path", Within("build"), "-p:RunAnalyzers=false");
+            await DotnetAsync(NodeProcess.Root, "pack", "-o", Within("packages"), "--artifacts-path", Within("build"));
             await File.WriteAllTextAsync(Within("nuget.config"), """
                 <configuration>
                   <config><add key="globalPackagesFolder" value="cache" /></config>

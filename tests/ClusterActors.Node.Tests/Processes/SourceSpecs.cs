@@ -21,8 +21,7 @@ public sealed class SourceSpecs : IDisposable
             }
             """);
 
-        // The analyzers take most of the time of a build, and the next test covers them.
-        await BuildWithAsync("ClusterActors.Actors", "-p:RunAnalyzers=false");
+        await BuildWithAsync("ClusterActors.Actors");
     }
 
     [SkippableFact]
@@ -35,7 +34,7 @@ public sealed class SourceSpecs : IDisposable
         await WriteAsync(".editorconfig", "root = true\n[*.cs]\ndotnet_diagnostic.CA2007.severity = error\n");
         await WriteAsync("Shop/Caller.cs", "public sealed record Caller(ClusterActors.Client.FleetClient Fleet);");
 
-        await BuildWithAsync("ClusterActors.Client");
+        await BuildWithAsync("ClusterActors.Client", "-p:RunAnalyzersDuringBuild=true");
     }
 
     private async Task BuildWithAsync(string project, params string[] options)
