@@ -18,7 +18,7 @@ internal static class FleetData
             .SelectMany(server => server.Report.Origins.Select(origin => AsKnown(origin, server)))
             .GroupBy(origin => origin.Origin, StringComparer.Ordinal)
             .Select(reports => ExplainUnreported(reports.OrderBy(origin => origin.State == OriginState.Elsewhere).ThenBy(origin => origin.State).First()))
-            .Where(origin => node is null || IsAbout(origin, node))
+            .Where(origin => node is null || InvolvesNode(origin, node))
             .OrderBy(origin => origin.Origin, StringComparer.Ordinal),
     ];
 
@@ -36,14 +36,14 @@ internal static class FleetData
             .. from store in data.LocalStores
                let report = reported.GetValueOrDefault(store.Name) is { } known && known.Owner == store.Primary ? known : null
                let origin = AsOrigin(store) with { Committed = report?.Committed, ProgressAll = report?.ProgressAll }
-               where node is null || IsAbout(origin, node)
+               where node is null || InvolvesNode(origin, node)
                select origin,
         ];
     }
 
     /// <summary>Returns the partitions; with <paramref name="node"/>, those that have that name or are on that worker.</summary>
     public static IReadOnlyList<StoreView> Partitions(DataView? data, string? node) =>
-        [.. data?.Partitions.Where(partition => node is null || IsAbout(AsOrigin(partition), node)) ?? []];
+        [.. data?.Partitions.Where(partition => node is null || InvolvesNode(AsOrigin(partition), node)) ?? []];
 
     /// <summary>Converts a store of the leader's view to the form of a report.</summary>
     public static OriginView AsOrigin(StoreView store) => new(store.Name, store.State)
@@ -94,6 +94,6 @@ internal static class FleetData
         ? origin with { Why = $"{origin.Owner ?? "another worker"} is the primary, but does not report this store to this manager" }
         : origin;
 
-    private static bool IsAbout(OriginView origin, string node) =>
+    private static bool InvolvesNode(OriginView origin, string node) =>
         origin.Origin == node || origin.Owner == node || origin.Copies.Any(copy => copy.Node == node);
 }

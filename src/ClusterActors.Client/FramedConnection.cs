@@ -343,7 +343,7 @@ internal sealed class FramedConnection : IAsyncDisposable
     private LinkException Broken(Exception failure)
     {
         _ended = true;
-        return new LinkException(_givenUp ?? (failure is ObjectDisposedException ? "was disconnected by this client" : SocketWords.Of(failure)));
+        return new LinkException(_givenUp ?? (failure is ObjectDisposedException ? "was disconnected by this client" : SocketErrorText.Of(failure)));
     }
 
     private (FrameEventKind Kind, byte[] Payload, int Code, string? Reason) NextFrame()

@@ -96,7 +96,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
         }
         catch (SocketException failure)
         {
-            throw new LinkException(SocketWords.Of(failure));
+            throw new LinkException(SocketErrorText.Of(failure));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -335,7 +335,7 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
 }
 
 /// <summary>Describes a socket error as text that follows the peer's address.</summary>
-internal static class SocketWords
+internal static class SocketErrorText
 {
     public static string Of(Exception failure)
     {

@@ -298,7 +298,7 @@ public sealed class ManagerClient : IAsyncDisposable
 
     /// <summary>Makes the first server in the list read its configuration again.</summary>
     internal Task<Protocol.Reloading.ReloadResult> ReloadAsync(Protocol.Reloading.ReloadRequest request, CancellationToken cancellation) => AskAsync(
-        new ManagerCall(request, _settings.CommandTimeout) { StaysWithFirst = true },
+        new ManagerCall(request, _settings.CommandTimeout) { IsFirstManagerOnly = true },
         answer => Protocol.Reloading.ReloadResult.Read(answer.Reply) ?? throw Replies.Refusal(answer.Reply.IsDone
             ? answer with { Reply = Reply.Failed(FailureCode.Internal, "its result is missing or malformed") }
             : answer),
@@ -346,7 +346,7 @@ public sealed class ManagerClient : IAsyncDisposable
     /// </summary>
     private ManagerCall ForFirstManager(Message request, string what) => new(request, _settings.CommandTimeout)
     {
-        StaysWithFirst = true,
+        IsFirstManagerOnly = true,
         Uncertain = cause => new AuthorityUncertainException(what, cause),
     };
 

@@ -21,7 +21,7 @@ internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, Cl
         // The open connection may lead to another manager than the first.
         // After a rotation, both sides prove the current secrets on a new one.
         var secrets = settings.Key?.Secrets ?? [];
-        if (call.StaysWithFirst || !secrets.SequenceEqual(_secrets))
+        if (call.IsFirstManagerOnly || !secrets.SequenceEqual(_secrets))
             await CloseAsync();
         _secrets = secrets;
         var (start, sent) = (time.GetTimestamp(), false);
@@ -44,7 +44,7 @@ internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, Cl
                 try
                 {
                     var answer = await AskCurrentAsync(call, limit, cancellation);
-                    if (call.StaysWithFirst || !ManagerSearch.NeedsLeader(answer.Reply))
+                    if (call.IsFirstManagerOnly || !ManagerSearch.NeedsLeader(answer.Reply))
                         return read(answer);
                     search = search.Redirected(answer);
                     await CloseAsync();
@@ -85,7 +85,7 @@ internal sealed class ManagerRequester(IReadOnlyList<ServerAddress> managers, Cl
     }
 
     private ManagerSearch Begin(ManagerCall call, ServerAddress? kept) =>
-        ManagerSearch.Start(call.StaysWithFirst ? [managers[0]] : managers, settings.MaxRedirects, kept);
+        ManagerSearch.Start(call.IsFirstManagerOnly ? [managers[0]] : managers, settings.MaxRedirects, kept);
 
     private async Task<ManagerReply> AskCurrentAsync(ManagerCall call, TimeSpan left, CancellationToken cancellation)
     {

@@ -203,7 +203,7 @@ internal sealed record ManagerCall(Message Request, TimeSpan Timeout)
     public bool IsRepeatable { get; init; }
 
     /// <summary>Whether the request is sent once, only to the first manager, without following redirects.</summary>
-    public bool StaysWithFirst { get; init; }
+    public bool IsFirstManagerOnly { get; init; }
 
     /// <summary>
     /// Creates the exception for a request that was sent but got no reply. <see langword="null"/> if it changes nothing.

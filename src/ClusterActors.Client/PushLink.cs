@@ -18,7 +18,7 @@ internal sealed class PushLink
     private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(20);
 
     private readonly ConcurrentDictionary<string, TaskCompletionSource<Message?>> _pending = new(StringComparer.Ordinal);
-    private readonly SemaphoreSlim _room = new(MaxPending);
+    private readonly SemaphoreSlim _pendingSlots = new(MaxPending);
     private readonly FramedConnection _connection;
     private volatile string? _end;
     private volatile bool _isRetired;
@@ -43,7 +43,7 @@ internal sealed class PushLink
     /// <exception cref="PushException">The worker refused, or the link failed.</exception>
     public async Task<ReadOnlyMemory<byte>> AskAsync(byte[] content, CancellationToken cancellation)
     {
-        if (!await _room.WaitAsync(QueueTimeout, cancellation).ConfigureAwait(false))
+        if (!await _pendingSlots.WaitAsync(QueueTimeout, cancellation).ConfigureAwait(false))
             throw new PushException(FailureCode.NoCapacity, $"Too many requests are waiting for {Worker}. Nothing was done; try again.");
         var seq = Interlocked.Increment(ref _lastSeq).ToString(CultureInfo.InvariantCulture);
         var reply = _pending[seq] = new TaskCompletionSource<Message?>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -72,7 +72,7 @@ internal sealed class PushLink
         finally
         {
             _pending.TryRemove(seq, out _);
-            _room.Release();
+            _pendingSlots.Release();
             if (_isRetired && _pending.IsEmpty)
                 End("takes no requests");
         }

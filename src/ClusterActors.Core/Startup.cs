@@ -8,7 +8,7 @@ namespace ClusterActors.Actors;
 [EditorBrowsable(Never)]
 public sealed class Startup
 {
-    private sealed record Opening(int? ClusterPort, ImmutableSortedDictionary<int, int> BusinessPorts);
+    private sealed record Opening(int? ClusterPort, ImmutableSortedDictionary<int, int> ClientPorts);
 
     private readonly TaskCompletionSource<OpenPorts> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly bool _clusterPortExpected;
@@ -57,7 +57,7 @@ public sealed class Startup
     /// <summary>Reports that a client port is open.</summary>
     /// <param name="place">The zero-based index among the client ports.</param>
     /// <param name="port">The port.</param>
-    public void BusinessPortOpened(int place, int port) => Update(open => open with { BusinessPorts = open.BusinessPorts.Add(place, port) });
+    public void BusinessPortOpened(int place, int port) => Update(open => open with { ClientPorts = open.ClientPorts.Add(place, port) });
 
     /// <summary>Reports that the node cannot start.</summary>
     public void Failed(string reason) => _ready.TrySetException(new StartupException(reason));
@@ -73,8 +73,8 @@ public sealed class Startup
 
     private void CompleteWhenAllAreOpen(Opening open)
     {
-        if (open.BusinessPorts.Count >= _businessPortsExpected && (open.ClusterPort is not null || !_clusterPortExpected))
-            _ready.TrySetResult(new OpenPorts(open.ClusterPort, [.. open.BusinessPorts.Values]) { AkkaPort = AkkaPort });
+        if (open.ClientPorts.Count >= _businessPortsExpected && (open.ClusterPort is not null || !_clusterPortExpected))
+            _ready.TrySetResult(new OpenPorts(open.ClusterPort, [.. open.ClientPorts.Values]) { AkkaPort = AkkaPort });
     }
 }
 

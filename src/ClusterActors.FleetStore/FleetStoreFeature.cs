@@ -103,7 +103,7 @@ internal sealed class FleetStoreFeature : INodeFeature
             Leadership = leadership,
             Manager = node.Get<ManagerOnDemand>(),
             Board = board,
-            Metrics = new InventoryMetrics(node.Metrics.Meter, ManagerFigures.Of(node.System), node.Time),
+            Metrics = new InventoryMetrics(node.Metrics.Meter, ManagerStatistics.Of(node.System), node.Time),
             Lease = settings.Authority.Lease,
             Copies = settings.Backup.Copies,
             Time = node.Time,

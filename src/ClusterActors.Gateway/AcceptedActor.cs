@@ -49,10 +49,10 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     {
         if (_allocating is { } allocating && message is GatewayEvents.AllocationAnswered or LinkEvents.Answered)
             Redirect(allocating, message is LinkEvents.Answered local ? local.Reply : ((GatewayEvents.AllocationAnswered)message).Reply);
-        else if (message is not RollCall.Begun call)
+        else if (message is not IdleConnectionProbe.Begun call)
             base.OnMessage(message);
         else if (_counted && (call.Slots == slots || call.Slots.Equals(_from)))
-            ProbeSoon(RollCall.ProbeAfter, RollCall.ProbeTimeout);
+            ProbeSoon(IdleConnectionProbe.ProbeAfter, IdleConnectionProbe.ProbeTimeout);
     }
 
     protected override void OnDisconnected(ConnectionEvents.Disconnected disconnected)
@@ -162,7 +162,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     private int RefuseProxy(ReadOnlySpan<byte> bytes)
     {
         // Reply in HTTP, because most clients of a load balancer are browsers. The reason is also logged.
-        var reason = TrustedProxies.WhyNot(Settings.Proxies, Connection, bytes);
+        var reason = TrustedProxies.DescribeRefusal(Settings.Proxies, Connection, bytes);
         WebSocketWriter.WriteRefusal(Connection.Output, HttpRefusal.BadRequest(reason));
         Refuse(reason, ClientCount.RefusedOpening);
         return bytes.Length;
@@ -208,8 +208,8 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
 
     private void AcquireSlot(Peer peer, ReadOnlySpan<byte> opening)
     {
-        var from = slots.Newcomers is null ? null : ClientNetwork.Of(Connection.Remote.Address);
-        if (from is not null && !slots.Newcomers!.TryAdmit(from, out var reason))
+        var from = slots.NewConnections is null ? null : ClientNetwork.Of(Connection.Remote.Address);
+        if (from is not null && !slots.NewConnections!.TryAdmit(from, out var reason))
         {
             Reject(peer, HttpRefusal.TryLater(reason, Peer.RetryAfterSeconds), ClientCount.RefusedLimit);
             return;
@@ -219,14 +219,14 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         if (!_counted)
         {
             if (from is not null)
-                slots.Newcomers!.Withdraw(from);
+                slots.NewConnections!.Withdraw(from);
             var full = $"this server is full: {slots.Limit} connections are open; ask a manager for another server or try again later";
             if (_intent == ClientIntent.Connect)
                 peer.WriteFull(Connection.Output, full);
             else
                 ExplainedRefusals.Write(Connection.Output, peer, HttpRefusal.TryLater(full, Peer.RetryAfterSeconds));
             Refuse($"all {slots.Limit} connection slots are in use", ClientCount.RefusedFull);
-            slots.RollCall?.Start(slots, RollCall.Interval);
+            slots.IdleProbe?.Start(slots, IdleConnectionProbe.Interval);
             return;
         }
 
@@ -239,7 +239,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
 
     // A worker that should get no new clients redirects too, so that a drain also moves clients that know only its URL.
     private bool NeedsAllocation(Peer peer) => !Settings.IsWorker
-        || (peer.Lease is null && Settings.ClusterEndpoint is not null && (Settings.IsManager || Readiness.Of(Context.System).WhyNot is not null));
+        || (peer.Lease is null && Settings.ClusterEndpoint is not null && (Settings.IsManager || Readiness.Of(Context.System).NotReadyReason is not null));
 
     private void Allocate(Allocating allocating)
     {
@@ -276,7 +276,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
             request.WriteRedirect(Connection.Output, worker);
             EndNegotiation();
         }
-        else if (Settings.IsWorker && Readiness.Of(Context.System).WhyNot is null)
+        else if (Settings.IsWorker && Readiness.Of(Context.System).NotReadyReason is null)
         {
             // The client has reached a worker that can serve it, so it does not have to wait for an election.
             Admit(allocating.Peer, allocating.Opening);
@@ -306,7 +306,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
     private void ReleaseSlot()
     {
         if (_counted && _from is not null)
-            slots.Newcomers!.Leave(_from);
+            slots.NewConnections!.Leave(_from);
         if (_counted)
             slots.Release();
         _counted = false;

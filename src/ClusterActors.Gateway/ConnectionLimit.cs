@@ -8,23 +8,23 @@ namespace ClusterActors.Actors.Gateway;
 [EditorBrowsable(Never)]
 public sealed class ConnectionLimit(int limit)
 {
-    private int _taken;
+    private int _usedSlots;
     private long _total;
 
     /// <summary>The number of connection slots.</summary>
     public int Limit { get; internal set; } = limit;
 
     /// <summary>The number of slots in use.</summary>
-    public int Taken => Volatile.Read(ref _taken);
+    public int Taken => Volatile.Read(ref _usedSlots);
 
     /// <summary>The number of slots acquired since the start.</summary>
     public long Total => Volatile.Read(ref _total);
 
     /// <summary>Finds dead connections when all slots are in use; null disables the check.</summary>
-    internal RollCall? RollCall { get; init; }
+    internal IdleConnectionProbe? IdleProbe { get; init; }
 
     /// <summary>Further limits on new connections; null if there have never been any.</summary>
-    internal NewcomerLimits? Newcomers { get; set; }
+    internal NewConnectionLimits? NewConnections { get; set; }
 
     /// <summary>Acquires a slot if one is free.</summary>
     public bool TryAcquire()
@@ -35,7 +35,7 @@ public sealed class ConnectionLimit(int limit)
             var taken = Taken;
             if (taken >= Limit)
                 return false;
-            if (Interlocked.CompareExchange(ref _taken, taken + 1, taken) != taken)
+            if (Interlocked.CompareExchange(ref _usedSlots, taken + 1, taken) != taken)
                 continue;
             Interlocked.Increment(ref _total);
             return true;
@@ -43,14 +43,14 @@ public sealed class ConnectionLimit(int limit)
     }
 
     /// <summary>Releases a slot.</summary>
-    public void Release() => Interlocked.Decrement(ref _taken);
+    public void Release() => Interlocked.Decrement(ref _usedSlots);
 }
 
 /// <summary>
 /// Probes idle connections when all slots are in use, so that dead clients do not keep new ones out. It runs at most once
 /// per interval, however many callers start it.
 /// </summary>
-internal sealed class RollCall(LoopGroup loops, TimeProvider time)
+internal sealed class IdleConnectionProbe(LoopGroup loops, TimeProvider time)
 {
     /// <summary>Sent to every connection. Only those that hold one of the exhausted slots react.</summary>
     /// <param name="Slots">The exhausted <see cref="ConnectionLimit"/> or <see cref="ClientNetwork"/>.</param>
@@ -60,7 +60,7 @@ internal sealed class RollCall(LoopGroup loops, TimeProvider time)
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     /// <summary>The interval while no client is known to be waiting. More frequent pings would drain a phone's battery.</summary>
-    public static readonly TimeSpan IntervalWithoutNewcomers = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan BackgroundProbeInterval = TimeSpan.FromSeconds(15);
 
     /// <summary>The idle time after which a client is probed.</summary>
     public static readonly TimeSpan ProbeAfter = TimeSpan.FromSeconds(2);

@@ -23,7 +23,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
     private bool _awaitsProofReply;
 
     /// <summary>How far the handshake got.</summary>
-    protected HandshakeEnd Handshake { get; set; } = HandshakeEnd.Unanswered;
+    protected HandshakeOutcome Handshake { get; set; } = HandshakeOutcome.Unanswered;
 
     /// <summary>Why the connection closed.</summary>
     protected string End => EndReason ?? _end;
@@ -31,7 +31,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
     protected override void PreStart()
     {
         // CshBBrain servers do not support TLS.
-        Connection.Tls = Settings.Access.AsksForProof && !request.IsCshBBrain ? TlsRole.Dialer.Instance : null;
+        Connection.Tls = Settings.Access.RequiresAuthentication && !request.IsCshBBrain ? TlsRole.Dialer.Instance : null;
         base.PreStart();
         HandshakeWriter.WriteRequest(Connection.Output, request);
         dialer.Tell(new LinkEvents.Started(Self));
@@ -69,11 +69,11 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
     /// </summary>
     protected bool TryOpen(HandshakeResponse response)
     {
-        if (Settings.Access.WhyNot(request, response, Settings.Node, Connection, out var proof, out var proven) is { } reason)
+        if (Settings.Access.VerifyPeer(request, response, Settings.Node, Connection, out var proof, out var proven) is { } reason)
         {
             // The peer accepted the CshBBrain handshake but is not such a server. Request its proof on the next attempt.
             if (request.IsCshBBrain && !response.IsCshBBrain)
-                Handshake = HandshakeEnd.NotCshBBrain;
+                Handshake = HandshakeOutcome.NotCshBBrain;
             Refused(reason);
             return false;
         }
@@ -101,7 +101,7 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
             bytes, request, Settings.MaxHandshakeBytes, out var response, out var consumed, out var reason);
         if (status == ReadStatus.NeedMore)
             return 0;
-        Handshake = HandshakeEnd.Understood;
+        Handshake = HandshakeOutcome.Understood;
         if (status == ReadStatus.Violation)
             Refused(reason!);
         else
@@ -114,13 +114,13 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
     protected override void OnDisconnected(ConnectionEvents.Disconnected disconnected)
     {
         base.OnDisconnected(disconnected);
-        _end = EndDescription.Of(disconnected.End, peerName) ?? _end;
+        _end = DisconnectDescription.Of(disconnected.End, peerName) ?? _end;
         if (Connection.TlsOutcome?.Failure is { } reason)
             _end = $"the TLS handshake failed ({reason}); security.secretFile must contain the same secret on both servers";
 
         // Do not retry with the CshBBrain handshake if the address cannot be a CshBBrain server of this fleet.
-        if (Handshake == HandshakeEnd.Unanswered && !Settings.Access.Knows(Connection.Remote.Address))
-            Handshake = HandshakeEnd.Understood;
+        if (Handshake == HandshakeOutcome.Unanswered && !Settings.Access.Knows(Connection.Remote.Address))
+            Handshake = HandshakeOutcome.Understood;
     }
 
     private void HandleProofReply(ReadOnlySpan<byte> payload)

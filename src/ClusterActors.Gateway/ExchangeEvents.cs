@@ -24,6 +24,6 @@ internal static class ExchangeEvents
     public sealed record GroupGap(string From, GroupContent.Gap Gap) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Sends the reply to a request. May be called on any thread.</summary>
-    public static void Reply(this ExchangeLinkEvents.Came came, ExchangeReply reply) =>
+    public static void Reply(this ExchangeLinkEvents.RequestReceived came, ExchangeReply reply) =>
         came.Link.Tell(new ExchangeLinkCommands.Answer(came.Request, reply), ActorRefs.NoSender);
 }

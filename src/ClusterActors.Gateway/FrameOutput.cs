@@ -14,7 +14,7 @@ internal static class FrameOutput
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _scratch;
 
-    private static ReadOnlySpan<byte> PlainDone => "action=1000"u8;
+    private static ReadOnlySpan<byte> PlainSuccessReply => "action=1000"u8;
 
     /// <summary>Writes a message in one text frame.</summary>
     public static void WriteMessage(this IBufferWriter<byte> output, Message message)
@@ -69,7 +69,7 @@ internal static class FrameOutput
     public static void WriteDone(this IBufferWriter<byte> output, string? seq)
     {
         if (seq is null)
-            FrameWriter.Write(output, Opcode.Text, PlainDone);
+            FrameWriter.Write(output, Opcode.Text, PlainSuccessReply);
         else
             output.WriteMessage(Reply.Done() with { Seq = seq });
     }
@@ -107,7 +107,7 @@ internal static class FrameOutput
 }
 
 /// <summary>Describes the end of a connection that neither side closed with a reason.</summary>
-internal static class EndDescription
+internal static class DisconnectDescription
 {
     /// <returns>The description, which calls the peer <paramref name="peer"/>; null if there is none.</returns>
     public static string? Of(ConnectionEnd end, string peer) => end switch

@@ -24,8 +24,8 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <param name="Reason">A human-readable reason for the peer.</param>
     /// <param name="GracePeriod">How long to wait for the reply to a message in progress; null for no limit.</param>
     /// <param name="Linger">How long the peer then has to close its side; null for <c>connection.closeTimeout</c>.</param>
-    /// <param name="SparesStreams">Whether links that carry replication and exchanges stay open, because the last calls of the handler need them.</param>
-    internal sealed record CloseRequest(int Code, string Reason, TimeSpan? GracePeriod = null, TimeSpan? Linger = null, bool SparesStreams = false)
+    /// <param name="KeepsStreamsOpen">Whether links that carry replication and exchanges stay open, because the last calls of the handler need them.</param>
+    internal sealed record CloseRequest(int Code, string Reason, TimeSpan? GracePeriod = null, TimeSpan? Linger = null, bool KeepsStreamsOpen = false)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The node's settings or secrets have been reloaded.</summary>
@@ -206,7 +206,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     /// <summary>Resumes reading, unless the connection is busy or throttled. Both call this again when they end.</summary>
     protected void ResumeIfReady()
     {
-        if (WantsInput && Throttle is not { IsSpent: true })
+        if (WantsInput && Throttle is not { IsExhausted: true })
             Connection.ResumeReading();
     }
 
@@ -348,7 +348,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     {
         switch (message)
         {
-            case CloseRequest { SparesStreams: true } when Connection.IsLast:
+            case CloseRequest { KeepsStreamsOpen: true } when Connection.IsLast:
                 break;
             case CloseRequest closeRequest:
                 Leave(closeRequest);
@@ -363,8 +363,8 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
             case PeerLinkCommands.Send send when _stream is not null:
                 _stream.Send(send.Message);
                 break;
-            case PeerLinkCommands.ReadOn when _stream is not null:
-                _stream.ReadOn();
+            case PeerLinkCommands.ResumeReading when _stream is not null:
+                _stream.ResumeReading();
                 break;
             case PeerLinkCommands.Close close when _stream is not null:
                 CloseWith(CloseCode.Normal, close.Reason);
@@ -376,10 +376,10 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     }
 
     protected override void OnDisconnected(ConnectionEvents.Disconnected disconnected) =>
-        _stream?.End(EndReason ?? EndDescription.Of(disconnected.End, "the peer") ?? "the connection was lost");
+        _stream?.End(EndReason ?? DisconnectDescription.Of(disconnected.End, "the peer") ?? "the connection was lost");
 
     /// <summary>Whether to read the next frame. A subclass that waits for a reply returns false and pauses reading.</summary>
-    protected virtual bool MayRead() => !Connection.IsClosing && _closeRequest is null && _peerCode is null && _stream is not { IsFull: true } && Throttle is not { IsSpent: true };
+    protected virtual bool MayRead() => !Connection.IsClosing && _closeRequest is null && _peerCode is null && _stream is not { IsFull: true } && Throttle is not { IsExhausted: true };
 
     private void StopProbing()
     {
@@ -457,7 +457,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         }
 
         Connection.KeptInput = _frames.KeptBytes;
-        if (_stream is { IsFull: true } || Throttle is { IsSpent: true })
+        if (_stream is { IsFull: true } || Throttle is { IsExhausted: true })
             Connection.PauseReading();
         OnReadEnd();
         return consumed;

@@ -35,7 +35,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
     private readonly GatewaySettings _settings;
     private readonly HashSet<HostAndPort> _linked = [];
     private readonly HashSet<IActorRef> _acceptors = [];
-    private readonly List<IActorRef> _portals = [];
+    private readonly List<IActorRef> _clientAcceptors = [];
     private readonly Dictionary<HostAndPort, IActorRef> _dials = [];
     private readonly HashSet<HostAndPort> _cshBBrain = [];
     private IActorRef _peers = ActorRefs.Nobody;
@@ -46,7 +46,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
     private HostAndPort? _self;
     private IActorRef _reporter = ActorRefs.Nobody;
     private IActorRef _membership = ActorRefs.Nobody;
-    private IActorRef _leaver = ActorRefs.Nobody;
+    private IActorRef _leaveRequester = ActorRefs.Nobody;
     private IActorRef _questions = ActorRefs.Nobody;
     private int _dialCount;
 
@@ -91,7 +91,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
         if (_settings.ClusterEndpoint is { } own)
             Listen(own, links, ClusterPort);
         foreach (var (index, endpoint) in _settings.PortalEndpoints.Index())
-            _portals.Add(Listen(endpoint, links with { Slots = _options.PortalClients, IsClusterPort = false, Tls = _settings.BusinessTls?.Of(endpoint.Port) }, $"port-{index}"));
+            _clientAcceptors.Add(Listen(endpoint, links with { Slots = _options.PortalClients, IsClusterPort = false, Tls = _settings.ClientPortTls?.Of(endpoint.Port) }, $"port-{index}"));
         Become(Serving);
         Stash.UnstashAll();
     }
@@ -236,7 +236,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
         if (acceptor.Path.Name == ClusterPort)
             Join(port);
         else
-            _options.Startup.BusinessPortOpened(_portals.IndexOf(acceptor), port);
+            _options.Startup.BusinessPortOpened(_clientAcceptors.IndexOf(acceptor), port);
     }
 
     /// <summary>Starts the links to other servers. They advertise the cluster port, so it must be open first.</summary>
@@ -304,7 +304,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
 
     private void Leave()
     {
-        _leaver = Sender;
+        _leaveRequester = Sender;
         Become(Leaving);
         foreach (var dial in Dials)
             dial.Tell(new LinkEvents.Leave());
@@ -322,7 +322,7 @@ internal sealed class GatewayActor : UntypedActor, IWithUnboundedStash
         foreach (var child in Context.GetChildren().Except([_exchanges, _questions]))
             Context.Stop(child);
         if (_acceptors.Count == 0)
-            _leaver.Tell(GatewayEvents.Left.Instance);
+            _leaveRequester.Tell(GatewayEvents.Left.Instance);
     }
 }
 

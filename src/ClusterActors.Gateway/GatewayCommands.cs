@@ -197,7 +197,7 @@ internal static class LinkEvents
     public sealed record Opened(IActorRef Link, bool IsCshBBrain) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>A dialed link has closed or failed to open.</summary>
-    public sealed record Ended(string Reason, HandshakeEnd Handshake) : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    public sealed record Ended(string Reason, HandshakeOutcome Handshake) : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
         /// <summary>The code with which the peer refused the link's request; null if it did not.</summary>
         internal string? RefusalCode { get; init; }

@@ -53,7 +53,7 @@ internal sealed class GatewayFeature : INodeFeature
         Proxies = TrustedProxies.Of(settings.Security),
         Access = new AccessPolicy(() => live.Current.Security, settings.Compat.Peers),
         ClusterTls = settings.Security.Secret is null ? null : new TlsRole.Listener(OwnCertificate.Create(), TakesPlain: true),
-        BusinessTls = new BusinessTls(settings.Tls),
+        ClientPortTls = new ClientPortTls(settings.Tls),
         CshBBrainAllocationReplies = settings.Compat.AllocationReply == Configuration.AllocationReply.CshBBrain,
     };
 
@@ -70,7 +70,7 @@ internal sealed class GatewayFeature : INodeFeature
     private static void Create(NodeContext node)
     {
         var settings = node.Add(ToGateway(node.Settings, node.Live));
-        if (settings.BusinessTls is { All.Count: > 0 } tls)
+        if (settings.ClientPortTls is { All.Count: > 0 } tls)
         {
             node.System.ActorOf(CertificateActor.Props(tls.All, node.Time), "certificates");
             node.Metrics.Meter.CreateObservableGauge(
@@ -80,8 +80,8 @@ internal sealed class GatewayFeature : INodeFeature
                 "Time until the first client port certificate expires; negative after expiry.");
         }
 
-        var links = new ConnectionLimit(node.Settings.Links.MaxCount) { RollCall = new RollCall(node.Loops, node.Time) };
-        var portalClients = new ConnectionLimit(node.Settings.Worker.MaxClientCount) { RollCall = new RollCall(node.Loops, node.Time) };
+        var links = new ConnectionLimit(node.Settings.Links.MaxCount) { IdleProbe = new IdleConnectionProbe(node.Loops, node.Time) };
+        var portalClients = new ConnectionLimit(node.Settings.Worker.MaxClientCount) { IdleProbe = new IdleConnectionProbe(node.Loops, node.Time) };
         node.Live.Changed += (_, next) => (links.Limit, portalClients.Limit) = (next.Links.MaxCount, next.Worker.MaxClientCount);
         var options = new GatewayOptions(
             settings, node.GetActor<IoActor>(), node.Loops, links, portalClients, node.Add(new RequestRoutes()), node.Startup, node.Time, Random.Shared);

@@ -116,7 +116,7 @@ public sealed record GatewaySettings
     internal AccessPolicy Access { get; init; } = AccessPolicy.Open;
 
     /// <summary>TLS of the client ports; null if it is off. <c>tls</c>.</summary>
-    internal BusinessTls? BusinessTls { get; init; }
+    internal ClientPortTls? ClientPortTls { get; init; }
 
     /// <summary>TLS of the cluster port, for peers that start with it; null if it is off.</summary>
     internal TlsRole.Listener? ClusterTls { get; init; }

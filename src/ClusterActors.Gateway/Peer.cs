@@ -178,7 +178,7 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
         var status = WebSocketUpgradeReader.TryRead(bytes, settings.MaxHttpHeadBytes, out var upgrade, out consumed, out var refusal);
         if (status == ReadStatus.NeedMore || (refusal?.Plain is { } plain && TryAnswerHealth(plain)))
             return status;
-        if (settings.Origins?.WhyNot(upgrade?.Page ?? refusal?.Plain?.Page ?? refusal?.Negotiate?.Page, port) is { } foreign)
+        if (settings.Origins?.GetRefusal(upgrade?.Page ?? refusal?.Plain?.Page ?? refusal?.Negotiate?.Page, port) is { } foreign)
             refusal = foreign with { OmitsText = refusal?.OmitsText ?? false };
         else if (refusal?.Plain is { } asked && settings.Page?.TryWrite(asked, output) == true)
             return ReadStatus.Violation;
@@ -214,7 +214,7 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
     {
         if (request.Path != HealthPath && !request.IsOptions)
             return false;
-        WebSocketWriter.WriteRefusal(output, HttpRefusal.Health(readiness!.WhyNot) with { OmitsText = request.IsHead });
+        WebSocketWriter.WriteRefusal(output, HttpRefusal.Health(readiness!.NotReadyReason) with { OmitsText = request.IsHead });
         return true;
     }
 }
@@ -235,7 +235,7 @@ internal sealed class OriginPolicy(ImmutableArray<string> allowed, bool isPublic
 
     /// <summary>Checks the origin of a request. A request without one is not from a browser and is allowed.</summary>
     /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>
-    public HttpRefusal? WhyNot(PageOrigin? page, int port) =>
+    public HttpRefusal? GetRefusal(PageOrigin? page, int port) =>
         page is null || allowed.Contains(Any) || allowed.Contains(page.Origin, StringComparer.OrdinalIgnoreCase) ? null
             : isPublic ? page.IsOfHost ? null : HttpRefusal.Forbidden($"Pages of {Wording.Quote(page.Origin)} may not connect here. Add the origin to security.allowedOrigins.")
             : !page.IsForeignOn(port) ? null

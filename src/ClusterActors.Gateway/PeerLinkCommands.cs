@@ -43,7 +43,7 @@ public static class PeerLinkCommands
     public sealed record Send(BackupMessage Message) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Resumes a paused link after its input was processed (<see cref="PeerLinkEvents.Came.Taken"/>).</summary>
-    internal sealed record ReadOn : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    internal sealed record ResumeReading : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Closes a link after its pending messages are sent.</summary>
     /// <param name="Reason">A human-readable reason for the peer.</param>
@@ -153,7 +153,7 @@ internal static class ExchangeLinkEvents
     public sealed record Ended(string To, IActorRef Link, string Reason) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>A request has arrived from another server. Its link expects <see cref="ExchangeLinkCommands.Answer"/>.</summary>
-    public sealed record Came(IActorRef Link, string From, ExchangeRequest Request) : INoSerializationVerificationNeeded;
+    public sealed record RequestReceived(IActorRef Link, string From, ExchangeRequest Request) : INoSerializationVerificationNeeded;
 }
 
 /// <summary>

@@ -132,7 +132,7 @@ internal sealed class PortActor : UntypedActor, IWithTimers
         switch (message)
         {
             case DrainTimeout:
-                _loops.TellConnections(new PortOpening.Drained(_opening!, Goodbye: null));
+                _loops.TellConnections(new PortOpening.Drained(_opening!, CloseWith: null));
                 Context.Stop(Self);
                 break;
             case Terminated:
@@ -158,7 +158,7 @@ internal sealed class PortActor : UntypedActor, IWithTimers
 
         // Set this first. A connection that is being accepted either sees it at startup or is notified with the others.
         var goodbye = new FramedActor.CloseRequest(CloseCode.GoingAway, $"port {port} of this server is being closed", Linger: time);
-        _opening.Goodbye = goodbye;
+        _opening.DrainCloseRequest = goodbye;
         CloseLoop();
         Context.Parent.Tell(new PortEvents.Closed(port));
         _loops.TellConnections(new PortOpening.Drained(_opening, goodbye));
@@ -175,15 +175,15 @@ internal sealed class PortOpening
 {
     /// <summary>Sent to every connection when a port is drained. Only the connections of this opening react.</summary>
     /// <param name="Opening">The drained opening.</param>
-    /// <param name="Goodbye">The close request; null after the drain timeout, which closes immediately.</param>
-    public sealed record Drained(PortOpening Opening, FramedActor.CloseRequest? Goodbye) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <param name="CloseWith">The close request; null after the drain timeout, which closes immediately.</param>
+    public sealed record Drained(PortOpening Opening, FramedActor.CloseRequest? CloseWith) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private volatile FramedActor.CloseRequest? _goodbye;
+    private volatile FramedActor.CloseRequest? _drainCloseRequest;
 
     /// <summary>The close request for a client that was accepted while the port was closing.</summary>
-    public FramedActor.CloseRequest? Goodbye
+    public FramedActor.CloseRequest? DrainCloseRequest
     {
-        get => _goodbye;
-        set => _goodbye = value;
+        get => _drainCloseRequest;
+        set => _drainCloseRequest = value;
     }
 }

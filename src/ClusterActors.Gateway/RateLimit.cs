@@ -67,7 +67,7 @@ internal sealed class ReadThrottle(ReadLimits limits, IActorRef reader) : IDispo
     private ITimer? _timer;
 
     /// <summary>Whether nothing more is to be read until <see cref="Refilled"/>.</summary>
-    public bool IsSpent { get; private set; }
+    public bool IsExhausted { get; private set; }
 
     /// <summary>Counts received input.</summary>
     /// <param name="kind">The kind of frame.</param>
@@ -102,13 +102,13 @@ internal sealed class ReadThrottle(ReadLimits limits, IActorRef reader) : IDispo
     }
 
     /// <summary>The pause is over.</summary>
-    public void Refill() => IsSpent = false;
+    public void Refill() => IsExhausted = false;
 
     public void Dispose() => _timer?.Dispose();
 
     private void Pause(TimeSpan time)
     {
-        IsSpent = true;
+        IsExhausted = true;
         _timer ??= limits.Time.CreateTimer(
             static actor => ((IActorRef)actor!).Tell(new Refilled(), ActorRefs.NoSender), reader, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 

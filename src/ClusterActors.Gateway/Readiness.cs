@@ -26,7 +26,7 @@ internal sealed class Readiness
     public bool IsLastResort => _isHandingOver || (_storeProblem ?? _memberProblem) is not null;
 
     /// <summary>Why new clients should go elsewhere; <see langword="null"/> if the node is ready.</summary>
-    public string? WhyNot
+    public string? NotReadyReason
     {
         get => _shutdown.ShutdownReason is null ? _refusal ?? _storeProblem ?? _memberProblem : "this server is leaving";
         set => _refusal = value;

@@ -81,7 +81,7 @@ internal sealed class TrustedProxies
     /// <param name="proxies">The trusted proxies, if any.</param>
     /// <param name="connection">The connection.</param>
     /// <param name="opening">Its remaining input.</param>
-    public static string WhyNot(TrustedProxies? proxies, Connection connection, ReadOnlySpan<byte> opening)
+    public static string DescribeRefusal(TrustedProxies? proxies, Connection connection, ReadOnlySpan<byte> opening)
     {
         if (connection.Preface is null)
         {

@@ -52,7 +52,7 @@ internal sealed class ManagerFeature : INodeFeature
         readiness.FleetProblem = FleetContact.NotJoined;
         var options = ToLeadership(node.Settings, manager, node.FindActor<WorkerContracts.ICommands>(), gate);
         var leadership = node.StartActor<LeadershipActor>(LeadershipActor.Props(options), "authority");
-        ManagerInstruments.RegisterManager(node.Metrics.Meter, ManagerFigures.Of(node.System));
+        ManagerInstruments.RegisterManager(node.Metrics.Meter, ManagerStatistics.Of(node.System));
         ManagerInstruments.RegisterLeadership(node.Metrics.Meter, gate, readiness);
         node.System.ActorOf(FleetContactActor.Props(isWorker: node.Handler is not null, gate, gateway), "fleet-contact");
         return leadership;

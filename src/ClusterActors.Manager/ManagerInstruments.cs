@@ -20,7 +20,7 @@ internal static class ManagerInstruments
     ];
 
     /// <summary>Registers a manager's instruments. They report nothing while the node is not a manager.</summary>
-    public static void RegisterManager(Meter meter, ManagerFigures manager)
+    public static void RegisterManager(Meter meter, ManagerStatistics manager)
     {
         meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.server.count", () => Servers(manager), "{server}", "Nodes in this manager's registry, by state.");
         meter.CreateObservableUpDownCounter<long>("clusteractors.fleet.client.count", () => IfAny(manager.ClientCount), "{client}", "Clients of all workers that report to this manager.");
@@ -45,11 +45,11 @@ internal static class ManagerInstruments
         return FleetContact.WhyNoVote(newest, gate.Now) is null ? 1 : 0;
     }
 
-    private static IEnumerable<Measurement<long>> Servers(ManagerFigures manager) => manager.IsManager
+    private static IEnumerable<Measurement<long>> Servers(ManagerStatistics manager) => manager.IsManager
         ? ServerStates.Select(each => Of(manager.ServersIn(each.State), State, each.Name))
         : [];
 
-    private static IEnumerable<Measurement<long>> Allocations(ManagerFigures manager) => manager.IsManager
+    private static IEnumerable<Measurement<long>> Allocations(ManagerStatistics manager) => manager.IsManager
         ?
         [
             Of(manager.Granted, Result, "granted"),

@@ -29,12 +29,12 @@ internal static class Joining
     /// How long two clusters must be separate before one is abandoned. This is longer than an unreachable member needs to
     /// reappear or be downed (stable-after plus the heartbeat pause).
     /// </summary>
-    public static readonly TimeSpan ApartFor = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan SplitTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// The same for a cluster with hosts that has no lease from the leader. It covers the time that heartbeats need to resume.
     /// </summary>
-    public static readonly TimeSpan ApartFromLeaderFor = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan SplitFromLeaderTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Records the start of a round of queries to the managers.</summary>
     public static MembershipState Asked(MembershipState state, IEnumerable<HostAndPort> managers, TimeSpan now) =>
@@ -51,14 +51,14 @@ internal static class Joining
     {
         var addresses = Parse(members, state.Self);
         var isApart = state.IsMember && addresses.Length > 0 && !addresses.Contains(state.Self);
-        var since = isApart ? state.Reports.GetValueOrDefault(source)?.ApartSince ?? now : (TimeSpan?)null;
+        var since = isApart ? state.Reports.GetValueOrDefault(source)?.SplitSince ?? now : (TimeSpan?)null;
         var next = state with { Reports = state.Reports.SetItem(source, new ClusterReport(addresses, forming, now, since)) };
         if (next.HasEnded)
             return (next, null);
         if (!next.IsMember)
             return TryJoin(next, OfLeader(next) ?? addresses, now);
         return ShouldYield(next, source, addresses, now - since)
-            ? (next with { HasEnded = true }, new MembershipEffect.GiveUp(next.Book.Living.Count, addresses.Length))
+            ? (next with { HasEnded = true }, new MembershipEffect.GiveUp(next.MemberTable.SeedAddresses.Count, addresses.Length))
             : (next, null);
     }
 
@@ -78,7 +78,7 @@ internal static class Joining
 
         // A member also queries, at half the rate, so that two clusters discover each other.
         var asks = !next.IsMember || next.Ticks % 2 == 0;
-        ImmutableArray<MembershipEffect> effects = asks ? [new MembershipEffect.Ask(next.IsMember ? next.Book.Living : [])] : [];
+        ImmutableArray<MembershipEffect> effects = asks ? [new MembershipEffect.Ask(next.IsMember ? next.MemberTable.SeedAddresses : [])] : [];
         return (next, move is null ? effects : effects.Insert(0, move));
     }
 
@@ -124,9 +124,9 @@ internal static class Joining
             return false;
 
         // A leader that has not yielded to a larger cluster in twice the usual time has hosts, and never will.
-        if (source == state.Leader && apart >= (state.HasHosts ? ApartFromLeaderFor : ApartFor * 2))
+        if (source == state.Leader && apart >= (state.HasHosts ? SplitFromLeaderTimeout : SplitTimeout * 2))
             return true;
-        return apart >= ApartFor && IsSmaller(state.Book.Living, others);
+        return apart >= SplitTimeout && IsSmaller(state.MemberTable.SeedAddresses, others);
     }
 
     /// <summary>

@@ -78,7 +78,7 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
     {
         _cluster.Unsubscribe(Self);
         _published.Current = ClusterAnswer.None;
-        foreach (var node in _state.Book.Nodes)
+        foreach (var node in _state.MemberTable.Nodes)
             _manager.Current?.Tell(new ManagerEvents.MemberGone(node));
     }
 
@@ -99,15 +99,15 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
                 HandleReport($"link {reported.Link}", reported.Members, forming: false);
                 break;
             case ClusterEvent.MemberRemoved removed:
-                Change(removed.Member, _state.Book.Remove(KeyOf(removed.Member.UniqueAddress)));
+                Change(removed.Member, _state.MemberTable.Remove(KeyOf(removed.Member.UniqueAddress)));
                 break;
             case ClusterEvent.IMemberEvent changed:
-                Change(changed.Member, Put(_state.Book, changed.Member));
+                Change(changed.Member, Put(_state.MemberTable, changed.Member));
                 break;
             case ClusterEvent.ReachabilityEvent reachability:
                 Change(
                     reachability.Member,
-                    Put(_state.Book, reachability.Member).Mark(KeyOf(reachability.Member.UniqueAddress), reachability is ClusterEvent.ReachableMember));
+                    Put(_state.MemberTable, reachability.Member).Mark(KeyOf(reachability.Member.UniqueAddress), reachability is ClusterEvent.ReachableMember));
                 break;
             default:
                 Unhandled(message);
@@ -117,7 +117,7 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
 
     private static string KeyOf(UniqueAddress member) => MemberRoles.KeyOf(member);
 
-    private static MemberBook Put(MemberBook book, Member member) => book.Put(
+    private static MemberTable Put(MemberTable book, Member member) => book.Put(
         KeyOf(member.UniqueAddress), member.Address.ToString(), AkkaClusterConfig.NodeOf(member.Roles), PhaseOf(member.Status));
 
     private static MemberPhase PhaseOf(MemberStatus status) => status switch
@@ -210,10 +210,10 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Change(Member member, MemberBook book)
+    private void Change(Member member, MemberTable book)
     {
         var node = AkkaClusterConfig.NodeOf(member.Roles);
-        var (before, after) = (_state.Book, book);
+        var (before, after) = (_state.MemberTable, book);
         Apply(_state.With(book));
         var (was, now) = node is null ? (MemberState.None, MemberState.None) : (before.StateOf(node), after.StateOf(node));
         // A node that has left stops seeing the other members, which does not mean that they are gone.
@@ -234,8 +234,8 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
         if (_manager.Current is not { } manager || manager.Equals(_notifiedManager))
             return false;
         _notifiedManager = manager;
-        foreach (var node in _state.Book.Nodes)
-            manager.Tell(EventOf(node, _state.Book.StateOf(node)));
+        foreach (var node in _state.MemberTable.Nodes)
+            manager.Tell(EventOf(node, _state.MemberTable.StateOf(node)));
         return true;
     }
 

@@ -10,11 +10,11 @@ namespace ClusterActors.Actors.Membership;
 /// from the start of the node on a monotonic clock.
 /// </summary>
 /// <param name="Self">This node's Akka address.</param>
-/// <param name="SelfKey">This node's key in <see cref="Book"/>.</param>
+/// <param name="SelfKey">This node's key in <see cref="MemberTable"/>.</param>
 internal sealed record MembershipState(Address Self, string SelfKey)
 {
     /// <summary>The members, as this node sees them.</summary>
-    public MemberBook Book { get; init; } = MemberBook.Empty;
+    public MemberTable MemberTable { get; init; } = MemberTable.Empty;
 
     /// <summary>Whether this node is the leader.</summary>
     public bool IsLeader { get; init; }
@@ -54,18 +54,18 @@ internal sealed record MembershipState(Address Self, string SelfKey)
     public TimeSpan? TriedAt { get; init; }
 
     /// <summary>Whether this node belongs to a cluster.</summary>
-    public bool IsMember => Book.Find(SelfKey) is not null;
+    public bool IsMember => MemberTable.Find(SelfKey) is not null;
 
     /// <summary>The reply to a query for the running cluster.</summary>
     public ClusterAnswer Answer => HasEnded && !IsMember
         ? ClusterAnswer.None
-        : new ClusterAnswer(IsMember ? Book.Living : [], Forming: IsLeader && !IsMember);
+        : new ClusterAnswer(IsMember ? MemberTable.SeedAddresses : [], Forming: IsLeader && !IsMember);
 
     /// <summary>Replaces the member list, and sets <see cref="HasEnded"/> if this node is leaving or was removed.</summary>
-    public MembershipState With(MemberBook book)
+    public MembershipState With(MemberTable book)
     {
-        var next = this with { Book = book };
-        return next with { HasEnded = HasEnded || (IsMember && next.Book.Find(SelfKey) is null or { Phase: MemberPhase.Leaving or MemberPhase.Down }) };
+        var next = this with { MemberTable = book };
+        return next with { HasEnded = HasEnded || (IsMember && next.MemberTable.Find(SelfKey) is null or { Phase: MemberPhase.Leaving or MemberPhase.Down }) };
     }
 }
 
@@ -78,7 +78,7 @@ internal sealed record MembershipState(Address Self, string SelfKey)
 internal sealed record ClusterMember(string Address, string? Node, MemberPhase Phase, bool IsReachable, long Order)
 {
     /// <summary>Whether it can serve as a seed node.</summary>
-    public bool IsLiving => IsReachable && Phase is (MemberPhase.Joining or MemberPhase.Up);
+    public bool CanBeSeed => IsReachable && Phase is (MemberPhase.Joining or MemberPhase.Up);
 
     /// <summary>The state that views show.</summary>
     public MemberState State => this switch
@@ -132,16 +132,16 @@ internal abstract record MembershipEffect
 /// <param name="Members">The live members; empty if the sender is in no cluster.</param>
 /// <param name="Forming">Whether the sender may be about to form a cluster.</param>
 /// <param name="At">When the report arrived.</param>
-/// <param name="ApartSince">Since when the sender has continuously reported a cluster other than this node's.</param>
-internal sealed record ClusterReport(ImmutableArray<Address> Members, bool Forming, TimeSpan At, TimeSpan? ApartSince);
+/// <param name="SplitSince">Since when the sender has continuously reported a cluster other than this node's.</param>
+internal sealed record ClusterReport(ImmutableArray<Address> Members, bool Forming, TimeSpan At, TimeSpan? SplitSince);
 
 /// <summary>
 /// This node's immutable view of the Akka.Cluster members. A key includes the member's incarnation, because the old and the
 /// new incarnation of a restarted process can coexist for a while.
 /// </summary>
-internal sealed record MemberBook
+internal sealed record MemberTable
 {
-    public static readonly MemberBook Empty = new();
+    public static readonly MemberTable Empty = new();
 
     private ImmutableDictionary<string, ClusterMember> Members { get; init; } =
         ImmutableDictionary.Create<string, ClusterMember>(StringComparer.Ordinal);
@@ -153,8 +153,8 @@ internal sealed record MemberBook
     /// <summary>
     /// The addresses that can serve as seed nodes. Members that are up come first, then the order of discovery.
     /// </summary>
-    public IReadOnlyList<string> Living =>
-        [.. Members.Values.Where(member => member.IsLiving).OrderBy(member => member.Phase != MemberPhase.Up).ThenBy(member => member.Order).Select(member => member.Address)];
+    public IReadOnlyList<string> SeedAddresses =>
+        [.. Members.Values.Where(member => member.CanBeSeed).OrderBy(member => member.Phase != MemberPhase.Up).ThenBy(member => member.Order).Select(member => member.Address)];
 
     /// <summary>The node ids of the members.</summary>
     public IEnumerable<string> Nodes => Members.Values.Select(member => member.Node).OfType<string>().Distinct();
@@ -167,7 +167,7 @@ internal sealed record MemberBook
         Members.Values.Where(member => member.Node == node).MaxBy(member => member.Order)?.State ?? MemberState.None;
 
     /// <summary>Adds a member or updates its phase. A new member starts as reachable.</summary>
-    public MemberBook Put(string key, string address, string? node, MemberPhase phase) => Find(key) is { } known
+    public MemberTable Put(string key, string address, string? node, MemberPhase phase) => Find(key) is { } known
         ? this with { Members = Members.SetItem(key, known with { Phase = phase }) }
         : this with
         {
@@ -176,9 +176,9 @@ internal sealed record MemberBook
         };
 
     /// <summary>Sets a member's reachability. Ignores an unknown member.</summary>
-    public MemberBook Mark(string key, bool isReachable) => Find(key) is { } known
+    public MemberTable Mark(string key, bool isReachable) => Find(key) is { } known
         ? this with { Members = Members.SetItem(key, known with { IsReachable = isReachable }) }
         : this;
 
-    public MemberBook Remove(string key) => this with { Members = Members.Remove(key) };
+    public MemberTable Remove(string key) => this with { Members = Members.Remove(key) };
 }

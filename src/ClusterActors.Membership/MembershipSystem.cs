@@ -161,9 +161,9 @@ internal sealed class LogRelayActor : UntypedActor
                 var text = line.Message.ToString()!;
                 LogThrottle.Of(_node).Log(_remoting, LogLevel.WarningLevel, text, "{Text}", text);
                 break;
-            case Info line when IsOfPlacement(line):
+            case Info line when IsShardingEvent(line):
                 break;
-            case LogEvent line when IsOfPlacement(line) && line.Cause is null:
+            case LogEvent line when IsShardingEvent(line) && line.Cause is null:
                 var template = (line.Message as LogMessage)?.Format ?? line.LogClass.Name;
                 LogThrottle.Of(_node).Log(_sharding, LogLevel.WarningLevel, template, "{Text}", line.Message.ToString()!);
                 break;
@@ -173,6 +173,6 @@ internal sealed class LogRelayActor : UntypedActor
         }
     }
 
-    private static bool IsOfPlacement(LogEvent line) =>
+    private static bool IsShardingEvent(LogEvent line) =>
         line.LogClass?.Namespace is "Akka.Cluster.Sharding" or "Akka.Cluster.Tools.Singleton" or "Akka.DistributedData";
 }

@@ -147,12 +147,12 @@ internal sealed class MembershipSystemActor : UntypedActor, IWithTimers
         _startedAt = _time.GetTimestamp();
         system.WhenTerminated.ContinueWith(
             _ => self.Tell(new Ended(), ActorRefs.NoSender), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
-        Become(Living);
+        Become(SystemRunning);
         if (_left is not null)
             LeaveCluster(system);
     }
 
-    private void Living(object message)
+    private void SystemRunning(object message)
     {
         switch (message)
         {

@@ -27,7 +27,7 @@ internal interface IRoomParent
     bool MayAct { get; }
 
     /// <summary>Why <see cref="MayAct"/> is false, as a sentence.</summary>
-    string WhyNot => "The room's worker may have been removed from the cluster.";
+    string InactiveReason => "The room's worker may have been removed from the cluster.";
 
     /// <summary>
     /// The message that an idle room sends to its parent. The parent answers with <see cref="StopRoom"/>, and holds later

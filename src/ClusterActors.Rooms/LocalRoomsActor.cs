@@ -9,8 +9,8 @@ internal sealed class LocalRoomsActor(RoomRuntime runtime) : UntypedActor
 {
     /// <summary>Stops all rooms gracefully, and completes the task when they have stopped.</summary>
     /// <param name="Done">The task.</param>
-    /// <param name="ForGood">Whether later requests are refused. Otherwise they start their rooms again.</param>
-    public sealed record StopAll(TaskCompletionSource Done, bool ForGood) : INoSerializationVerificationNeeded;
+    /// <param name="IsPermanent">Whether later requests are refused. Otherwise they start their rooms again.</param>
+    public sealed record StopAll(TaskCompletionSource Done, bool IsPermanent) : INoSerializationVerificationNeeded;
 
     /// <summary>Sends requests to the actor.</summary>
     public sealed class Router(IActorRef actor) : IRoomRouter
@@ -58,7 +58,7 @@ internal sealed class LocalRoomsActor(RoomRuntime runtime) : UntypedActor
                 NotifyIfStopped();
                 break;
             case StopAll stop:
-                _isClosed |= stop.ForGood;
+                _isClosed |= stop.IsPermanent;
                 _waiting.Add(stop.Done);
                 foreach (var room in _rooms.Keys)
                     Stop(room);

@@ -83,7 +83,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     }
 
     /// <summary>Makes the next attempt due.</summary>
-    public void Hurry()
+    public void MakeAttemptDue()
     {
         if (Volatile.Read(ref _nextAttempt) != long.MaxValue)
             Volatile.Write(ref _nextAttempt, 0);

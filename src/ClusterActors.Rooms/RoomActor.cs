@@ -141,7 +141,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
             Load(request);
         _live?.NoteUse();
         if (_recent.TryBegin(request) is { } known)
-            AnswerAgain(request, known);
+            ReplyToDuplicate(request, known);
         else if (_closed is not null)
             RefuseAsClosed(request);
         else if (request.Kind > RoomRequestKind.Wake || (request.Kind == RoomRequestKind.Call && !_type!.MethodsByName.ContainsKey(request.Call)))
@@ -168,7 +168,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         _recent.Refuse(request, RoomStatus.Overloaded, problem);
     }
 
-    private void AnswerAgain(RoomRequest request, RoomReply known)
+    private void ReplyToDuplicate(RoomRequest request, RoomReply known)
     {
         if (known.Status == RoomStatus.InProgress || known.IsRecorded || !request.IsResend)
         {
@@ -250,7 +250,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
             if (_closed is not null && IsQuiet)
                 ConfirmMessages();
         }
-        while (TryWriteAtOnce());
+        while (TryWriteImmediately());
 
         if (IsStopping && IsQuiet && TryEndObject())
             Context.Stop(Self);
@@ -272,7 +272,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     /// <summary>Answers what needs neither the state nor the room's code, because one of them is missing. It refuses the rest.</summary>
     private void ServeWithoutCode(RoomInstance instance)
     {
-        AnswerAhead(instance, request => request.Kind == RoomRequestKind.Delete);
+        ReplyOutOfOrder(instance, request => request.Kind == RoomRequestKind.Delete);
         if (instance.Problem is { } cause)
         {
             var problem = $"The stored state cannot be read, and is left unchanged: {cause}";
@@ -281,13 +281,13 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         }
         else if (_type!.State is null)
         {
-            AnswerAhead(instance, request => request.Kind == RoomRequestKind.Wake && !instance.HasAlarms);
+            ReplyOutOfOrder(instance, request => request.Kind == RoomRequestKind.Wake && !instance.HasAlarms);
             Close(RoomStatus.Unknown, NotRegistered);
         }
     }
 
     /// <summary>Takes some requests out of the queue, and answers them. They must need no turn.</summary>
-    private void AnswerAhead(RoomInstance instance, Func<RoomRequest, bool> isUrgent)
+    private void ReplyOutOfOrder(RoomInstance instance, Func<RoomRequest, bool> isUrgent)
     {
         for (var count = _queue.Count; count > 0; count--)
         {
@@ -390,7 +390,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
         if (now >= _answerWakesAt)
         {
             _answerWakesAt = Never;
-            AnswerAhead(_instance, request => request.Kind == RoomRequestKind.Wake && TokenOf(request) != 0);
+            ReplyOutOfOrder(_instance, request => request.Kind == RoomRequestKind.Wake && TokenOf(request) != 0);
         }
 
         if (now >= _instance.ConfirmMessagesAt)
@@ -474,9 +474,9 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
             _outbox!.Answer(request, RoomReply.Of(request, status, problem) with { ErrorType = type }, changesRecord: false, turn.Started);
     }
 
-    private bool TryWriteAtOnce()
+    private bool TryWriteImmediately()
     {
-        if (_outbox?.TryWriteAtOnce(Self) != true)
+        if (_outbox?.TryWriteImmediately(Self) != true)
             return false;
         EndWrite();
         return true;
@@ -512,7 +512,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     {
         if (parent.MayAct)
             return true;
-        Close(RoomStatus.Retry, parent.WhyNot);
+        Close(RoomStatus.Retry, parent.InactiveReason);
         return false;
     }
 

@@ -59,7 +59,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     public void ResendAll()
     {
         foreach (var call in _slots)
-            call?.Hurry();
+            call?.MakeAttemptDue();
     }
 
     /// <summary>Frees the slot of a call that has ended.</summary>

@@ -66,7 +66,7 @@ internal sealed class RoomOutbox(RoomRuntime runtime, RoomType type, RoomInstanc
 
     /// <summary>Starts the next write if there is one and none is in flight. If it takes time, its batch is sent to the actor afterwards.</summary>
     /// <returns>Whether it has already ended.</returns>
-    public bool TryWriteAtOnce(IActorRef actor)
+    public bool TryWriteImmediately(IActorRef actor)
     {
         if (Writing is not null || _open is not { } batch)
             return false;

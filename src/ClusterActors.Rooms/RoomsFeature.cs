@@ -132,7 +132,7 @@ internal sealed class RoomsFeature : INodeFeature
         system.OnStop(StopStage.AfterClients, "stop-rooms", () =>
         {
             var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            parent.Tell(new LocalRoomsActor.StopAll(stopped, ForGood: true));
+            parent.Tell(new LocalRoomsActor.StopAll(stopped, IsPermanent: true));
             return stopped.Task;
         });
         return new LocalRoomsActor.Router(parent);

@@ -208,9 +208,9 @@ public sealed class TestFleet : IAsyncDisposable
     {
         if (worker.RunningNode is not { } node)
             return null;
-        if (Readiness.Of(node.System).WhyNot is { } reason)
+        if (Readiness.Of(node.System).NotReadyReason is { } reason)
             return $"{worker.Name}: {reason}";
-        var figures = ManagerFigures.Of(_manager!.System);
+        var figures = ManagerStatistics.Of(_manager!.System);
         var (listed, running) = (figures.ServersIn(ServerState.Up) + figures.ServersIn(ServerState.Draining), _workers.Count(each => each.IsRunning));
         return listed < running ? $"the manager lists {listed} of {running} workers"
             : figures.Servers.Any(server => server.Node == worker.Name && server.Report.LastResort) ? $"the manager lists {worker.Name} as starting"

@@ -43,7 +43,7 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
                 error = "you are in no room: enter one first";
                 break;
             case "say" when fields.TryGetValue("text", out var text):
-                var (id, line) = Said(membership!.Room, membership.Name, fields, text);
+                var (id, line) = FormatChatMessage(membership!.Room, membership.Name, fields, text);
                 error = _host.SendToGroup(membership.Room, line, keepAs: id) ? null : "too many messages are in flight; try again";
                 break;
             case "leave":
@@ -68,7 +68,7 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
         var (what, text) = (fields.GetValueOrDefault("event"), fields.GetValueOrDefault("text"));
         if (!fields.TryGetValue("room", out var room) || !fields.TryGetValue("name", out var name) || !(what is "came" or "left" || (what is "said" && text is not null)))
             return ExchangeReply.Refuse("the chat handler expects event=said&room=R&name=N&text=T");
-        var (id, line) = what == "said" ? Said(room, name, fields, text!, fields.GetValueOrDefault("at")) : ("", message.Text);
+        var (id, line) = what == "said" ? FormatChatMessage(room, name, fields, text!, fields.GetValueOrDefault("at")) : ("", message.Text);
         ((ILocalGroups)_host).SendToGroupHere(room, line, id, from);
         return "";
     }
@@ -115,7 +115,7 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
         return Encoding.UTF8.GetString(output.WrittenSpan);
     }
 
-    private (string Id, string Line) Said(string room, string name, Dictionary<string, string> fields, string text, string? sentAt = null)
+    private (string Id, string Line) FormatChatMessage(string room, string name, Dictionary<string, string> fields, string text, string? sentAt = null)
     {
         var id = fields.GetValueOrDefault("id") ?? Guid.NewGuid().ToString("N");
         var at = long.TryParse(sentAt, NumberStyles.None, CultureInfo.InvariantCulture, out var then) ? then : time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -12,7 +12,7 @@ internal sealed record PortTable
     /// <summary>Longest drain of a port in seconds: a day.</summary>
     public const int MaxDrainSeconds = 86_400;
 
-    private ImmutableList<BusinessPort> Entries { get; init; } = [];
+    private ImmutableList<ClientPortEntry> Entries { get; init; } = [];
 
     public static PortTable Empty { get; } = new();
 
@@ -35,7 +35,7 @@ internal sealed record PortTable
 
     /// <summary>Adds a port that is being opened.</summary>
     public PortTable Opening(IActorRef acceptor, int port) =>
-        this with { Entries = Entries.Add(new BusinessPort(acceptor, port, port, PortStage.Opening)) };
+        this with { Entries = Entries.Add(new ClientPortEntry(acceptor, port, port, PortStage.Opening)) };
 
     public PortTable Opened(IActorRef acceptor, int port) => Change(acceptor, entry => entry with { Number = port, Stage = PortStage.Open });
 
@@ -50,7 +50,7 @@ internal sealed record PortTable
     public PortTable Without(IActorRef acceptor) => this with { Entries = Entries.RemoveAll(entry => entry.Acceptor.Equals(acceptor)) };
 
     /// <summary>Why a port cannot be opened; <see langword="null"/> when it can be tried.</summary>
-    public CommandOutcome.Refused? WhyNotOpen(int port, int? clusterPort, int max)
+    public CommandOutcome.Refused? ValidateOpen(int port, int? clusterPort, int max)
     {
         if (port is < 1 or > IPEndPoint.MaxPort)
             return new(FailureCode.OutOfRange, $"port {port} cannot be opened; use 1 to {IPEndPoint.MaxPort}");
@@ -68,7 +68,7 @@ internal sealed record PortTable
     /// <param name="port">The port.</param>
     /// <param name="drainSeconds">Seconds after which its clients are closed, if they are to be.</param>
     /// <param name="serverDrains">Whether the whole server is being drained.</param>
-    public CommandOutcome.Refused? WhyNotClose(int port, int? drainSeconds, bool serverDrains)
+    public CommandOutcome.Refused? ValidateClose(int port, int? drainSeconds, bool serverDrains)
     {
         if (drainSeconds is < 0 or > MaxDrainSeconds)
             return new(FailureCode.OutOfRange, $"a drain of {drainSeconds} s is not possible; use 0 to {MaxDrainSeconds} s");
@@ -89,9 +89,9 @@ internal sealed record PortTable
         _ => "just being closed; try again",
     };
 
-    private IEnumerable<BusinessPort> At(PortStage stage) => Entries.Where(entry => entry.Stage == stage);
+    private IEnumerable<ClientPortEntry> At(PortStage stage) => Entries.Where(entry => entry.Stage == stage);
 
-    private PortTable Change(IActorRef acceptor, Func<BusinessPort, BusinessPort> change) =>
+    private PortTable Change(IActorRef acceptor, Func<ClientPortEntry, ClientPortEntry> change) =>
         this with { Entries = [.. Entries.Select(entry => entry.Acceptor.Equals(acceptor) ? change(entry) : entry)] };
 }
 
@@ -100,7 +100,7 @@ internal sealed record PortTable
 /// <param name="Requested">The port that was asked for, 0 for any.</param>
 /// <param name="Number">The port; until it is open the one that was asked for.</param>
 /// <param name="Stage">Its lifecycle stage.</param>
-internal sealed record BusinessPort(IActorRef Acceptor, int Requested, int Number, PortStage Stage);
+internal sealed record ClientPortEntry(IActorRef Acceptor, int Requested, int Number, PortStage Stage);
 
 /// <summary>The lifecycle of a client port.</summary>
 internal enum PortStage

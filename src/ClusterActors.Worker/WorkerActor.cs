@@ -15,9 +15,9 @@ namespace ClusterActors.Actors.Worker;
 /// <summary>Owns a worker's client ports and worker threads, changes them at run time, and reports their status.</summary>
 internal sealed class WorkerActor : UntypedActor, IWithTimers
 {
-    private sealed record PortGone(IActorRef Acceptor) : INoSerializationVerificationNeeded;
+    private sealed record PortTerminated(IActorRef Acceptor) : INoSerializationVerificationNeeded;
 
-    private sealed record ThreadGone(IActorRef Thread) : INoSerializationVerificationNeeded;
+    private sealed record ThreadTerminated(IActorRef Thread) : INoSerializationVerificationNeeded;
 
     private sealed record FinishTimedOut(long Run) : INoSerializationVerificationNeeded;
 
@@ -80,7 +80,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
         switch (message)
         {
             case LocalStoreStatus standing:
-                HandleStanding(standing);
+                HandlePrimaryStatus(standing);
                 break;
             case DiskStatus disk:
                 _diskStall = disk.Stall;
@@ -114,13 +114,13 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
                 _ports = _ports.Closed(Sender);
                 AnswerPortCommand(Sender, order => DonePort(order.Before));
                 break;
-            case PortGone gone:
+            case PortTerminated gone:
                 _ports = _ports.Without(gone.Acceptor);
                 Started(gone.Acceptor);
                 AnswerPortCommand(gone.Acceptor, _ => new CommandOutcome.Refused(FailureCode.Internal, "the port's accept loop has failed"));
                 Answer(_waitForPorts, _ports.IsEmpty, WorkerEvents.PortsClosed.Instance);
                 break;
-            case ThreadGone gone:
+            case ThreadTerminated gone:
                 Gone(gone.Thread);
                 Answer(_waitForThreads, _threads.IsEmpty, WorkerEvents.ThreadsEnded.Instance);
                 break;
@@ -175,7 +175,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private CommandOutcome AddThreads(int count)
     {
         var before = _threads.Count;
-        if (ResizeRule.Threads(_options.Limits).WhyNot(before, count) is { } refused)
+        if (ResizeRule.Threads(_options.Limits).ValidateChange(before, count) is { } refused)
             return refused;
         for (var i = 0; i < count; i++)
             StartThread();
@@ -186,7 +186,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private CommandOutcome.Refused? RemoveThreads(WorkerCommands.Execute execute, int count)
     {
         var before = _threads.Count;
-        if (ResizeRule.Threads(_options.Limits).WhyNot(before, -(long)count) is { } refused)
+        if (ResizeRule.Threads(_options.Limits).ValidateChange(before, -(long)count) is { } refused)
             return refused;
         var retiring = _threads.Retire(count);
         _removals = _removals.Add(new Removal(execute.Run, Sender, DoneThreads(before), retiring));
@@ -200,7 +200,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     /// <returns><see langword="null"/> if the reply follows when the port has opened or failed.</returns>
     private CommandOutcome.Refused? OpenPort(WorkerCommands.Execute execute, int port)
     {
-        if (_ports.WhyNotOpen(port, _startup.ClusterPort, _options.Limits.MaxPorts) is { } refused)
+        if (_ports.ValidateOpen(port, _startup.ClusterPort, _options.Limits.MaxPorts) is { } refused)
             return refused;
         var before = _ports.Text;
         _portCommands[StartPort(port)] = new PendingPortCommand(execute, Sender, before);
@@ -210,7 +210,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     /// <returns><see langword="null"/> if the reply follows when the port has closed.</returns>
     private CommandOutcome.Refused? ClosePort(WorkerCommands.Execute execute, int port, int? drainSeconds)
     {
-        if (_ports.WhyNotClose(port, drainSeconds, _draining) is { } refused)
+        if (_ports.ValidateClose(port, drainSeconds, _draining) is { } refused)
             return refused;
         var acceptor = _ports.AcceptorOf(port)!;
         _portCommands[acceptor] = new PendingPortCommand(execute, Sender, _ports.Text);
@@ -239,18 +239,18 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
             : new CommandOutcome.Refused(FailureCode.OutOfRange, $"this server has no log part {Wording.Name(part)}; use one of {string.Join(", ", levels.All.Keys)}");
     }
 
-    private void UpdateReadiness() => _readiness.WhyNot =
+    private void UpdateReadiness() => _readiness.NotReadyReason =
         _diskStall ?? (_draining ? "this server is draining" : _rejectsWrites ? "this server is not accepting writes" : null);
 
     private void StartThread()
     {
         var thread = new WorkerThread(_nextThread++);
         var actor = Context.ActorOf(WorkerThreadActor.Props(thread), $"thread-{thread.Number}");
-        Context.WatchWith(actor, new ThreadGone(actor));
+        Context.WatchWith(actor, new ThreadTerminated(actor));
         _threads.Add(thread, actor);
     }
 
-    private void HandleStanding(LocalStoreStatus standing)
+    private void HandlePrimaryStatus(LocalStoreStatus standing)
     {
         _rejectsWrites = standing.Refusal is not null || !standing.Serves;
         UpdateReadiness();
@@ -276,7 +276,7 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private IActorRef StartPort(int port)
     {
         var acceptor = Context.ActorOf(_options.PortProps(Self, port), $"port-{_nextPort++}");
-        Context.WatchWith(acceptor, new PortGone(acceptor));
+        Context.WatchWith(acceptor, new PortTerminated(acceptor));
         _ports = _ports.Opening(acceptor, port);
         return acceptor;
     }
@@ -332,8 +332,8 @@ internal sealed class WorkerActor : UntypedActor, IWithTimers
     private void Gone(IActorRef thread)
     {
         _threads.Remove(thread);
-        _removals = [.. _removals.Select(removal => removal with { Left = removal.Left.Remove(thread) })];
-        Finish(_removals.FindAll(removal => removal.Left.IsEmpty));
+        _removals = [.. _removals.Select(removal => removal with { RemainingThreads = removal.RemainingThreads.Remove(thread) })];
+        Finish(_removals.FindAll(removal => removal.RemainingThreads.IsEmpty));
     }
 
     private void Finish(ImmutableList<Removal> removals)

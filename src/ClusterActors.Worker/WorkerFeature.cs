@@ -52,13 +52,13 @@ internal sealed class WorkerFeature : INodeFeature
     private static void CreateHost(NodeContext node)
     {
         var (system, settings, loops, time) = (node.System, node.Settings, node.Loops, node.Time);
-        var clients = new ConnectionLimit(settings.Worker.MaxClientCount) { RollCall = new RollCall(loops, time), Newcomers = ToNewcomers(settings.Worker.Limits, loops, time) };
+        var clients = new ConnectionLimit(settings.Worker.MaxClientCount) { IdleProbe = new IdleConnectionProbe(loops, time), NewConnections = ToNewcomers(settings.Worker.Limits, loops, time) };
         node.Live.Changed += (_, next) =>
         {
             var limits = next.Worker.Limits;
             clients.Limit = next.Worker.MaxClientCount;
-            clients.Newcomers ??= ToNewcomers(limits, loops, time);
-            clients.Newcomers?.Change(limits.ConnectionsPerAddress, limits.NewConnectionsPerSecond);
+            clients.NewConnections ??= ToNewcomers(limits, loops, time);
+            clients.NewConnections?.Change(limits.ConnectionsPerAddress, limits.NewConnectionsPerSecond);
             loops.TellConnections(new FramedActor.SettingsChanged());
         };
         var broadcaster = new Broadcaster(loops);
@@ -89,10 +89,10 @@ internal sealed class WorkerFeature : INodeFeature
     }
 
     /// <summary>The limits on new connections; <see langword="null"/> if there are none.</summary>
-    private static NewcomerLimits? ToNewcomers(ClientLimitSettings limits, LoopGroup loops, TimeProvider time) =>
+    private static NewConnectionLimits? ToNewcomers(ClientLimitSettings limits, LoopGroup loops, TimeProvider time) =>
         limits is { ConnectionsPerAddress: 0, NewConnectionsPerSecond: 0 }
             ? null
-            : new NewcomerLimits(limits.ConnectionsPerAddress, limits.NewConnectionsPerSecond, time) { RollCall = new RollCall(loops, time) };
+            : new NewConnectionLimits(limits.ConnectionsPerAddress, limits.NewConnectionsPerSecond, time) { IdleProbe = new IdleConnectionProbe(loops, time) };
 
     private static void StartReporter(NodeContext node, IActorRef commands)
     {
@@ -107,10 +107,10 @@ internal sealed class WorkerFeature : INodeFeature
     private void ApplyKeptChanges(NodeContext node)
     {
         var settings = node.Settings;
-        if ((_file = KeptChanges.FileOf(settings)) is null)
+        if ((_file = PersistedChanges.FileOf(settings)) is null)
             return;
         _changes = _file.Load(ToLimits(settings.Worker), settings.ClustersSwitch ? settings.ClustersPort : 0);
-        node.Settings = KeptChanges.Apply(settings, _changes, _file, node.System.Log);
+        node.Settings = PersistedChanges.Apply(settings, _changes, _file, node.System.Log);
         node.Startup.ExpectBusinessPorts(node.Settings.Ports.Count);
     }
 

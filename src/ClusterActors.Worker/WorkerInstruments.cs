@@ -40,7 +40,7 @@ internal static class WorkerInstruments
     ];
 
     /// <summary>Registers a worker's instruments.</summary>
-    public static void RegisterWorker(Meter meter, WorkerFigures worker)
+    public static void RegisterWorker(Meter meter, WorkerMetricSources worker)
     {
         meter.CreateObservableUpDownCounter("clusteractors.client.count", () => worker.Clients.Taken, "{client}", "Connected clients.");
         meter.CreateObservableUpDownCounter("clusteractors.client.limit", () => worker.Clients.Limit, "{client}", "Maximum number of clients (worker.maxClientCount).");
@@ -60,7 +60,7 @@ internal static class WorkerInstruments
         meter.CreateObservableCounter("clusteractors.handler.failures", () => Failures(worker.Failures), "{failure}", "Handler exceptions, by handler and exception type.");
         meter.CreateObservableUpDownCounter("clusteractors.worker_thread.count", () => worker.Threads.Count, "{thread}", "Worker threads, which run handlers that may block.");
         meter.CreateObservableUpDownCounter("clusteractors.handler.queue.length", () => worker.Threads.Waiting, "{client}", "Clients with messages queued for or running on a worker thread.");
-        meter.CreateObservableGauge("clusteractors.worker.draining", () => worker.Readiness.WhyNot is null ? 0 : 1, unit: null, "1 while the worker wants no new clients because it is draining, shutting down or unable to write.");
+        meter.CreateObservableGauge("clusteractors.worker.draining", () => worker.Readiness.NotReadyReason is null ? 0 : 1, unit: null, "1 while the worker wants no new clients because it is draining, shutting down or unable to write.");
     }
 
     /// <summary>Registers the counters of messages between workers that did not take the normal path.</summary>
@@ -72,7 +72,7 @@ internal static class WorkerInstruments
         meter.CreateObservableCounter("clusteractors.delivery.gaps", () => counters[DeliveryCount.Gaps], "{gap}", "Gaps in the messages from other workers.");
     }
 
-    private static IEnumerable<Measurement<long>> Totals(WorkerFigures worker, string attribute, (ClientCount Count, string Value)[] counts) =>
+    private static IEnumerable<Measurement<long>> Totals(WorkerMetricSources worker, string attribute, (ClientCount Count, string Value)[] counts) =>
         counts.Select(each => Of(worker.Total(each.Count), attribute, each.Value));
 
     private static IEnumerable<Measurement<long>> Failures(HandlerFailures failures) => failures.ByType.Select(
@@ -85,4 +85,4 @@ internal static class WorkerInstruments
 /// <param name="Threads">The worker threads.</param>
 /// <param name="Failures">The handler's exceptions.</param>
 /// <param name="Readiness">Whether new clients are wanted.</param>
-internal sealed record WorkerFigures(ConnectionLimit Clients, Func<ClientCount, long> Total, WorkerThreads Threads, HandlerFailures Failures, Readiness Readiness);
+internal sealed record WorkerMetricSources(ConnectionLimit Clients, Func<ClientCount, long> Total, WorkerThreads Threads, HandlerFailures Failures, Readiness Readiness);

@@ -48,8 +48,8 @@ internal sealed class WorkerStart
     /// <summary>Starts everything that serves clients.</summary>
     public StartedWorker Start()
     {
-        WorkerInstruments.RegisterWorker(_node.Metrics.Meter, new WorkerFigures(_clients.Slots, _clients.Broadcaster.Total, _threads, _failures, Readiness.Of(System)));
-        ProgramFigures.Of(System).Watch(_handler, _failures, _node.Metrics.HandlerDuration);
+        WorkerInstruments.RegisterWorker(_node.Metrics.Meter, new WorkerMetricSources(_clients.Slots, _clients.Broadcaster.Total, _threads, _failures, Readiness.Of(System)));
+        ProgramStatistics.Of(System).Watch(_handler, _failures, _node.Metrics.HandlerDuration);
         WorkerInstruments.RegisterDelivery(_node.Metrics.Meter, _delivery);
         var backup = _node.FindActor<WorkerContracts.ILocalStores>();
         var store = _host.Store = backup is null ? null : _host.Store;
@@ -117,7 +117,7 @@ internal sealed class WorkerStart
             Exchange = exchange,
             NotifiesOldHandlers = _handler is ChatHandler,
             MaxBytes = _host.MaxPayloadBytes,
-            KeptPerGroup = limits.KeepMessages,
+            HistoryLength = limits.KeepMessages,
             KeptBytes = limits.KeepMemory,
             ResendTimeout = limits.ResendTimeout,
             ResendMemory = limits.ResendMemory,
@@ -145,7 +145,7 @@ internal sealed class WorkerStart
                 _gateway, _clients.Slots, _handler, dispatchers, _threads, _clients.Broadcaster, worker, _failures,
                 Settings.Connection.OutputLimit, Settings.Connection.OutputHighWater, new PortOpening(), _node.Metrics)
             {
-                Tls = _gateway.BusinessTls?.Of(port),
+                Tls = _gateway.ClientPortTls?.Of(port),
                 Gatekeepers = gatekeepers,
                 Reading = reading,
                 AddToUserGroup = groups.AddToOwnAsync,
@@ -174,7 +174,7 @@ internal sealed class WorkerStart
         {
             ClientTotal = () => clients.Total,
             MessageTotal = () => _clients.Broadcaster.Total(ClientCount.MessagesReceived),
-            IsFull = () => clients.RollCall?.Start(clients, RollCall.IntervalWithoutNewcomers),
+            IsFull = () => clients.IdleProbe?.Start(clients, IdleConnectionProbe.BackgroundProbeInterval),
         };
         return _node.Register<WorkerContracts.IWorker>(_node.StartActor<WorkerActor>(WorkerActor.Props(options, _threads, _node.Startup), "worker"));
     }

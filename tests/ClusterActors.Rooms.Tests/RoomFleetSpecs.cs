@@ -99,7 +99,7 @@ public class RoomFleetSpecs
         await Eventually.HoldsAsync(() => Logged("has another store for rooms"), "the second worker says why");
         var second = fleet.Workers[1];
         await CountAsync(2);
-        Assert.Contains("than worker-1", Readiness.Of(second.RunningNode!.System).WhyNot, StringComparison.Ordinal);
+        Assert.Contains("than worker-1", Readiness.Of(second.RunningNode!.System).NotReadyReason, StringComparison.Ordinal);
         Assert.Empty(LiveOn(second));
 
         stores[1].Inner = shared;
@@ -109,7 +109,7 @@ public class RoomFleetSpecs
         stores[1].Outage = new IOException("connection refused");
         await CountAsync(3);
         await Eventually.HoldsAsync(() => Logged("cannot use the store of its rooms: connection refused"), "the second worker says why");
-        Assert.Null(Readiness.Of(second.RunningNode!.System).WhyNot);
+        Assert.Null(Readiness.Of(second.RunningNode!.System).NotReadyReason);
 
         bool Logged(string text) => fleet.Log.Any(line => line.StartsWith("worker-2", StringComparison.Ordinal) && line.Contains(text, StringComparison.Ordinal));
 

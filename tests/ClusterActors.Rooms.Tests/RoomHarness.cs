@@ -137,7 +137,7 @@ internal sealed class RoomHarness : IRoomAudience, IAsyncDisposable
     public Task StopRoomsAsync()
     {
         var stopped = Gate();
-        _parent.Tell(new LocalRoomsActor.StopAll(stopped, ForGood: false));
+        _parent.Tell(new LocalRoomsActor.StopAll(stopped, IsPermanent: false));
         return stopped.Task;
     }
 

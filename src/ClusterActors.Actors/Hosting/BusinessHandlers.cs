@@ -59,7 +59,7 @@ public static class BusinessHandlers
     {
         var comma = name.IndexOf(',', StringComparison.Ordinal);
         var (type, assembly) = comma < 0 ? (name, "") : (name[..comma].Trim(), name[(comma + 1)..].Trim());
-        return Find(name, type, assembly, out var why) ?? throw InvalidHandler(name, $"no such type was found; {LookedFor(type, assembly)}{why}");
+        return Find(name, type, assembly, out var why) ?? throw InvalidHandler(name, $"no such type was found; {DescribeSearch(type, assembly)}{why}");
     }
 
     private static Type? Find(string name, string type, string assembly, out string? why)
@@ -86,7 +86,7 @@ public static class BusinessHandlers
 
     private static bool IsPath(string assembly) => assembly.EndsWith(".dll", StringComparison.OrdinalIgnoreCase);
 
-    private static string LookedFor(string type, string assembly)
+    private static string DescribeSearch(string type, string assembly)
     {
         if (assembly.Length == 0)
             return $"looked for {type} only in this program, because no assembly follows the type name";

@@ -40,10 +40,10 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
     // The last calls and their flush may use all of the phase, except for what the steps after them need.
     private static readonly TimeSpan AfterCalls = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AfterFlush = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(3);
-    private static readonly FramedActor.CloseRequest Goodbye = new(CloseCode.GoingAway, "this server is leaving", CloseTimeout, SparesStreams: true);
+    private static readonly FramedActor.CloseRequest ShutdownCloseRequest = new(CloseCode.GoingAway, "this server is leaving", CloseTimeout, KeepsStreamsOpen: true);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly HashSet<string> _unflushed = [];
@@ -82,7 +82,7 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
         }
 
         _worker.RefreshWorkers().PipeTo(Self, success: static () => new WorkersListed());
-        Limit(ShortestWait);
+        Limit(MinWait);
         Become(ListingWorkers);
     }
 
@@ -100,7 +100,7 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
     {
         if (_authority is null)
         {
-            TellManagers();
+            NotifyManagers();
             return;
         }
 
@@ -111,13 +111,13 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
 
     private void HandingOver(object message)
     {
-        if (message is LeadershipEvents.Left or StepTookTooLong)
-            TellManagers();
+        if (message is LeadershipEvents.LeaveCompleted or StepTookTooLong)
+            NotifyManagers();
         else
             Unhandled(message);
     }
 
-    private void TellingManagers(object message)
+    private void NotifyingManagers(object message)
     {
         if (message is not (GatewayEvents.Left or StepTookTooLong))
             Unhandled(message);
@@ -204,11 +204,11 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
             Unhandled(message);
     }
 
-    private void TellManagers()
+    private void NotifyManagers()
     {
         _gateway.Tell(GatewayCommands.Leave.Instance);
         Limit(ManagersLimit);
-        Become(TellingManagers);
+        Become(NotifyingManagers);
     }
 
     private void ClosePorts(IActorRef worker)
@@ -221,8 +221,8 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
     private void EmptyConnections()
     {
         // A connection may have been accepted in the moment in which its port was closed.
-        _loops.TellConnections(Goodbye, andLaterOnes: true);
-        TellWhenEmpty(butForLast: true);
+        _loops.TellConnections(ShutdownCloseRequest, andLaterOnes: true);
+        NotifyWhenEmpty(butForLast: true);
         Limit(ConnectionsLimit);
         Become(EmptyingConnections);
     }
@@ -249,8 +249,8 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
 
     private void EndStreams()
     {
-        _loops.TellConnections(Goodbye with { SparesStreams = false }, andLaterOnes: true);
-        TellWhenEmpty(butForLast: false);
+        _loops.TellConnections(ShutdownCloseRequest with { KeepsStreamsOpen = false }, andLaterOnes: true);
+        NotifyWhenEmpty(butForLast: false);
         Limit(StreamsLimit);
         Become(EndingStreams);
     }
@@ -268,13 +268,13 @@ internal sealed class LeaveActor : UntypedActor, IWithTimers
         Context.Stop(Self);
     }
 
-    private void TellWhenEmpty(bool butForLast)
+    private void NotifyWhenEmpty(bool butForLast)
     {
         var self = Self;
         _io.Tell(new IoActor.WhenEmpty(() => self.Tell(new Emptied()), butForLast));
     }
 
-    private void LimitLeaving(TimeSpan reserve) => Limit(_deadline - reserve - Now is var left && left > ShortestWait ? left : ShortestWait);
+    private void LimitLeaving(TimeSpan reserve) => Limit(_deadline - reserve - Now is var left && left > MinWait ? left : MinWait);
 
     private void Limit(TimeSpan time) => Timers.StartSingleTimer(nameof(StepTookTooLong), new StepTookTooLong(), time);
 }

@@ -59,7 +59,7 @@ internal sealed class ScopedDependencies
             if (!_visited.Add((requested, key)))
                 continue;
             var next = path.Add(ElementOf(requested) ?? requested);
-            var registrations = _catalog is null ? Probe(requested, key) : Look(_catalog, requested, key);
+            var registrations = _catalog is null ? Probe(requested, key) : FindRegistrations(_catalog, requested, key);
             if (registrations.Exists(registration => registration.IsScoped))
             {
                 yield return next;
@@ -85,7 +85,7 @@ internal sealed class ScopedDependencies
         ? _services.GetService<IServiceProviderIsKeyedService>()?.IsKeyedService(parameter.ParameterType, key)
         : _services.GetService<IServiceProviderIsService>()?.IsService(parameter.ParameterType)) == true;
 
-    private static List<Registration> Look(ServiceCatalog catalog, Type requested, object? key)
+    private static List<Registration> FindRegistrations(ServiceCatalog catalog, Type requested, object? key)
     {
         var service = ElementOf(requested) ?? requested;
         var open = service.IsGenericType ? service.GetGenericTypeDefinition() : null;

@@ -177,7 +177,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
             case PrimaryEvents.Lost lost:
                 StopAdopted(lost.Origin, new Ending());
                 break;
-            case BackupCommands.Hurry hurry:
+            case BackupCommands.PrepareToStop hurry:
                 PublishPeers(_known with { Leaving = hurry.Leaving });
                 break;
             case PublishCustody:
@@ -440,7 +440,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         var origin = order.Origin ?? _options.Node;
         if (_options.Rules.IsStandalone)
             return new CommandOutcome.Refused(FailureCode.UnknownAction, "this server is standalone and has no replica to scrub, restore or adopt");
-        if (WhyNot(order, origin) is { } reason)
+        if (ValidateCommand(order, origin) is { } reason)
             return new CommandOutcome.Refused(FailureCode.BadRequest, reason);
         try
         {
@@ -453,7 +453,7 @@ internal sealed class BackupActor : UntypedActor, IWithTimers, IWithUnboundedSta
         }
     }
 
-    private string? WhyNot(ServerCommand.Backup order, string origin)
+    private string? ValidateCommand(ServerCommand.Backup order, string origin)
     {
         var (node, isServed) = (_options.Node, _options.Origins.IsPrimary(_options.Node, origin));
         return order.What switch

@@ -8,7 +8,7 @@ internal static class BackupCommands
 {
     /// <summary>This worker waits to stop, so its primaries must have a replica on a worker that stays.</summary>
     /// <param name="Leaving">The workers that are leaving too.</param>
-    public sealed record Hurry(IReadOnlyList<string> Leaving) : INoSerializationVerificationNeeded;
+    public sealed record PrepareToStop(IReadOnlyList<string> Leaving) : INoSerializationVerificationNeeded;
 
     /// <summary>The <see cref="IStoreLoop"/> is ready to run actors.</summary>
     public sealed record StoreLoopReady : INoSerializationVerificationNeeded;

@@ -124,7 +124,7 @@ internal sealed class DepartureActor : UntypedActor, IWithTimers
         {
             if (!hasWaited)
                 _log.Info("This worker has the last complete copy of {Origins}, so it stops when another worker has one", string.Join(", ", last.Stores));
-            _options.Backup!.Tell(new BackupCommands.Hurry(last.Leaving));
+            _options.Backup!.Tell(new BackupCommands.PrepareToStop(last.Leaving));
             Timers.StartSingleTimer(nameof(Ask), new Ask(), AskInterval);
         }
     }

@@ -187,14 +187,14 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
             case FailoverEffect.BecomePrimary own:
                 var fetched = own.Source == FailoverSource.Fetched ? _incoming : null;
                 _incoming = fetched is null ? _incoming : null;
-                End(new FailoverEvents.Succeeded(own.Ownership, own.Source, fetched, own.MayLack, FailoverRules.PreferredReplicas(_state))
+                End(new FailoverEvents.Succeeded(own.Ownership, own.Source, fetched, own.MayLackWrites, FailoverRules.PreferredReplicas(_state))
                 {
                     FollowsLoss = _state is { Succession.IsPlanned: false, Register.Active: { } active } && !_state.Accepted.Any(store => store.Id == active.Primary),
                     KeepsId = own.KeepsId,
                 });
                 break;
             case FailoverEffect.Resume:
-                End(new FailoverEvents.Succeeded(null, FailoverSource.Kept, null, MayLack: false, []) { KeepsId = true, Tail = _tail });
+                End(new FailoverEvents.Succeeded(null, FailoverSource.Kept, null, MayLackWrites: false, []) { KeepsId = true, Tail = _tail });
                 break;
             case FailoverEffect.GiveUp given:
                 End(new FailoverEvents.Failed(given.Reason, given.Primary));
@@ -222,7 +222,7 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
         var awaited = string.Join(", ", _state.Witnesses.Awaited);
         var force = _options.Origin == _options.Node ? $"backup restore {_options.Origin} --force" : $"backup adopt {_options.Origin} --by {_options.Node} --force";
         ReportProgress(
-            _state.IsForced || Now < _state.AskingSince + _options.Rules.ForcedAfter ? $"waiting for {(awaited.Length > 0 ? awaited : "the newest store")}"
+            _state.IsForced || Now < _state.FirstRequestAt + _options.Rules.ForcedAfter ? $"waiting for {(awaited.Length > 0 ? awaited : "the newest store")}"
             : awaited.Length > 0 ? $"waiting for {awaited}, which may have newer writes; start it, or accept the loss with '{force}'"
             : $"no worker is sure to have all acknowledged writes; accept the loss with '{force}'",
             null);
@@ -451,17 +451,17 @@ internal sealed class FailoverActor : UntypedActor, IWithTimers
 internal static class FailoverEvents
 {
     /// <summary>Reports progress.</summary>
-    /// <param name="What">The current step, human-readable.</param>
+    /// <param name="Description">The current step, human-readable.</param>
     /// <param name="Entries">Entries received so far; null before the first.</param>
-    public sealed record Progress(string What, long? Entries) : INoSerializationVerificationNeeded;
+    public sealed record Progress(string Description, long? Entries) : INoSerializationVerificationNeeded;
 
     /// <summary>This worker can become the primary.</summary>
     /// <param name="Ownership">The ownership number issued to it; null if it resumes with the one that it has.</param>
     /// <param name="Source">Where the data comes from.</param>
     /// <param name="Fetched">The fetched store, which the receiver completes; null if nothing was fetched.</param>
-    /// <param name="MayLack">Whether acknowledged writes may be missing.</param>
+    /// <param name="MayLackWrites">Whether acknowledged writes may be missing.</param>
     /// <param name="PreferredReplicas">Workers that already have the data, best first.</param>
-    public sealed record Succeeded(long? Ownership, FailoverSource Source, IncomingStore? Fetched, bool MayLack, ImmutableArray<string> PreferredReplicas)
+    public sealed record Succeeded(long? Ownership, FailoverSource Source, IncomingStore? Fetched, bool MayLackWrites, ImmutableArray<string> PreferredReplicas)
         : INoSerializationVerificationNeeded
     {
         /// <summary>See <see cref="BackupRules.FollowsLoss"/>.</summary>

@@ -28,7 +28,7 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     private ImmutableList<IDataListener> _listeners = [];
 
     /// <inheritdoc/>
-    public DataRefusal? ReadRefusal => WhyNot(Volatile.Read(ref _view));
+    public DataRefusal? ReadRefusal => GetReadRefusal(Volatile.Read(ref _view));
 
     /// <summary>Why puts are rejected until the disk has space again; null otherwise. Only the primary sets it.</summary>
     public string? FullReason
@@ -43,12 +43,12 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     public DataRead Get(ReadOnlySpan<byte> key)
     {
         var view = Volatile.Read(ref _view);
-        if (WhyNot(view) is { } refusal)
+        if (GetReadRefusal(view) is { } refusal)
             return new DataRead(refusal, null);
         try
         {
             var entry = view.Entries!.Get(key);
-            return new DataRead(WhyNot(view), view.Entries.ExpiryTracker.Now.AsVisible(entry));
+            return new DataRead(GetReadRefusal(view), view.Entries.ExpiryTracker.Now.AsVisible(entry));
         }
         catch (Exception failure) when (Explain(failure) is { } reason)
         {
@@ -60,11 +60,11 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     public DataListing List(in DataRange range)
     {
         var view = Volatile.Read(ref _view);
-        if (WhyNot(view) is { } refusal)
+        if (GetReadRefusal(view) is { } refusal)
             return new DataListing(refusal, [], false);
         try
         {
-            return view.Entries!.List(range, view.Entries.ExpiryTracker.Now) with { Refusal = WhyNot(view) };
+            return view.Entries!.List(range, view.Entries.ExpiryTracker.Now) with { Refusal = GetReadRefusal(view) };
         }
         catch (Exception failure) when (Explain(failure) is { } reason)
         {
@@ -135,7 +135,7 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     public void Close() => Refuse(Stopping);
 
     // Checked before and after a read, because the lease may expire during the read.
-    private DataRefusal? WhyNot(View view) =>
+    private DataRefusal? GetReadRefusal(View view) =>
         view.Refusal ?? (clock.GetElapsedTime(0).Ticks < Volatile.Read(ref _servesUntil) ? null : NoLease);
 
     /// <summary>Completes all queued writes with a refusal.</summary>

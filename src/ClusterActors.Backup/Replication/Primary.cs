@@ -349,6 +349,6 @@ internal sealed class PrimaryViews(PrimaryOptions options)
             stream.Replica is { } replica && state.Set?.Has(replica) == true,
             behind,
             behind == 0 ? 0 : (long)(now - since).TotalMilliseconds,
-            stream.AwayFor(now, state.Rules) is null);
+            stream.UnreachableFor(now, state.Rules) is null);
     }
 }

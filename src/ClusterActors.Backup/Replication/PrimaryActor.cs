@@ -90,8 +90,8 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
                 break;
             case FailoverEvents.Progress progress:
                 Refuse(
-                    DataRefusal.NotReady($"this server is loading the data of {_options.Origin}: {progress.What}"),
-                    new OriginView(_options.Origin, OriginState.Restoring) { Why = progress.What, Wanted = _options.Rules.Replicas, ProgressDone = progress.Entries });
+                    DataRefusal.NotReady($"this server is loading the data of {_options.Origin}: {progress.Description}"),
+                    new OriginView(_options.Origin, OriginState.Restoring) { Why = progress.Description, Wanted = _options.Rules.Replicas, ProgressDone = progress.Entries });
                 break;
             case LogSlowStart when _options.Rules.IsPlaced:
                 _log.Info("The takeover is still running: {Reason}", _status.Refusal);
@@ -325,7 +325,7 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     /// <summary>Another worker is the primary. Sets aside records that may be unacknowledged, and deletes the rest.</summary>
     private void StepDown(Ownership ownership)
     {
-        _directory.GiveUpTo(ownership);
+        _directory.YieldTo(ownership);
         if (_options.Origin != _options.Node)
             _log.Info("The primary of {Origin} is now {Node}", _options.Origin, ownership.Primary.Node);
         else

@@ -43,7 +43,7 @@ internal sealed class PrimaryReplicas : IDisposable
         _log = log;
         _preferred = failover?.PreferredReplicas ?? [];
         var rules = options.Rules with { FollowsLoss = failover is { FollowsLoss: true } };
-        Execute(PrimaryRules.Start(rules, options.Node, disk.File, disk.Log.Index, Now, failover is { MayLack: true }));
+        Execute(PrimaryRules.Start(rules, options.Node, disk.File, disk.Log.Index, Now, failover is { MayLackWrites: true }));
     }
 
     public PrimaryState State { get; private set; } = null!;

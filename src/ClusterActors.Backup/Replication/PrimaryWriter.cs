@@ -69,7 +69,7 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
     public void TakeWrites()
     {
         Settle();
-        _isHeld = _inFlight.Count > 0 && _pace.OneByOne;
+        _isHeld = _inFlight.Count > 0 && _pace.WaitsForPreviousCommit;
         if (!_isHeld && !WaitsForMore())
             TakeAll();
     }

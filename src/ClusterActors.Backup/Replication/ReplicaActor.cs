@@ -322,7 +322,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _state = ReplicaRules.Confirm(_state, _disk.Log.Index, append.Commit);
         _options.Pulse?.IsConfirmed = _state.IsConfirmed;
         _primaryLink.Tell(new PeerLinkCommands.Send(new BackupMessage.Ack(append.Term, _state.Store, _through, append.Sent)));
-        _disk.KeepUpWith(_state.Committed, _unsyncedBytes);
+        _disk.ApplyIfBacklogged(_state.Committed, _unsyncedBytes);
         _unsyncedBytes = 0;
     }
 
@@ -385,7 +385,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private void RunMaintenance()
     {
-        _silence.Look(_state, Now);
+        _silence.ReadRegisterIfDue(_state, Now);
         _disk.ApplyThrough(_state.Committed);
         _space.Measure();
         if (_space.IsFull)
@@ -502,7 +502,7 @@ internal static class ReplicaReplies
     /// <summary>Replies to a fence with the replica's state after it and its last record.</summary>
     public static BackupMessage.Fenced Fenced(ReplicaState state, ReplicaVerdict verdict, LogPoint last, TimeSpan now)
     {
-        var answer = new BackupMessage.Fenced(state.Store, state.Promised.ToPeer(), last.ToPeer(), state.Vouched);
+        var answer = new BackupMessage.Fenced(state.Store, state.Promised.ToPeer(), last.ToPeer(), state.ReportedCommit);
         return verdict switch
         {
             ReplicaVerdict.Waits => answer with { WaitMs = (long)Math.Ceiling((state.LeaseUntil - now).TotalMilliseconds) },

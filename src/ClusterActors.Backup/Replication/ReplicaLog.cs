@@ -16,7 +16,7 @@ internal static class ReplicaLog
     /// before the batch.
     /// </summary>
     /// <returns>The file with the conflicting records; null if there were none.</returns>
-    /// <exception cref="StoreBrokenException">See <see cref="CheckKept"/>.</exception>
+    /// <exception cref="StoreBrokenException">See <see cref="ThrowIfContradicted"/>.</exception>
     /// <exception cref="LogNoRoomException">There is no space for a new segment. Nothing was written.</exception>
     /// <exception cref="IOException">A disk operation failed.</exception>
     public static string? Write(StoreDisk disk, ReplicaState state, LogTerm term, RecordGroup batch)
@@ -37,7 +37,7 @@ internal static class ReplicaLog
     /// <inheritdoc cref="Write"/>
     public static string? Cut(StoreDisk disk, ReplicaState state, LogTerm term, long kept)
     {
-        CheckKept(state, term, kept);
+        ThrowIfContradicted(state, term, kept);
         return disk.Log.CutAfter(kept, $"{disk.Options.Directory}~{disk.Log.Index.Last.Term}.diverged");
     }
 
@@ -46,7 +46,7 @@ internal static class ReplicaLog
     /// old replica is then set aside, so that an operator can recover them.
     /// </summary>
     /// <exception cref="StoreBrokenException">The primary contradicts committed records.</exception>
-    private static void CheckKept(ReplicaState state, LogTerm term, long kept)
+    private static void ThrowIfContradicted(ReplicaState state, LogTerm term, long kept)
     {
         if (ReplicaRules.IsContradicted(state, kept))
             throw new StoreBrokenException($"it has committed records through {state.Committed}, but the primary in term {term} has different records after {kept}");

@@ -18,7 +18,7 @@ internal sealed class SilentReplica(ReplicaOptions plan, IActorRef self)
     private TimeSpan AskAfter => plan.AdoptAfter is { } after && after < ForgottenAfter ? after : ForgottenAfter;
 
     /// <summary>Reads the register when a check is due.</summary>
-    public void Look(ReplicaState state, TimeSpan now)
+    public void ReadRegisterIfDue(ReplicaState state, TimeSpan now)
     {
         if (now < _askAt || SilenceOf(state, now) < AskAfter)
             return;

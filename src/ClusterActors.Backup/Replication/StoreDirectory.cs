@@ -95,7 +95,7 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
 
     /// <summary>Gives the store up to another primary. It is set aside unless that primary continues its entries in the register.</summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
-    public void GiveUpTo(Ownership primary)
+    public void YieldTo(Ownership primary)
     {
         if (Disk is { File: { Set: { } set } file } && (primary.Number <= file.Term.Ownership || primary.Set.Version <= set.Version))
             SetAside($"{primary.Primary.Node} became its primary after the managers had lost their data");

@@ -146,7 +146,7 @@ internal sealed class StoreDisk : IDisposable
     /// <param name="committed">The last committed record.</param>
     /// <param name="written">Bytes appended to the log since the last call.</param>
     /// <inheritdoc cref="ApplyThrough"/>
-    public void KeepUpWith(long committed, long written)
+    public void ApplyIfBacklogged(long committed, long written)
     {
         _unapplied += written;
         if (_unapplied >= MaxUnappliedBytes)

@@ -113,7 +113,7 @@ internal sealed class WriteBatch(LogTerm term, long first, int expected = 0, int
 internal readonly record struct BatchPacing(int Expected, TimeSpan AnsweredAt, TimeSpan SyncTime, TimeSpan CommitTime, int BatchesWithoutDelay)
 {
     private const int SyncsToWait = 2;
-    private const int SyncsToBeNear = 4;
+    private const int NearbyReplicaFactor = 4;
     private const int BatchesAfterFutileWait = 16;
     private const int Weight = 8;
 
@@ -126,7 +126,7 @@ internal readonly record struct BatchPacing(int Expected, TimeSpan AnsweredAt, T
     /// Whether a batch waits for the previous one to commit. Nearby replicas confirm about when the local sync ends, so
     /// another sync in between would delay the replies. With distant replicas, batches are pipelined.
     /// </summary>
-    public bool OneByOne => CommitTime < SyncTime * SyncsToBeNear;
+    public bool WaitsForPreviousCommit => CommitTime < SyncTime * NearbyReplicaFactor;
 
     private TimeSpan Delay => SyncTime * SyncsToWait is var syncs && syncs < MaxDelay ? syncs : MaxDelay;
 
@@ -138,11 +138,11 @@ internal readonly record struct BatchPacing(int Expected, TimeSpan AnsweredAt, T
     {
         if (waiting == 0 || waiting >= Expected || BatchesWithoutDelay > 0 || SyncTime < TimeOfWrite * waiting)
             return default;
-        return AnsweredAt + (HasMostWrites(waiting) ? Delay / Weight : Delay) - now;
+        return AnsweredAt + (HasExpectedWrites(waiting) ? Delay / Weight : Delay) - now;
     }
 
     /// <summary>Records how many writes were queued at the end of a wait.</summary>
-    public BatchPacing Waited(int waiting) => HasMostWrites(waiting) ? this : this with { BatchesWithoutDelay = BatchesAfterFutileWait + 1 };
+    public BatchPacing Waited(int waiting) => HasExpectedWrites(waiting) ? this : this with { BatchesWithoutDelay = BatchesAfterFutileWait + 1 };
 
     /// <summary>Records the duration of a sync.</summary>
     public BatchPacing Synced(TimeSpan took) => this with { SyncTime = Average(SyncTime, took), BatchesWithoutDelay = Math.Max(0, BatchesWithoutDelay - 1) };
@@ -157,7 +157,7 @@ internal readonly record struct BatchPacing(int Expected, TimeSpan AnsweredAt, T
 
     private static TimeSpan Average(TimeSpan before, TimeSpan newest) => before == default ? newest : before + ((newest - before) / Weight);
 
-    private bool HasMostWrites(int waiting) => waiting >= Expected - (Expected / Weight);
+    private bool HasExpectedWrites(int waiting) => waiting >= Expected - (Expected / Weight);
 }
 
 /// <summary>

@@ -45,7 +45,7 @@ internal sealed class CertificateFile
     /// <summary>Explains why the file has no certificate or no private key.</summary>
     /// <param name="missing">"certificate" or "private key".</param>
     public string ExplainMissing(string missing) =>
-        _blocks.FirstOrDefault(block => block.LacksBegin)?.Problem
+        _blocks.FirstOrDefault(block => block.IsBeginLineMissing)?.Problem
         ?? (_blocks is [var first, ..] ? $"it holds no {missing}; line {first.Line} begins a block of type {first.Label}" : $"it holds no {missing}");
 
     private CertificateFile Load(byte[] bytes)
@@ -64,7 +64,7 @@ internal sealed class CertificateFile
 
     private void Add(PemBlock block)
     {
-        if (block.LacksBegin)
+        if (block.IsBeginLineMissing)
             return;
         if (block.Problem is { } problem)
             throw new CertificateException(problem);

@@ -27,7 +27,7 @@ internal sealed partial record PemBlock(string Label, int Line)
     public string? Problem { get; private init; }
 
     /// <summary>Whether the block has only its END line, so that other programs take it for a comment.</summary>
-    public bool LacksBegin { get; private init; }
+    public bool IsBeginLineMissing { get; private init; }
 
     /// <summary>Whether other text touches the BEGIN line, as a comment sign does.</summary>
     public bool HasPrefix { get; private init; }
@@ -47,7 +47,7 @@ internal sealed partial record PemBlock(string Label, int Line)
             var block = new PemBlock(mark.Groups["label"].Value.Trim(), line);
             if (IsEnd(mark))
             {
-                blocks.Add(block.Fail(line, $"END {block.Label} has no line {Begin}{block.Label}{Dashes} before it") with { LacksBegin = true });
+                blocks.Add(block.Fail(line, $"END {block.Label} has no line {Begin}{block.Label}{Dashes} before it") with { IsBeginLineMissing = true });
                 continue;
             }
 

@@ -5,13 +5,13 @@ using ClusterActors.Transport.Tls;
 namespace ClusterActors.Actors.Gateway.Certificates;
 
 /// <summary>The TLS configurations of all client ports. Thread-safe.</summary>
-internal sealed class BusinessTls
+internal sealed class ClientPortTls
 {
     private readonly TlsSettings _settings;
     private readonly ImmutableArray<PortTls> _all;
 
     /// <param name="settings">Section <c>tls</c>, with its certificates already loaded.</param>
-    public BusinessTls(TlsSettings settings)
+    public ClientPortTls(TlsSettings settings)
     {
         _settings = settings;
         _all = [.. settings.Ports.Values.Prepend(settings.Common).OfType<PortTlsSettings>().Distinct().Select(each => new PortTls(each))];

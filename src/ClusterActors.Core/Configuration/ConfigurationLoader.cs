@@ -58,7 +58,7 @@ public static class ConfigurationLoader
         }
 
         var resolved = Reading(() => HoconResolver.Resolve(written, environment));
-        var loaded = Read(resolved, reference, machineName, journal, files.Mentioned);
+        var loaded = Read(resolved, reference, machineName, journal, files.ReferencedRoots);
 
         // A truncated file must not start a manager, which is the default role.
         return read is null || read.Members.ContainsKey(KnownKeys.Root) || read.Members.ContainsKey(KnownKeys.Akka) ? loaded : throw Refusal(

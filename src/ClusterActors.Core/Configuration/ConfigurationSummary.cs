@@ -57,7 +57,7 @@ public static class ConfigurationSummary
         if (settings.Http is { Enabled: true, IsOnLoopback: false } http)
             warnings.AddRange(OpenHttp(settings.Security, http));
 
-        if (settings.ClustersSwitch && settings.IsOutOfReach)
+        if (settings.ClustersSwitch && settings.IsAdvertisedButLoopbackOnly)
         {
             warnings.Add(
                 $"Other nodes are given the address {settings.ClustersHost}, but the cluster ports listen on loopback only and cannot be reached from other machines. "
@@ -169,7 +169,7 @@ public static class ConfigurationSummary
     private static string[] AkkaPort(NodeSettings settings) => settings switch
     {
         { ClustersSwitch: false } => [],
-        { AkkaMember: true, IsOutOfReach: true } => ["It does not join the Akka.Cluster, because other members could not reach it (see the warning)."],
+        { AkkaMember: true, IsAdvertisedButLoopbackOnly: true } => ["It does not join the Akka.Cluster, because other members could not reach it (see the warning)."],
         { AkkaMember: false } => ["It does not join the Akka.Cluster (akkaMember off) and is monitored through its links only."],
         _ => [$"It opens {Ports([settings.AkkaPort])} on {Where(settings.ClustersBindAddress)} for the other members of the Akka.Cluster."],
     };

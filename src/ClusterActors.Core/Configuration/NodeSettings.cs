@@ -140,7 +140,7 @@ public sealed record NodeSettings
     /// Whether this node runs Akka.Remote and Akka.Cluster. A fleet member does, unless <see cref="AkkaMember"/> is off or its
     /// advertised address is unreachable. In that case members would join it, lose it and remove each other from the cluster.
     /// </summary>
-    public bool JoinsAkkaCluster => ClustersSwitch && AkkaMember && !IsOutOfReach;
+    public bool JoinsAkkaCluster => ClustersSwitch && AkkaMember && !IsAdvertisedButLoopbackOnly;
 
     /// <summary>
     /// The address that client ports bind to. By default it is loopback if <see cref="Host"/> is. Otherwise it is all IPv4 and
@@ -158,7 +158,7 @@ public sealed record NodeSettings
         Security.Insecure || (Security.AsksForProof && !IsLoopback(ClustersHost)) ? IPAddress.IPv6Any : Loopback;
 
     /// <summary>Whether the node advertises a network address although its cluster ports listen on loopback only.</summary>
-    internal bool IsOutOfReach => !IsLoopback(ClustersHost) && IPAddress.IsLoopback(ClustersBindAddress);
+    internal bool IsAdvertisedButLoopbackOnly => !IsLoopback(ClustersHost) && IPAddress.IsLoopback(ClustersBindAddress);
 
     internal bool IsLoopbackHost => IsLoopback(Host);
 

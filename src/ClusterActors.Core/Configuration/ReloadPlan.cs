@@ -52,7 +52,7 @@ internal sealed record ReloadPlan(LoadedConfiguration Next, ImmutableArray<Setti
         var level = read.Akka.GetString(LogLevelKey, "INFO").ToUpperInvariant();
         ImmutableArray<string> errors =
         [
-            .. before.Security.WhyNotReplace(security).Select(problem => $"{problem}."),
+            .. before.Security.ValidateReplacement(security).Select(problem => $"{problem}."),
             .. akka[true].Where(_ => !LogLevels.Contains(level)).Select(change => $"{LogLevelKey} = {change.After}: expected DEBUG, INFO, WARNING or ERROR."),
         ];
         if (!errors.IsEmpty)

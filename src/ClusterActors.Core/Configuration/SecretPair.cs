@@ -61,7 +61,7 @@ internal sealed record SecretPair(SharedSecret Own, string SecondFile = "", Shar
     }
 
     /// <summary>Returns why a running node must not replace this pair with another, or <see langword="null"/> if it may.</summary>
-    public string? WhyNotReplace(SecretKind kind, SecretPair next)
+    public string? ValidateReplacement(SecretKind kind, SecretPair next)
     {
         if (next.Accepted.FirstOrDefault(secret => !Accepted.Contains(secret) && Accepted.Any(secret.IsPrefixOf)) is { } part)
             return $"{part.FilePath} contains only the beginning of a secret, so it seems to be half-written";

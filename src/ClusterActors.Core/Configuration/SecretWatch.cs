@@ -41,7 +41,7 @@ internal sealed record SecretWatch
             if (found is not null && found != pair)
             {
                 var next = inUse.With(kind, found);
-                problem = inUse.WhyNotReplace(next).FirstOrDefault();
+                problem = inUse.ValidateReplacement(next).FirstOrDefault();
                 inUse = problem is null ? next : inUse;
             }
 

@@ -95,8 +95,8 @@ public sealed record SecuritySettings
     }
 
     /// <summary>Returns the reasons why a running node must not change to other secrets.</summary>
-    internal IEnumerable<string> WhyNotReplace(SecuritySettings next) => SecretKinds.All
-        .Select(kind => PairOf(kind) is { } pair && next.PairOf(kind) is { } other ? pair.WhyNotReplace(kind, other) : null)
+    internal IEnumerable<string> ValidateReplacement(SecuritySettings next) => SecretKinds.All
+        .Select(kind => PairOf(kind) is { } pair && next.PairOf(kind) is { } other ? pair.ValidateReplacement(kind, other) : null)
         .Append(next.SharedPushSecret() is { } shared ? $"the push secret in {shared.FilePath} is also one of the other secrets, so it would allow more than pushing" : null)
         .OfType<string>();
 
@@ -116,7 +116,7 @@ public sealed record SecuritySettings
         settings = SecretKinds.All.Aggregate(settings, (read, kind) => WithSecond(read, kind, reader));
         settings = reader.Complete(WithProxies(settings, reader));
         if (settings.Secret is null)
-            RefuseWhatNeedsSecret(reader, settings);
+            RejectSecretDependentSettings(reader, settings);
         if (settings.SharedPushSecret() is { } push)
         {
             var key = push.Equals(settings.PushSecret) ? SecretKind.Push.Key() : SecretKind.Push.SecondKey();
@@ -162,7 +162,7 @@ public sealed record SecuritySettings
     private static SharedSecret? Read(SettingsReader reader, string name) => reader.Secret(
         name, $"a file with {SharedSecret.MinBytes} to {SharedSecret.MaxBytes} random bytes, such as the output of 'head -c 32 /dev/urandom | base64', or empty");
 
-    private static void RefuseWhatNeedsSecret(SettingsReader reader, SecuritySettings settings)
+    private static void RejectSecretDependentSettings(SettingsReader reader, SecuritySettings settings)
     {
         const string noAuthentication = "authentication is off because secretFile is not set";
         if (settings.OperatorSecret is not null)

@@ -101,7 +101,7 @@ internal static class SettingParsers
     };
 
     /// <summary>Returns the size in bytes if its unit is ambiguous, such as MB.</summary>
-    public static string? Meaning(HoconNode written, int bytes) =>
+    public static string? DescribeAmbiguousSize(HoconNode written, int bytes) =>
         written is HoconScalar scalar && TrySplit(scalar.Text, out _, out var unit) && unit is not ("" or "B" or "KiB" or "MiB" or "GiB")
             ? string.Create(CultureInfo.InvariantCulture, $"{bytes} bytes")
             : null;

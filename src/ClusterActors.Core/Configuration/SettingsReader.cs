@@ -44,7 +44,7 @@ internal sealed class SettingsReader(
         Read(name, $"a duration from {SettingText.Of(min)} to {SettingText.Of(max)}, or off", SettingParsers.TimeOrOff(min, max));
 
     public int Size(string name, int min, int max) =>
-        Read(name, $"a size from {SettingText.Of(min)} to {SettingText.Of(max)}", SettingParsers.Size(min, max), meaning: SettingParsers.Meaning);
+        Read(name, $"a size from {SettingText.Of(min)} to {SettingText.Of(max)}", SettingParsers.Size(min, max), meaning: SettingParsers.DescribeAmbiguousSize);
 
     public bool OnOff(string name) => Read<bool>(name, "off or on", SettingParsers.Switch);
 
@@ -121,7 +121,7 @@ internal sealed class SettingsReader(
     {
         if (!_refused.Contains(name) && !_refused.Overlaps(others))
         {
-            journal.Refuse(Key(name), Written(name), problem + Blame(name, others), allowed);
+            journal.Refuse(Key(name), Written(name), problem + DescribeConflictingSettings(name, others), allowed);
         }
     }
 
@@ -141,7 +141,7 @@ internal sealed class SettingsReader(
     }
 
     // A default is never wrong by itself, so name the user's settings that conflict with it.
-    private string Blame(string name, string[] others) => Written(name) == Default(name)
+    private string DescribeConflictingSettings(string name, string[] others) => Written(name) == Default(name)
         ? string.Concat(others
             .Select(other => (Name: other, Node: Written(other)))
             .Where(other => other.Node != Default(other.Name))

@@ -88,7 +88,7 @@ public sealed record PortTlsSettings
         if (above is not null && settings.Written == above.Written)
             return above;
         if (settings.Certificate.Length == 0)
-            return RefuseWhatNeedsCertificate(reader, settings);
+            return RejectCertificateDependentSettings(reader, settings);
         if (settings is { ClientCertificates: not ClientCertificateDemand.Off, ClientAuthorities: "" })
         {
             reader.Refuse(TlsSetting.ClientAuthorities, "client certificates cannot be verified without a certificate authority", "a PEM file with the CA certificates", "clientCertificates");
@@ -114,7 +114,7 @@ public sealed record PortTlsSettings
         _ => "a PEM file with the certificate chain, or a PFX file",
     };
 
-    private static PortTlsSettings RefuseWhatNeedsCertificate(SettingsReader reader, PortTlsSettings settings)
+    private static PortTlsSettings RejectCertificateDependentSettings(SettingsReader reader, PortTlsSettings settings)
     {
         const string Plain = "TLS is off because no certificate is set";
         if (settings.Key.Length > 0)

@@ -15,8 +15,8 @@ internal sealed class HeapActor : UntypedActor, IWithTimers
     /// garbage later, so trial collections run occasionally while more is in use than at startup.
     /// </summary>
     /// <param name="Settled">The committed bytes when the heap last settled.</param>
-    /// <param name="Left">The remaining collections.</param>
-    internal readonly record struct Pace(long Settled, int Left = 0)
+    /// <param name="RemainingCollections">The remaining collections.</param>
+    internal readonly record struct Pace(long Settled, int RemainingCollections = 0)
     {
         /// <summary>Each collection releases about a tenth of the space that was free in the previous ten.</summary>
         public const int MaxInARow = 60;
@@ -46,27 +46,27 @@ internal sealed class HeapActor : UntypedActor, IWithTimers
         /// <summary>Takes a sample of the heap.</summary>
         /// <param name="committed">The committed bytes.</param>
         /// <param name="filled">The bytes in use.</param>
-        /// <returns>The next state. Collect while <see cref="Left"/> is not 0.</returns>
+        /// <returns>The next state. Collect while <see cref="RemainingCollections"/> is not 0.</returns>
         public Pace Sample(long committed, long filled)
         {
-            if (Left == 0)
+            if (RemainingCollections == 0)
             {
                 if (committed > Settled + Math.Max(Growth, Settled / 4))
-                    return this with { Left = MaxInARow };
+                    return this with { RemainingCollections = MaxInARow };
                 if (Used <= Start + Growth)
                     return this;
-                return Quiet < SamplesBetweenTrials ? this with { Quiet = Quiet + 1 } : this with { Left = First, IsTrial = true };
+                return Quiet < SamplesBetweenTrials ? this with { Quiet = Quiet + 1 } : this with { RemainingCollections = First, IsTrial = true };
             }
 
             if (IsTrial)
             {
                 if (filled < Used - Spare)
-                    return this with { Left = MaxInARow, IsTrial = false };
-                return Left == 1 ? Settle(committed, filled) : this with { Left = Left - 1 };
+                    return this with { RemainingCollections = MaxInARow, IsTrial = false };
+                return RemainingCollections == 1 ? Settle(committed, filled) : this with { RemainingCollections = RemainingCollections - 1 };
             }
 
-            var isDone = Left == 1 || (Left <= MaxInARow - First && committed - filled <= Spare);
-            return isDone ? Settle(committed, filled) : this with { Left = Left - 1 };
+            var isDone = RemainingCollections == 1 || (RemainingCollections <= MaxInARow - First && committed - filled <= Spare);
+            return isDone ? Settle(committed, filled) : this with { RemainingCollections = RemainingCollections - 1 };
         }
 
         private Pace Settle(long committed, long filled) => new(committed) { Start = Start, Used = filled };
@@ -109,7 +109,7 @@ internal sealed class HeapActor : UntypedActor, IWithTimers
         }
 
         _pace = _pace.Sample(Committed(), GC.GetGCMemoryInfo(GCKind.Any).HeapSizeBytes);
-        if (_pace.Left > 0)
+        if (_pace.RemainingCollections > 0)
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
     }
 

@@ -43,7 +43,7 @@ internal sealed partial class NodeFolderLock : IDisposable
             file = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
             OwnerFiles.Restrict(file.SafeFileHandle);
             if (!OperatingSystem.IsWindows() && Lock(file.SafeFileHandle, Exclusive | NonBlocking) != 0)
-                throw new IOException(WhyNot(Marshal.GetLastPInvokeError()));
+                throw new IOException(DescribeLockError(Marshal.GetLastPInvokeError()));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -62,7 +62,7 @@ internal sealed partial class NodeFolderLock : IDisposable
     public void Dispose() => _file.Dispose();
 
     /// <summary>Describes why locking failed with the given <c>errno</c>.</summary>
-    internal static string WhyNot(int error) => error is LinuxWouldBlock or MacWouldBlock
+    internal static string DescribeLockError(int error) => error is LinuxWouldBlock or MacWouldBlock
         ? "another process uses it."
         : $"its file system does not support locks ({new Win32Exception(error).Message}), so two processes could use it concurrently; "
             + "choose a directory on a local disk, or mount this one with locks.";

@@ -29,7 +29,7 @@ public static class WorkerCommands
     /// </summary>
     internal sealed record Execute(long Run, ServerCommand Command) : INoSerializationVerificationNeeded;
 
-    /// <summary>Subscribes the sender to <see cref="WorkerEvents.Happened"/> and <see cref="WorkerEvents.Changed"/>.</summary>
+    /// <summary>Subscribes the sender to <see cref="WorkerEvents.EventOccurred"/> and <see cref="WorkerEvents.Changed"/>.</summary>
     public sealed record Subscribe : INoSerializationVerificationNeeded
     {
         /// <summary>The shared instance.</summary>
@@ -63,7 +63,7 @@ public static class WorkerEvents
     internal sealed record Executed(long Run, CommandOutcome Outcome) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>An event, without its time, for the next report to the managers.</summary>
-    internal sealed record Happened(FleetEvent Event) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    internal sealed record EventOccurred(FleetEvent Event) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The worker's threads, event loops, ports or drain state have changed.</summary>
     public sealed record Changed : INoSerializationVerificationNeeded

@@ -49,8 +49,8 @@ internal static class CustodyRules
     }
 
     /// <summary>Chooses the worker that should take over a store; null if none can.</summary>
-    public static string? Heir(LocalStoreFacts store, FleetFacts fleet, bool asCustodian) => fleet.Workers.Values
-        .Where(worker => worker is { TakesData: true, OwnState: not (OriginState.Waiting or OriginState.Broken), Origins.Count: < OriginView.MaxOrigins - 1 })
+    public static string? ChooseSuccessor(LocalStoreFacts store, FleetFacts fleet, bool asCustodian) => fleet.Workers.Values
+        .Where(worker => worker is { AcceptsStores: true, OwnState: not (OriginState.Waiting or OriginState.Broken), Origins.Count: < OriginView.MaxOrigins - 1 })
         .Where(worker => worker.Node != store.Primary && (!asCustodian || (worker.CanKeep && worker.Node != store.Name)))
         .Where(worker => worker.Origins.Count(origin => origin.State == OriginState.Restoring) < MaxTakeoversPerWorker)
         .OrderByDescending(worker => worker.Node == store.Name)
@@ -75,7 +75,7 @@ internal static class CustodyRules
     }
 
     /// <summary>Returns why a store must not be retired, or null if it may be.</summary>
-    public static Reply? WhyNotRetire(FleetFacts fleet, LocalStoreFacts? store, string name)
+    public static Reply? GetRetireRefusal(FleetFacts fleet, LocalStoreFacts? store, string name)
     {
         if (store is null || store.RegisterError is not null || (store.Primary is null && !store.IsRetired))
             return Reply.Failed(FailureCode.UnknownNode, $"no local store named {name} can be retired; 'backup status' lists the stores");
@@ -92,12 +92,12 @@ internal static class CustodyRules
     {
         // A primary that reports a takeover may have completed it since.
         if (store.AtPrimary is { } report)
-            return report is { State: not OriginState.Broken, Wanted: > 0 } && fleet.Workers.Values.Any(worker => worker.TakesData);
+            return report is { State: not OriginState.Broken, Wanted: > 0 } && fleet.Workers.Values.Any(worker => worker.AcceptsStores);
         if (!CanFailOver(view, fleet))
             return false;
 
         // A takeover is running or will be ordered. The register may name its worker before that worker reports the store.
-        return fleet.Workers.Values.Any(worker => worker.TakesData && (worker.CanKeep || worker.Node == store.Home));
+        return fleet.Workers.Values.Any(worker => worker.AcceptsStores && (worker.CanKeep || worker.Node == store.Home));
     }
 
     private static CustodyEffect? Next(LocalStoreFacts store, FleetFacts fleet, TimeSpan? orphanedFor, TimeSpan lease)
@@ -115,7 +115,7 @@ internal static class CustodyRules
             return new CustodyEffect.SetHome(store.Name, primary);
         if (isInCustody && store.Home != primary && Return(store, fleet) is { } back)
             return back;
-        return fleet.Worker(primary).IsDecommissioned && Heir(store, fleet, isInCustody) is { } heir
+        return fleet.Worker(primary).IsDecommissioned && ChooseSuccessor(store, fleet, isInCustody) is { } heir
             ? Order(heir, isInCustody ? BackupOrder.Keep : BackupOrder.Adopt, store)
             : null;
     }
@@ -135,18 +135,18 @@ internal static class CustodyRules
     {
         if (Return(store, fleet) is { } back)
             return back;
-        if (Heir(store, fleet, asCustodian: true) is not { } custodian)
+        if (ChooseSuccessor(store, fleet, asCustodian: true) is not { } custodian)
             return null;
 
         // If the custodian has the only replica and no other worker can hold one, custody adds no copy.
-        return store.InSync.SequenceEqual([custodian]) && !fleet.Workers.Values.Any(worker => worker.TakesData && worker.Node != custodian)
+        return store.InSync.SequenceEqual([custodian]) && !fleet.Workers.Values.Any(worker => worker.AcceptsStores && worker.Node != custodian)
             ? null
             : Order(custodian, BackupOrder.Keep, store);
     }
 
     private static CustodyEffect.Order? Return(LocalStoreFacts store, FleetFacts fleet) => fleet.Worker(store.Home) switch
     {
-        { TakesData: false } => null,
+        { AcceptsStores: false } => null,
         { Node: var home } when home != store.Name => Order(home, BackupOrder.Adopt, store),
         { OwnState: OriginState.Elsewhere } => new CustodyEffect.Order(store.Name, new ServerCommand.Backup(BackupOrder.Restore, null, Force: false)),
         _ => null,

@@ -108,7 +108,7 @@ internal sealed record WorkerFacts(string Node)
     public OriginState? OwnState => Origins.FirstOrDefault(origin => origin.Origin == Node)?.State;
 
     /// <summary>Whether local stores and their replicas can move to it.</summary>
-    public bool TakesData => IsLive && !IsLeaving && OwnState is not null;
+    public bool AcceptsStores => IsLive && !IsLeaving && OwnState is not null;
 }
 
 /// <summary>A live worker's report on a store that it has or is fetching.</summary>

@@ -33,7 +33,7 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
-    private readonly ManagerFigures _manager = ManagerFigures.Of(Context.System);
+    private readonly ManagerStatistics _manager = ManagerStatistics.Of(Context.System);
     private readonly InventoryOptions _options;
     private readonly Dictionary<string, PendingChange> _changes = [];
     private readonly Dictionary<string, StopNotice> _stopping = [];
@@ -119,7 +119,7 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
     private Reply? Retire(FleetFacts fleet, InventoryRequest.Retire request)
     {
         var store = fleet.LocalStores().FirstOrDefault(store => store.Name == request.Origin);
-        return CustodyRules.WhyNotRetire(fleet, store, request.Origin) ?? Change(
+        return CustodyRules.GetRetireRefusal(fleet, store, request.Origin) ?? Change(
             fleet,
             OriginRegister.NameOf(request.Origin),
             Retirement.Mark(store!.Register),
@@ -162,7 +162,7 @@ internal sealed class InventoryActor : UntypedActor, IWithTimers
         var workers = _manager.Servers.Where(server => (server.Role & 1) != 0).ToImmutableDictionary(server => server.Node, server => new WorkerFacts(server.Node)
         {
             Address = addressOf(server),
-            IsLive = server.Standing < Standing.Late,
+            IsLive = server.Eligibility < Eligibility.Late,
             HasLeft = server.Presence == Presence.Left,
             Run = server.Report.Run,
             CanKeep = server.Report.Decommissioned is not null,

@@ -15,7 +15,7 @@ internal sealed class InventoryMetrics
 
     private DataView? _view;
 
-    public InventoryMetrics(Meter meter, ManagerFigures manager, TimeProvider time)
+    public InventoryMetrics(Meter meter, ManagerStatistics manager, TimeProvider time)
     {
         meter.CreateObservableUpDownCounter("clusteractors.fleet.partition.count", () => ByState(View?.Partitions), "{partition}", "Partitions of the fleet store, by state.");
         meter.CreateObservableUpDownCounter("clusteractors.fleet.local_store.count", () => ByState(View?.LocalStores), "{store}", "Local stores of all workers, by state.");

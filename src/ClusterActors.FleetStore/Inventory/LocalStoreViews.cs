@@ -53,7 +53,7 @@ internal static class LocalStoreViews
 
     private static StoreView WithPrimary(StoreView view, LocalStoreFacts store, FleetFacts fleet) => view switch
     {
-        { IsInCustody: true } when fleet.Worker(store.Home).TakesData => view with { Move = $"returning the store from {view.Primary} to {store.Home}" },
+        { IsInCustody: true } when fleet.Worker(store.Home).AcceptsStores => view with { Move = $"returning the store from {view.Primary} to {store.Home}" },
         { IsInCustody: true } => view with
         {
             Problem = $"{store.Home} is gone. {view.Primary} keeps this store replicated, but serves no clients",
@@ -102,14 +102,14 @@ internal static class LocalStoreViews
             return view;
         if (leaving == view.Primary)
         {
-            return CustodyRules.Heir(store, fleet, asCustodian: false) is { } heir
+            return CustodyRules.ChooseSuccessor(store, fleet, asCustodian: false) is { } heir
                 ? view with { Move = $"moving the primary from {leaving} to {heir}" }
                 : Waits($"no other worker can take over the store from {leaving}", "Start another worker");
         }
 
         if (!fleet.Worker(view.Primary!).CanKeep)
             return Waits($"{view.Primary} runs an older version, which does not move its replica off {leaving}", $"Upgrade {view.Primary}");
-        return fleet.Workers.Values.Any(worker => worker.TakesData && !view.Holders.Contains(worker.Node))
+        return fleet.Workers.Values.Any(worker => worker.AcceptsStores && !view.Holders.Contains(worker.Node))
             ? view with { Move = $"moving a replica off {leaving}" }
             : Waits($"no other worker can take over the replica from {leaving}", "Start another worker");
 

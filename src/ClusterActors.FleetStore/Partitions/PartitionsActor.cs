@@ -27,7 +27,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
 {
     private sealed record Report : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    private static readonly TimeSpan HurriedInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ExpeditedInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly PartitionsOptions _options;
@@ -41,7 +41,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
     private TimeSpan _answeredAt;
     private TimeSpan _reportAt = TimeSpan.MaxValue;
     private bool _isAsking;
-    private bool _isHurried;
+    private bool _isExpedited;
     private bool _hasAskedToLeave;
     private bool _isWanted;
     private bool _isEvacuating;
@@ -94,11 +94,11 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
                 break;
             case PartitionCommands.Refresh:
                 _isWanted = true;
-                Hurry();
+                ExpediteReport();
                 break;
             case DepartureCommands.Evacuate evacuate:
                 _isEvacuating = evacuate.On;
-                Hurry();
+                ExpediteReport();
                 break;
             case PartitionCommands.HandOver order:
                 BeginHandOver(order.Done);
@@ -111,17 +111,17 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
                 break;
             case PeerLinkEvents.Offered offered:
                 offered.Link.Tell(new PeerLinkCommands.Refuse(FailureCode.Unreachable, WhyNoSlot(offered.Origin)));
-                Hurry();
+                ExpediteReport();
                 break;
             case WorkerCommands.Execute { Command: ServerCommand.Backup order } execute:
                 var refusal = SlotOf(order.Origin) is { } target ? target.Execute(order) : WhyNoSlot(order.Origin);
                 Sender.Tell(new WorkerEvents.Executed(execute.Run, refusal is null ? new CommandOutcome.Done("", "begun") : new CommandOutcome.Refused(FailureCode.BadRequest, refusal)));
-                Hurry();
+                ExpediteReport();
                 break;
             case var change when SlotOf(change) is { } slot:
                 slot.Handle(change);
                 _registers.Add(Array.IndexOf(_slots, slot), slot.Ownership);
-                Hurry();
+                ExpediteReport();
                 break;
             default:
                 Unhandled(message);
@@ -151,11 +151,11 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Reports sooner, because something has changed or a request is waiting.</summary>
-    private void Hurry()
+    private void ExpediteReport()
     {
-        _isHurried = true;
+        _isExpedited = true;
         if (!_isAsking && !_options.Rules.IsStandalone)
-            ReportWithin(_answeredAt + HurriedInterval - Now);
+            ReportWithin(_answeredAt + ExpeditedInterval - Now);
     }
 
     private void ReportWithin(TimeSpan delay)
@@ -172,7 +172,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
     private void SendReport()
     {
         Timers.Cancel(nameof(Report));
-        (_reportAt, _isHurried, _hasAskedToLeave) = (TimeSpan.MaxValue, false, _handOver is not null);
+        (_reportAt, _isExpedited, _hasAskedToLeave) = (TimeSpan.MaxValue, false, _handOver is not null);
         _isAsking = true;
         if (_options.Address() is not { } address)
         {
@@ -212,11 +212,11 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
             ContinueWithoutLeader(problem);
         UpdateReadiness(isAnswered: problem is null);
         if (_handOver?.Continue(problem is null && _hasAskedToLeave ? Table : null, problem, _slots, Now) == true)
-            _isHurried = true;
+            _isExpedited = true;
 
         var planner = _options.Planner;
         var isIdle = (problem is null || reply.Code == FailureCode.UnknownAction) && Table.Store is null && !_options.Partitions.IsUsed && !_isWanted;
-        ReportWithin(_isHurried || (_isWanted && Table.Store is null) ? HurriedInterval : isIdle ? planner.IdleReportInterval : planner.ReportInterval / (problem is null ? 1 : 2));
+        ReportWithin(_isExpedited || (_isWanted && Table.Store is null) ? ExpeditedInterval : isIdle ? planner.IdleReportInterval : planner.ReportInterval / (problem is null ? 1 : 2));
     }
 
     private static string ProblemOf(Reply reply) => reply.Code == FailureCode.UnknownAction
@@ -378,7 +378,7 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         }
 
         _handOver = new PartitionHandOver(_options, done, Now, _log);
-        Hurry();
+        ExpediteReport();
     }
 
     private Dictionary<int, OriginView> Statuses() => _options.Partitions.Statuses.Current.ToDictionary(view => FleetPartitions.NumberOf(view.Origin)!.Value);

@@ -28,7 +28,7 @@ internal sealed class PartitionBalancer(PlannerFacts facts, PartitionDraft[] dra
                     where draft.Holders.DistinctBy(facts.HostOf).Count() < draft.Holders.Count
                     from source in draft.Holders.Skip(1)
                     from target in _workers.OrderBy(node => copies[node])
-                    where GainInMachines(draft, source, target) > 0
+                    where DistinctHostGain(draft, source, target) > 0
                     select (draft, source, target);
         return TryMove(moves);
     }
@@ -38,7 +38,7 @@ internal sealed class PartitionBalancer(PlannerFacts facts, PartitionDraft[] dra
         var moves = from target in _workers.OrderBy(node => copies[node])
                     from source in _workers.Where(node => copies[node] > copies[target] + 1).OrderByDescending(node => copies[node])
                     from draft in steady.Where(draft => draft.Holders.Contains(source)).OrderBy(draft => draft.Primary == source)
-                    where !draft.Holders.Contains(target) && GainInMachines(draft, source, target) >= 0
+                    where !draft.Holders.Contains(target) && DistinctHostGain(draft, source, target) >= 0
                     select (draft, source, target);
         return TryMove(moves);
     }
@@ -116,7 +116,7 @@ internal sealed class PartitionBalancer(PlannerFacts facts, PartitionDraft[] dra
         return null;
     }
 
-    private int GainInMachines(PartitionDraft draft, string source, string target) =>
+    private int DistinctHostGain(PartitionDraft draft, string source, string target) =>
         draft.Holders.Select(node => node == source ? target : node).DistinctBy(facts.HostOf).Count() - draft.Holders.DistinctBy(facts.HostOf).Count();
 
     private Dictionary<string, int> Count(IEnumerable<string> nodes)

@@ -24,10 +24,10 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
         Successor = draft.Successor,
         IsPlanned = draft.IsPlanned,
         IsRecovering = draft.IsRecovering,
-        Relieves = [.. draft.Members.Append(draft.Successor).OfType<string>().Distinct().Where(node => facts.IsLeaving(node) && CanRelieve(draft, node, eligible))],
+        Relieves = [.. draft.Members.Append(draft.Successor).OfType<string>().Distinct().Where(node => facts.IsLeaving(node) && CanMoveOff(draft, node, eligible))],
     };
 
-    private static bool CanRelieve(PartitionDraft draft, string node, string[] eligible) =>
+    private static bool CanMoveOff(PartitionDraft draft, string node, string[] eligible) =>
         (draft.Report is { State: not OriginState.Broken } || draft.Successor is not null || draft.CanFailOver)
         && Array.Exists(eligible, other => node == draft.Primary || !draft.Members.Contains(other));
 
@@ -48,7 +48,7 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
         Repaired = draft.Report?.Repaired,
         Scrubbing = draft.Report?.Scrubbing,
         Move = MoveOf(draft),
-        Why = draft.Successor is { } successor ? facts.PrimaryAt(successor, draft.Number)?.Why : draft.Report is null ? WhyLost(facts, draft, eligible) : WhyShort(facts, draft),
+        Why = draft.Successor is { } successor ? facts.PrimaryAt(successor, draft.Number)?.Why : draft.Report is null ? WhyLost(facts, draft, eligible) : ExplainShortfall(facts, draft),
     };
 
     private static PartitionStatus RecoveringStatus(PartitionDraft draft, RegisterRecovery recovery, string[] eligible) => new(draft.Number, OriginState.Waiting)
@@ -74,7 +74,7 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
     };
 
     /// <summary>Explains a partition whose primary reports.</summary>
-    private static string? WhyShort(PlannerFacts facts, PartitionDraft draft)
+    private static string? ExplainShortfall(PlannerFacts facts, PartitionDraft draft)
     {
         if (draft.Report!.State == OriginState.Broken)
             return $"{draft.Report.Why}; {AcceptLoss(draft, draft.Primary)}";

@@ -61,7 +61,7 @@ internal sealed class PartitionPlanner
             return true;
         if (draft.Primary is null)
             return _facts.IsEligible(successor);
-        if (isPlanned && IsOutOfReach(draft))
+        if (isPlanned && IsPrimaryPartlyUnreachable(draft))
             return _facts.IsEligible(successor);
         return isPlanned
             ? draft.HasRunningPrimary && _facts.IsEligible(successor) && (_facts.Rules.Copies == 0 || Responds(draft, successor))
@@ -89,10 +89,10 @@ internal sealed class PartitionPlanner
         && draft.Survivors.Min(replica => replica.Silence) >= (draft.Report is null or { State: OriginState.Broken } ? _facts.Rules.FailOverAfter : _facts.Rules.FailOverStalledAfter);
 
     /// <summary>Whether a replica still hears the primary, but neither the leader nor some other worker can reach it.</summary>
-    private bool IsOutOfReach(PartitionDraft draft) => draft.Primary is { } primary && _facts.AbsentFor(primary) >= _facts.Rules.ReplaceAfter
-        && Hearing(draft).Any() && _eligible.Any(node => _facts.Workers[node].Report.Unreachable?.Contains(primary) == true);
+    private bool IsPrimaryPartlyUnreachable(PartitionDraft draft) => draft.Primary is { } primary && _facts.AbsentFor(primary) >= _facts.Rules.ReplaceAfter
+        && ReplicasInContact(draft).Any() && _eligible.Any(node => _facts.Workers[node].Report.Unreachable?.Contains(primary) == true);
 
-    private IEnumerable<string> Hearing(PartitionDraft draft) =>
+    private IEnumerable<string> ReplicasInContact(PartitionDraft draft) =>
         draft.Survivors.Where(replica => replica.Silence < _facts.Rules.FailOverAfter && !_facts.ReplicaAt(replica.Node, draft.Number)!.IsUnconfirmed).Select(replica => replica.Node);
 
     private void ChoosePrimary(PartitionDraft draft)
@@ -115,9 +115,9 @@ internal sealed class PartitionPlanner
         {
             HandOver(draft, _eligible.Where(node => Responds(draft, node) && _facts.CutsOf(node) < cuts));
         }
-        else if (IsOutOfReach(draft))
+        else if (IsPrimaryPartlyUnreachable(draft))
         {
-            HandOver(draft, Hearing(draft).Where(_facts.IsEligible));
+            HandOver(draft, ReplicasInContact(draft).Where(_facts.IsEligible));
         }
     }
 
@@ -160,14 +160,14 @@ internal sealed class PartitionPlanner
         .ThenBy(node => draft.Holders.Exists(holder => _facts.HostOf(holder) == _facts.HostOf(node)))
         .ThenBy(CopiesAt)
         .ThenByDescending(node => _facts.ReplicaAt(node, draft.Number) is not null)
-        .ThenBy(node => Lot(draft, node))
+        .ThenBy(node => TieBreakScore(draft, node))
         .FirstOrDefault();
 
     private string? FewestPrimaries(PartitionDraft draft, IEnumerable<string> nodes) =>
-        nodes.OrderBy(_facts.CutsOf).ThenBy(node => _drafts.Count(other => other.Holders.FirstOrDefault() == node)).ThenBy(node => Lot(draft, node)).FirstOrDefault();
+        nodes.OrderBy(_facts.CutsOf).ThenBy(node => _drafts.Count(other => other.Holders.FirstOrDefault() == node)).ThenBy(node => TieBreakScore(draft, node)).FirstOrDefault();
 
     private int CopiesAt(string node) => _drafts.Count(draft => draft.Holders.Contains(node));
 
     // Breaks ties differently for each partition, so that the partitions of a lost worker spread over the fleet.
-    private static ulong Lot(PartitionDraft draft, string node) => Rendezvous.Score(Rendezvous.Hash(FleetPartitions.NameOf(draft.Number)), Rendezvous.Hash(node));
+    private static ulong TieBreakScore(PartitionDraft draft, string node) => Rendezvous.Score(Rendezvous.Hash(FleetPartitions.NameOf(draft.Number)), Rendezvous.Hash(node));
 }

@@ -114,7 +114,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
             return Reply.Failed(FailureCode.BadRequest, $"the report is invalid: {error.Message}");
         }
 
-        if (_term.Table is null || IsNews(before, report.For(_term.Store)) || _term.Registers != _gate.Registers || _gate.Now - _term.PlannedAt > _rules.ReportInterval / 2)
+        if (_term.Table is null || HasRelevantChange(before, report.For(_term.Store)) || _term.Registers != _gate.Registers || _gate.Now - _term.PlannedAt > _rules.ReportInterval / 2)
             Replan();
         return _term switch
         {
@@ -124,7 +124,7 @@ internal sealed class PlannerActor : UntypedActor, IWithTimers
         };
     }
 
-    private static bool IsNews(PartitionsReport? before, PartitionsReport report) =>
+    private static bool HasRelevantChange(PartitionsReport? before, PartitionsReport report) =>
         before is null
         || (before.IsLeaving, before.Wants) != (report.IsLeaving, report.Wants)
         || report.Claims is { Length: > 0 }

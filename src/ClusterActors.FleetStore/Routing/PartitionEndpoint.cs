@@ -105,7 +105,7 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
     /// <summary>Accepts a request. It may not start before <see cref="Submit"/>.</summary>
     public void Execute(StoreRequest request)
     {
-        if (WhyNotNow(request) is { } refusal)
+        if (GetRefusal(request) is { } refusal)
         {
             Respond(refusal);
         }
@@ -177,7 +177,7 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
 
     private static int SizeOf(StoreResponse response) => ResponseBytes + response.Key.Length + response.Value.Length;
 
-    private StoreResponse? WhyNotNow(StoreRequest request)
+    private StoreResponse? GetRefusal(StoreRequest request)
     {
         if (WhyInvalid(request) is { } wrong)
             return StoreResponse.Failed(request.Id, StoreStatus.Invalid, wrong);

@@ -14,7 +14,7 @@ internal abstract class StoreCall(StoreRequest request)
     public TimeSpan Deadline { get; set; } = TimeSpan.MaxValue;
 
     /// <summary>Why the last attempt did nothing; null before the first.</summary>
-    public string? Obstacle { get; set; }
+    public string? LastFailureReason { get; set; }
 
     /// <summary>When the last attempt was sent.</summary>
     public TimeSpan SentAt { get; set; }

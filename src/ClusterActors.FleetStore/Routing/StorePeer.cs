@@ -36,17 +36,17 @@ internal sealed class StorePeer(string node, PartitionEndpoint? local)
     public TimeSpan DialAt { get; set; }
 
     /// <summary>Why there is no link.</summary>
-    public string Obstacle { get; set; } = $"connecting to {node}";
+    public string NoLinkReason { get; set; } = $"connecting to {node}";
 
     /// <summary>When its last response arrived.</summary>
-    public TimeSpan HeardAt { get; set; }
+    public TimeSpan LastResponseAt { get; set; }
 
     /// <summary>Whether it has promised that the unanswered writes on this link do nothing.</summary>
     public bool HasEndedWrites { get; set; }
 
     public bool IsOpen => local is not null || Link is not null;
 
-    public bool HasRoom => _bytes < WindowBytes;
+    public bool HasCapacity => _bytes < WindowBytes;
 
     public IReadOnlyCollection<StoreCall> Calls => _calls.Values;
 

@@ -51,7 +51,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     private bool _isTicking;
     private bool _isCheckingWatches;
     private bool _hasAskedForTable;
-    private bool _lacksRoom;
+    private bool _isWaitingForCapacity;
 
     public StoreRouterActor(StoreRouter router)
     {
@@ -184,7 +184,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     private void Send(StoreCall call, int partition)
     {
         var peer = _primaries[partition];
-        if (peer is { IsOpen: true, HasRoom: true })
+        if (peer is { IsOpen: true, HasCapacity: true })
         {
             peer.Send(call, partition, _router.Now);
             return;
@@ -192,8 +192,8 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
 
         if (peer is { IsOpen: false })
             Dial(peer);
-        _lacksRoom |= peer is { IsOpen: true };
-        Wait(call, peer is null ? "it has no primary" : peer.IsOpen ? $"{peer.Node} has not answered earlier requests" : peer.Obstacle);
+        _isWaitingForCapacity |= peer is { IsOpen: true };
+        Wait(call, peer is null ? "it has no primary" : peer.IsOpen ? $"{peer.Node} has not answered earlier requests" : peer.NoLinkReason);
     }
 
     private void Notify(StoreRequest request)
@@ -207,7 +207,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
 
     private void Wait(StoreCall call, string obstacle)
     {
-        call.Obstacle = obstacle;
+        call.LastFailureReason = obstacle;
         _waiting.Add(call);
 
         // A subscription may wait for hours, and the regular reports are enough for it.
@@ -220,7 +220,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     private void RetryWaiting()
     {
         var (calls, now) = (_waiting, _router.Now);
-        (_waiting, _lacksRoom) = ([], false);
+        (_waiting, _isWaitingForCapacity) = ([], false);
         foreach (var call in calls)
         {
             if (now >= call.Deadline && !call.IsAbandoned)
@@ -233,7 +233,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     private string Explain(StoreCall call)
     {
         var subject = _primaries.Length == 0 ? "the fleet store" : $"partition {FleetPartitions.NameOf(PartitionOf(call))}";
-        var reason = _primaries.Length == 0 && _placed.Problem is { } only ? only : string.Join("; ", new[] { call.Obstacle, _placed.Problem }.OfType<string>());
+        var reason = _primaries.Length == 0 && _placed.Problem is { } only ? only : string.Join("; ", new[] { call.LastFailureReason, _placed.Problem }.OfType<string>());
         return FormattableString.Invariant($"{subject} was unavailable for {_router.Timeout.TotalSeconds:0.#} s (fleetStore.timeout): {reason}");
     }
 
@@ -267,7 +267,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     }
 
     private bool IsOverdue(StoreCall call, StorePeer peer, TimeSpan now) => now >= call.Deadline
-        || (_primaries[call.Request.Partition] != peer && (!call.IsWrite || (now - call.SentAt >= MaxSilence && now - peer.HeardAt >= MaxSilence)));
+        || (_primaries[call.Request.Partition] != peer && (!call.IsWrite || (now - call.SentAt >= MaxSilence && now - peer.LastResponseAt >= MaxSilence)));
 
     private void HandleMessage(PeerLinkEvents.Came received)
     {
@@ -287,7 +287,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
 
     private void HandleResponses(StorePeer peer, IEnumerable<StoreResponse> responses)
     {
-        peer.HeardAt = _router.Now;
+        peer.LastResponseAt = _router.Now;
         foreach (var response in responses)
         {
             if (response.Id == 0)
@@ -296,7 +296,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
                 HandleResponse(peer, call, response);
         }
 
-        if (_lacksRoom && peer.HasRoom)
+        if (_isWaitingForCapacity && peer.HasCapacity)
             RetryWaiting();
     }
 
@@ -414,7 +414,7 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
             return;
         if (!_placed.Table.Addresses.TryGetValue(peer.Node, out var text) || !HostAndPort.TryParse(text, out var address))
         {
-            peer.Obstacle = $"its primary {peer.Node} is not running";
+            peer.NoLinkReason = $"its primary {peer.Node} is not running";
             return;
         }
 
@@ -440,18 +440,18 @@ internal sealed class StoreRouterActor : UntypedActor, IWithTimers
     }
 
     private void HandleDialFailure(StorePeer peer, string reason) =>
-        (peer.Dialing, peer.DialAt, peer.Obstacle) = (null, _router.Now + RedialAfter, $"its primary {peer.Node} is unreachable: {reason}");
+        (peer.Dialing, peer.DialAt, peer.NoLinkReason) = (null, _router.Now + RedialAfter, $"its primary {peer.Node} is unreachable: {reason}");
 
     private void HandleLinkLost(StorePeer peer, string reason)
     {
-        peer.Obstacle = $"the link to {peer.Node} has ended: {reason}";
+        peer.NoLinkReason = $"the link to {peer.Node} has ended: {reason}";
         var didNothing = peer.HasEndedWrites;
         foreach (var call in peer.Reset())
         {
             if (didNothing)
-                Wait(call, peer.Obstacle);
+                Wait(call, peer.NoLinkReason);
             else
-                HandleLost(call, peer.Obstacle);
+                HandleLost(call, peer.NoLinkReason);
         }
 
         for (var partition = 0; partition < _primaries.Length; partition++)

@@ -33,7 +33,7 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
     public void Handle(in ClientMessage message)
     {
         using var request = DataRequest.Read(message.Kind == MessageKind.Binary, message.Payload);
-        var failure = request.Failure ?? WhyNot(request);
+        var failure = request.Failure ?? ValidateRequest(request);
         var isByKey = failure is null && request.Operation is DataOperation.Get or DataOperation.Put or DataOperation.Remove;
         if (_pending.Count > 0 && (!isByKey || _runsAlone || _pending.Count >= MaxPending || _gets >= MaxPendingGets))
             client.Postpone();
@@ -98,7 +98,7 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
     /// <inheritdoc/>
     public void Ended(string reason) => client.Close(reason);
 
-    private static DataFailure? WhyNot(in DataRequest request) =>
+    private static DataFailure? ValidateRequest(in DataRequest request) =>
         request.Origin is not null ? new DataFailure(DataCode.BadRequest, "the fleet store has no origins; omit origin, or use a worker with handler data")
         : request.Key.StartsWith(Reserved) ? new DataFailure(DataCode.BadRequest, "keys that begin with $rooms/ are reserved for rooms; choose another key")
         : null;

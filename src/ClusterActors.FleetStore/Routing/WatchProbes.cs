@@ -16,7 +16,7 @@ internal sealed class WatchProbes(StoreRouter router, Action<StoreCall> route)
         {
             pulse.Pending = null;
             if (response.Status == StoreStatus.Done)
-                pulse.HeardAt = SentAt;
+                pulse.LastConfirmedAt = SentAt;
             else
                 pulse.Failure = response.Reason;
         }
@@ -24,7 +24,7 @@ internal sealed class WatchProbes(StoreRouter router, Action<StoreCall> route)
 
     private sealed class Pulse
     {
-        public TimeSpan HeardAt { get; set; }
+        public TimeSpan LastConfirmedAt { get; set; }
 
         public Probe? Pending { get; set; }
 
@@ -51,14 +51,14 @@ internal sealed class WatchProbes(StoreRouter router, Action<StoreCall> route)
         foreach (var partition in watched)
         {
             if (!_pulses.TryGetValue(partition, out var pulse))
-                _pulses[partition] = pulse = new Pulse { HeardAt = now - Interval };
+                _pulses[partition] = pulse = new Pulse { LastConfirmedAt = now - Interval };
 
             // The next check would come too late.
-            var isLost = now - pulse.HeardAt >= router.Timeout - (2 * Interval);
+            var isLost = now - pulse.LastConfirmedAt >= router.Timeout - (2 * Interval);
             if (isLost != pulse.IsLost)
-                changes.Add((partition, isLost ? $"partition {FleetPartitions.NameOf(partition)} is unavailable: {pulse.Pending?.Obstacle ?? pulse.Failure ?? "its primary does not answer"}" : null));
+                changes.Add((partition, isLost ? $"partition {FleetPartitions.NameOf(partition)} is unavailable: {pulse.Pending?.LastFailureReason ?? pulse.Failure ?? "its primary does not answer"}" : null));
             pulse.IsLost = isLost;
-            if (pulse.Pending is null && now - pulse.HeardAt >= 2 * Interval)
+            if (pulse.Pending is null && now - pulse.LastConfirmedAt >= 2 * Interval)
                 route(pulse.Pending = new Probe(pulse, partition));
         }
 

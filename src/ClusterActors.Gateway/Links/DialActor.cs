@@ -130,7 +130,7 @@ internal sealed class DialActor : UntypedActor, IWithTimers
         Context.Stop(Self);
     }
 
-    private static LinkEvents.Ended Failure(string reason) => new(reason, HandshakeEnd.Understood);
+    private static LinkEvents.Ended Failure(string reason) => new(reason, HandshakeOutcome.Understood);
 
     private static string Explain(Exception error) => error switch
     {
@@ -208,7 +208,7 @@ internal sealed class PeerLinksActor : UntypedActor
 }
 
 /// <summary>The outcome of a handshake with a manager.</summary>
-internal enum HandshakeEnd
+internal enum HandshakeOutcome
 {
     /// <summary>The manager understood the handshake and either accepted it or refused it with a reason.</summary>
     Understood,

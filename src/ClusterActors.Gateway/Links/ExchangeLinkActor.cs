@@ -16,7 +16,7 @@ internal sealed class ExchangeLinkActor : DialedActor
 {
     private readonly string _to;
     private readonly IActorRef _owner;
-    private bool _belongs;
+    private bool _isOpenForOwner;
     private bool _hasPeerClosed;
     private bool _hasSentAddress;
     private int _pendingReplies;
@@ -48,9 +48,9 @@ internal sealed class ExchangeLinkActor : DialedActor
 
     protected override void PostStop()
     {
-        if (_belongs && HasPeerLeft)
+        if (_isOpenForOwner && HasPeerLeft)
             _owner.Tell(new ExchangeEvents.PeerLeft(_to));
-        if (_belongs)
+        if (_isOpenForOwner)
             _owner.Tell(new ExchangeLinkEvents.Ended(_to, Self, End));
         base.PostStop();
     }
@@ -66,7 +66,7 @@ internal sealed class ExchangeLinkActor : DialedActor
         if (!TryOpen(response))
             return;
         Connection.Settings = ExchangeRequestHandler.Bounds(Connection.Settings, ExchangeLinkCommands.Window, Settings.MaxMessageBytes);
-        _belongs = true;
+        _isOpenForOwner = true;
         Context.WatchWith(_owner, new CloseRequest(CloseCode.GoingAway, "this server no longer uses the link", TimeSpan.Zero));
         NotifyOpened(isCshBBrain: false, hasOwner: true);
         _owner.Tell(new ExchangeLinkEvents.Opened(_to, Self));

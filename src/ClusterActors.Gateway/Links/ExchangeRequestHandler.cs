@@ -43,7 +43,7 @@ internal sealed class ExchangeRequestHandler(IActorRef? exchange, Connection con
     /// <summary>Forwards a request, or refuses it immediately.</summary>
     private void Ask(ExchangeRequest request, IActorRef self)
     {
-        if (WhyNot() is { } refusal)
+        if (GetRefusal() is { } refusal)
         {
             connection.Output.WriteMessage(refusal with { Seq = request.Seq });
             return;
@@ -53,7 +53,7 @@ internal sealed class ExchangeRequestHandler(IActorRef? exchange, Connection con
             connection.Settings = Bounds(connection.Settings, MaxPending, maxMessageBytes);
         if (request is { Node: { } node, Address: { } address } && PeerAddress.Of(address, connection.Remote.Address) is { Port: > 0 } peer)
             exchange!.Tell(new ExchangeEvents.PeerConnected(node, new Configuration.HostAndPort(peer.Ip, peer.Port)), self);
-        exchange!.Tell(new ExchangeLinkEvents.Came(self, request.Node ?? connection.Remote.ToString(), request), self);
+        exchange!.Tell(new ExchangeLinkEvents.RequestReceived(self, request.Node ?? connection.Remote.ToString(), request), self);
     }
 
     /// <summary>Writes a reply, unless the link is closing.</summary>
@@ -74,7 +74,7 @@ internal sealed class ExchangeRequestHandler(IActorRef? exchange, Connection con
             connection.Output.WriteMessage(Reply.Failed(FailureCode.OutOfRange, $"the reply would have {size} bytes; the limit is {maxMessageBytes}") with { Seq = seq });
     }
 
-    private Reply? WhyNot() => exchange switch
+    private Reply? GetRefusal() => exchange switch
     {
         null => Reply.Failed(FailureCode.UnknownAction, "this server runs no handler; send the request to a worker"),
         _ when _open >= MaxPending => Reply.Failed(FailureCode.NoCapacity, $"{MaxPending} requests of this link are already pending; wait for their replies"),

@@ -27,7 +27,7 @@ internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyLis
     public static AccessPolicy Open { get; } = new(() => NoSecrets, []);
 
     /// <summary>Whether links must authenticate.</summary>
-    public bool AsksForProof => Security.AsksForProof;
+    public bool RequiresAuthentication => Security.AsksForProof;
 
     private SecuritySettings Security => security();
 
@@ -40,7 +40,7 @@ internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyLis
 
     /// <summary>Whether an existing CshBBrain server at this address belongs to the fleet.</summary>
     public bool Knows(IPAddress address) =>
-        !AsksForProof || cshBBrainPeers.Any(network => network.Contains(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address));
+        !RequiresAuthentication || cshBBrainPeers.Any(network => network.Contains(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address));
 
     /// <summary>Verifies the handshake response of a dialed server.</summary>
     /// <param name="sent">The handshake request.</param>
@@ -50,21 +50,21 @@ internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyLis
     /// <param name="proof">The proof to send as the first message, if any.</param>
     /// <param name="proven">What the peer has proven, if anything.</param>
     /// <returns>Why the peer is not trusted, or null if it is.</returns>
-    public string? WhyNot(HandshakeRequest sent, HandshakeResponse response, string node, Connection peer, out AuthenticateRequest? proof, out ProvenLink? proven)
+    public string? VerifyPeer(HandshakeRequest sent, HandshakeResponse response, string node, Connection peer, out AuthenticateRequest? proof, out ProvenLink? proven)
     {
         (proof, proven) = (null, null);
         if (response.Challenge is { } challenge && sent.Auth == AccessScope.Node && KeyOf(node) is { } key)
         {
             if (key.Answer(sent, challenge, peer.TlsOutcome?.Binding ?? "", out proof) is { } proofs)
                 proven = new ProvenLink(proofs, AccessScope.Node, this);
-            return proven is not null || !AsksForProof
+            return proven is not null || !RequiresAuthentication
                 ? null
                 : "it does not know the secret of this server; security.secretFile must contain the same secret on both";
         }
 
         if (response.IsCshBBrain)
             return Knows(peer.Remote.Address) ? null : "it is an existing CshBBrain server, which cannot prove that it belongs to the fleet; compat.peers must list its address";
-        return AsksForProof ? "it does not prove that it belongs to the fleet; security.secretFile must contain the same secret on both" : null;
+        return RequiresAuthentication ? "it does not prove that it belongs to the fleet; security.secretFile must contain the same secret on both" : null;
     }
 
     /// <summary>Returns the minimum scope required to send a message.</summary>
@@ -94,7 +94,7 @@ internal sealed class ProvenLink(LinkProofs proofs, AccessScope scope, AccessPol
     private IReadOnlyList<SharedSecret> _announced = [];
 
     /// <summary>Whether the peer has proven only secrets that this node no longer accepts.</summary>
-    public bool IsWithdrawn => policy.AsksForProof && !proofs.ProvesAny(policy.SecretsOf(scope));
+    public bool IsWithdrawn => policy.RequiresAuthentication && !proofs.ProvesAny(policy.SecretsOf(scope));
 
     /// <summary>Announces this node's secrets, unless the peer already has their proofs.</summary>
     public void Announce(IBufferWriter<byte> output)
@@ -122,7 +122,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     public const string Anonymous = "anonymous";
 
     private readonly AccessPolicy _policy = context.Settings.Access;
-    private AccessScope _scope = context.Settings.Access.AsksForProof ? AccessScope.Anonymous : AccessScope.Node;
+    private AccessScope _scope = context.Settings.Access.RequiresAuthentication ? AccessScope.Anonymous : AccessScope.Node;
     private HandshakeRequest? _request;
     private bool _isCshBBrain;
     private bool _hasTried;
@@ -178,7 +178,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
         closeReason = null;
         var needed = message is FeatureRequest request ? context.Routes.ScopeOf(request) : _policy.Needed(message);
         var isUnproven = needed > _scope;
-        if ((isUnproven ? WhatIsMissing(needed) : WhyNotHere(message)) is not { } reason)
+        if ((isUnproven ? DescribeMissingScope(needed) : GetPortRefusal(message)) is not { } reason)
             return false;
         connection.Output.WriteMessage(Reply.Failed(FailureCode.NotAuthorized, reason) with { Seq = message.Seq });
         if (IsOrder(message))
@@ -194,7 +194,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
         message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or InventoryRequest.RecordBackup or InventoryRequest.Retire
             or VoterChangeRequest or ReloadRequest or RoomsRequest { Deletes: true };
 
-    private static string WhatIsMissing(AccessScope needed) => needed switch
+    private static string DescribeMissingScope(AccessScope needed) => needed switch
     {
         AccessScope.Node => "only a server of this fleet may send this message; authenticate with the secret in security.secretFile",
         AccessScope.Operator => "only an operator may send this request; authenticate with the operator secret (--secret-file)",
@@ -202,7 +202,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
     };
 
     /// <summary>Returns why a message is not allowed on this port or from a CshBBrain server, regardless of scope.</summary>
-    private string? WhyNotHere(Message message) => message switch
+    private string? GetPortRefusal(Message message) => message switch
     {
         _ when IsOrder(message) && !context.IsClusterPort => "commands are not accepted on a client port; send them to the cluster port of a manager",
         _ when IsOrder(message) && _isCshBBrain => "an existing CshBBrain server may send reports and receive commands, but may not send commands",

@@ -96,7 +96,7 @@ internal sealed class PeerIntake(IActorRef link)
     private int _isFull;
 
     /// <summary>Counts received bytes.</summary>
-    /// <returns>Whether there is room for more. If not, the link receives <see cref="PeerLinkCommands.ReadOn"/> once half is
+    /// <returns>Whether there is room for more. If not, the link receives <see cref="PeerLinkCommands.ResumeReading"/> once half is
     /// free.</returns>
     public bool TryAdd(int bytes)
     {
@@ -105,17 +105,17 @@ internal sealed class PeerIntake(IActorRef link)
 
         // A release after this line sees the flag. A release before it is seen by the read below.
         Interlocked.Exchange(ref _isFull, 1);
-        return MayReadOn(Interlocked.Read(ref _bytes));
+        return TryResumeReading(Interlocked.Read(ref _bytes));
     }
 
     /// <summary>Releases bytes that have been processed.</summary>
     public void Release(int bytes)
     {
-        if (MayReadOn(Interlocked.Add(ref _bytes, -bytes)))
-            link.Tell(new PeerLinkCommands.ReadOn(), ActorRefs.NoSender);
+        if (TryResumeReading(Interlocked.Add(ref _bytes, -bytes)))
+            link.Tell(new PeerLinkCommands.ResumeReading(), ActorRefs.NoSender);
     }
 
-    private bool MayReadOn(long bytes) => bytes <= MaxBytes / 2 && Volatile.Read(ref _isFull) == 1 && Interlocked.Exchange(ref _isFull, 0) == 1;
+    private bool TryResumeReading(long bytes) => bytes <= MaxBytes / 2 && Volatile.Read(ref _isFull) == 1 && Interlocked.Exchange(ref _isFull, 0) == 1;
 }
 
 /// <summary>
@@ -157,7 +157,7 @@ internal sealed class PeerStream(Connection connection, IActorRef link, IActorRe
     }
 
     /// <summary>Resumes reading after the consumer has caught up.</summary>
-    public void ReadOn()
+    public void ResumeReading()
     {
         IsFull = false;
         connection.ResumeReading();

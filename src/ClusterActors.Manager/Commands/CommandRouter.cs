@@ -105,7 +105,7 @@ internal static class CommandRules
             return Reply.Failed(FailureCode.UnknownAction, $"{node} is a CshBBrain (Java) server: {reason}; it supports only add-reader-writers");
         return server.Presence == Presence.Linked
             ? null
-            : Reply.Failed(FailureCode.Unreachable, $"{node} cannot be reached: {StandingReason.Of(server, state.Settings, now)}");
+            : Reply.Failed(FailureCode.Unreachable, $"{node} cannot be reached: {EligibilityReason.Of(server, state.Settings, now)}");
     }
 
     private static string? CshBBrainRefusal(ServerCommand command) => command switch

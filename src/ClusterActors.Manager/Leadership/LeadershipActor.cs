@@ -21,14 +21,14 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
 
     private const string TickKey = "tick";
     private static readonly TimeSpan StatusInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LeadershipOptions _options;
     private readonly LeadershipRoutes _routes = new();
     private readonly LeadershipAnnouncements _announcements;
     private readonly LeadershipLog _notices;
-    private readonly WorkerOrders _orders;
+    private readonly WorkerCommandTracker _orders;
     private readonly AdmittedCommands _commands;
     private readonly OperatorRequests _requests;
     private readonly Queue<LeadershipInput> _inputs = new();
@@ -37,7 +37,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
     private IActorRef _store = ActorRefs.Nobody;
     private IActorRef _registers = ActorRefs.Nobody;
     private IActorRef _voterChanges = ActorRefs.Nobody;
-    private IActorRef _leaver = ActorRefs.Nobody;
+    private IActorRef _leaveRequester = ActorRefs.Nobody;
     private long? _epoch;
     private bool _busy;
 
@@ -46,7 +46,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         _options = options;
         _announcements = new LeadershipAnnouncements(options, _routes, _log);
         _notices = new LeadershipLog(_log, options.Node);
-        _orders = new WorkerOrders();
+        _orders = new WorkerCommandTracker();
         _commands = new AdmittedCommands(options.Commands, _log, LogThrottle.Of(Context.System), options.Node);
         _requests = new OperatorRequests(_log, LogThrottle.Of(Context.System), Submit, _announcements.Prepare);
     }
@@ -84,7 +84,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         }
         else if (message is LeadershipCommands.Leave)
         {
-            Sender.Tell(new LeadershipEvents.Left());
+            Sender.Tell(new LeadershipEvents.LeaveCompleted());
         }
         else
         {
@@ -270,7 +270,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         if (due is not { } at)
             return;
         var wait = at - Now;
-        Timers.StartSingleTimer(TickKey, LeadershipInput.Tick.Instance, wait > ShortestWait ? wait : ShortestWait);
+        Timers.StartSingleTimer(TickKey, LeadershipInput.Tick.Instance, wait > MinWait ? wait : MinWait);
     }
 
     private void Publish() => _options.Gate.Publish(Snapshot);
@@ -310,7 +310,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
 
     private void HandleMoved(LeadershipEvents.Moved moved)
     {
-        if (_state.Leader is { IsSecondHand: false } known && moved.Epoch < known.Epoch)
+        if (_state.Leader is { IsIndirect: false } known && moved.Epoch < known.Epoch)
             return;
         if (moved.Leader == _state.Self.Node)
             _announcements.BecomeManager();
@@ -334,16 +334,16 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
     private void AnswerOperators()
     {
         _requests.AnswerSettled(Snapshot, Now);
-        if (!_leaver.IsNobody() && _state.Release is null)
+        if (!_leaveRequester.IsNobody() && _state.Release is null)
         {
-            _leaver.Tell(new LeadershipEvents.Left());
-            _leaver = ActorRefs.Nobody;
+            _leaveRequester.Tell(new LeadershipEvents.LeaveCompleted());
+            _leaveRequester = ActorRefs.Nobody;
         }
     }
 
     private void Leave()
     {
-        _leaver = Sender;
+        _leaveRequester = Sender;
         if (_state.MayAct(Now) && Successor.Of(Snapshot, Now) is { } successor)
             Submit(new LeadershipInput.HandOver(successor));
         Submit(LeadershipInput.Leave.Instance);

@@ -166,8 +166,8 @@ internal static class OwnStatus
         // Report the epoch only together with its leader, because a vote may have bound the voter to a candidate.
         var bound = voter.LeaseHolder?.Node;
         var epoch = state.Leader is { } leader && leader.Node == bound ? leader.Epoch : 0;
-        return new VoterReport(voter.Ballot.Promised, voter.Ballot.Admitted, Left(voter.SilentUntil, now), Left(voter.LeaseUntil, now), bound, epoch);
+        return new VoterReport(voter.Ballot.Promised, voter.Ballot.Admitted, Remaining(voter.SilentUntil, now), Remaining(voter.LeaseUntil, now), bound, epoch);
     }
 
-    private static TimeSpan Left(TimeSpan until, TimeSpan now) => until > now ? until - now : TimeSpan.Zero;
+    private static TimeSpan Remaining(TimeSpan until, TimeSpan now) => until > now ? until - now : TimeSpan.Zero;
 }

@@ -28,7 +28,7 @@ internal static class LeadershipCommands
 
     /// <summary>
     /// Hands leadership over, if this node has it, and starts no more elections. The reply is
-    /// <see cref="LeadershipEvents.Left"/>.
+    /// <see cref="LeadershipEvents.LeaveCompleted"/>.
     /// </summary>
     public sealed record Leave : INoSerializationVerificationNeeded;
 }
@@ -40,7 +40,7 @@ internal static class PeerNotices
     public sealed record Notify(LeadershipMessage Message) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Sends this node's identity and voter status to the peer.</summary>
-    public sealed record Introduce(PeerStatus Standing) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record Introduce(PeerStatus OwnPeerStatus) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Announces the current or upcoming leader to the peer (action 6).</summary>
     /// <param name="Leader">The leader's cluster address.</param>
@@ -75,7 +75,7 @@ internal static class LeadershipEvents
     public sealed record LeaderChanged(string Leader, long Epoch, bool IsSelf) : INoSerializationVerificationNeeded;
 
     /// <summary>The handover has finished or timed out, or this node was not the leader.</summary>
-    public sealed record Left : INoSerializationVerificationNeeded;
+    public sealed record LeaveCompleted : INoSerializationVerificationNeeded;
 }
 
 /// <summary>

@@ -18,10 +18,10 @@ namespace ClusterActors.Actors.Leadership;
 /// <param name="prepare">Promotes a server to manager.</param>
 internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle, Action<LeadershipInput> submit, Action<string> prepare)
 {
-    private sealed record TakeOver(IActorRef Asker, TimeSpan Since);
+    private sealed record TakeOver(IActorRef Requester, TimeSpan Since);
 
     /// <summary>A request that changes the ballot. <c>Outcome</c> returns its reply, or null while it is pending.</summary>
-    private sealed record VoterOperation(IActorRef Asker, TimeSpan Until, Func<LeadershipSnapshot, TimeSpan, Reply?> Outcome);
+    private sealed record VoterOperation(IActorRef Requester, TimeSpan Until, Func<LeadershipSnapshot, TimeSpan, Reply?> Outcome);
 
     // Shorter than a link's reply timeout. A voter's silent period may be longer than that.
     private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(10);
@@ -55,7 +55,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
                 break;
         }
 
-        WriteAsked();
+        WriteAuditEntry();
     }
 
     /// <summary>
@@ -70,7 +70,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         else if (_operation is { } operation)
         {
             _operation = null;
-            Answer(operation.Asker, Reply.Failed(FailureCode.BadRequest, refused.Reason));
+            Answer(operation.Requester, Reply.Failed(FailureCode.BadRequest, refused.Reason));
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         if (_takeOver is { } takeOver && notice is LeadershipNotice.BecameLeader or LeadershipNotice.ElectionLost)
         {
             _takeOver = null;
-            Answer(takeOver!.Asker, notice is LeadershipNotice.BecameLeader holds
+            Answer(takeOver!.Requester, notice is LeadershipNotice.BecameLeader holds
                 ? Handover.Done(newest.Node, newest.State.Self.Node, holds.Epoch, now - takeOver.Since)
                 : NotElected(newest, now));
         }
@@ -88,7 +88,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         if (_operation is { } operation && notice is LeadershipNotice.BallotNotWritten)
         {
             _operation = null;
-            Answer(operation.Asker, Reply.Failed(FailureCode.Internal, "the ballot cannot be written to disk; nothing has changed"));
+            Answer(operation.Requester, Reply.Failed(FailureCode.Internal, "the ballot cannot be written to disk; nothing has changed"));
         }
     }
 
@@ -98,14 +98,14 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         if (_operation is { } operation && Outcome(operation, newest, now) is { } done)
         {
             _operation = null;
-            Answer(operation.Asker, done);
+            Answer(operation.Requester, done);
         }
 
         // An election also ends without a notice when the voter set changes.
         if (_takeOver is { } takeOver && newest.State is { CandidateState: null, LeaderState: null })
         {
             _takeOver = null;
-            Answer(takeOver.Asker, NotElected(newest, now));
+            Answer(takeOver.Requester, NotElected(newest, now));
         }
 
         if (_handover is not { } open)
@@ -249,7 +249,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         }
         else
         {
-            WriteAsked();
+            WriteAuditEntry();
             log.Info("audit: a request about authority is {Outcome}", reply.IsDone ? "done" : $"not done, {reply.Code}: {reply.Msg}");
         }
 
@@ -258,7 +258,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
 
     private void Audit(string kind, string what, string? by, string from) => _asked = (kind, what, Wording.Name(by ?? "anonymous"), from);
 
-    private void WriteAsked()
+    private void WriteAuditEntry()
     {
         if (_asked is not { } asked)
             return;

@@ -17,7 +17,7 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWit
     private sealed record Tick : INoSerializationVerificationNeeded;
 
     /// <summary>The request in progress.</summary>
-    private sealed record Change(IActorRef Asker, string Address, bool Adds, TimeSpan Since)
+    private sealed record Change(IActorRef Requester, string Address, bool Adds, TimeSpan Since)
     {
         /// <summary>Whether a set was sent to the register, so that the voters may change.</summary>
         public bool HasProposed { get; init; }
@@ -58,7 +58,7 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWit
 
     /// <summary>Returns the stored set if it follows the present one, because an earlier change was interrupted.</summary>
     private static VoterSet? Unfinished(string? stored, VoterSet voters) =>
-        stored?.Split('\n') is [_, .. var names] && VoterSet.WhyNot([.. names]) is null && voters.Next(names) is var next && next.Follows(voters) && Write(next) == stored
+        stored?.Split('\n') is [_, .. var names] && VoterSet.Validate([.. names]) is null && voters.Next(names) is var next && next.Follows(voters) && Write(next) == stored
             ? next
             : null;
 
@@ -127,7 +127,7 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : UntypedActor, IWit
 
     private void End(Reply reply)
     {
-        Answer(_change!.Asker, reply);
+        Answer(_change!.Requester, reply);
         _change = null;
         Timers.Cancel(new Tick());
     }

@@ -32,8 +32,8 @@ internal sealed class DialedLinkActor : DialedActor
     private readonly IActorRef? _leadership;
     private readonly LeadershipCodec _authority;
     private readonly string _manager;
-    private IActorRef _asker = ActorRefs.Nobody;
-    private readonly OwedReplies _owed = new();
+    private IActorRef _requester = ActorRefs.Nobody;
+    private readonly PendingReplyQueue _pendingReplies = new();
     private bool _toCshBBrain;
     private bool _awaitsAnswer;
     private bool _isHeldBack;
@@ -59,7 +59,7 @@ internal sealed class DialedLinkActor : DialedActor
         Connection connection, GatewaySettings settings, DialProtocol protocol, IActorRef dialer, IActorRef? authority, string name) =>
         Akka.Actor.Props.Create(() => new DialedLinkActor(connection, settings, protocol, Request(settings, protocol), dialer, authority, name));
 
-    protected override bool IsBusy => _owed.Count > 0;
+    protected override bool IsBusy => _pendingReplies.Count > 0;
 
     // The manager replies to every report, so no ping is needed to detect silence.
     protected override bool ProbesIdle => false;
@@ -94,11 +94,11 @@ internal sealed class DialedLinkActor : DialedActor
             base.OnDeadline();
     }
 
-    protected override bool MayRead() => base.MayRead() && _owed.Count < MaxUnanswered;
+    protected override bool MayRead() => base.MayRead() && _pendingReplies.Count < MaxUnanswered;
 
     protected override void OnReadEnd()
     {
-        if (_owed.Count >= MaxUnanswered)
+        if (_pendingReplies.Count >= MaxUnanswered)
             Connection.PauseReading();
     }
 
@@ -148,7 +148,7 @@ internal sealed class DialedLinkActor : DialedActor
 
     private void RefuseEcho()
     {
-        Handshake = HandshakeEnd.NotCshBBrain;
+        Handshake = HandshakeOutcome.NotCshBBrain;
         Refused("the manager is not a CshBBrain server, although it did not answer at first");
     }
 
@@ -181,7 +181,7 @@ internal sealed class DialedLinkActor : DialedActor
         }
         else
         {
-            _asker = ask.ReplyTo;
+            _requester = ask.ReplyTo;
             Connection.Output.WriteMessage(ask.Request);
             ExpectAnswer();
         }
@@ -189,7 +189,7 @@ internal sealed class DialedLinkActor : DialedActor
 
     private void ExpectAnswer()
     {
-        if (_awaitsAnswer || _owed.Count >= MaxUnanswered)
+        if (_awaitsAnswer || _pendingReplies.Count >= MaxUnanswered)
             return;
         _awaitsAnswer = true;
         Connection.SetDeadline(Settings.LinkTimeout);
@@ -200,7 +200,7 @@ internal sealed class DialedLinkActor : DialedActor
         if (_authority.TryHandle(message, Self))
             return;
         if (message is Reply { Seq: { } seq } answer && seq.StartsWith(QuestionsActor.SeqPrefix, StringComparison.Ordinal))
-            _asker.Tell(new LinkEvents.Answered(seq, answer));
+            _requester.Tell(new LinkEvents.Answered(seq, answer));
         else if (message is Reply { Code: FailureCode.DuplicateNode } duplicate)
             _log.Warning("The manager at {Remote} reports: {Reason}", Connection.Remote, Wording.Quote(duplicate.Msg ?? "", Wording.SentenceCharacters));
         else if (message is Reply { IsDone: false } failed)
@@ -211,7 +211,7 @@ internal sealed class DialedLinkActor : DialedActor
 
     private void HandleRequest(Message request)
     {
-        _owed.Add(request);
+        _pendingReplies.Add(request);
         if (request is CommandRequest command && _leadership is not null)
             _leadership.Tell(new CommandEvents.Received(command, _manager, _toCshBBrain));
         else
@@ -220,7 +220,7 @@ internal sealed class DialedLinkActor : DialedActor
 
     private void Answer(Message request, Reply reply)
     {
-        foreach (var ready in _owed.Complete(request, reply))
+        foreach (var ready in _pendingReplies.Complete(request, reply))
         {
             if (_toCshBBrain)
                 Connection.Output.WriteCshBBrainMessage(ready);
@@ -259,10 +259,10 @@ internal sealed record DialProtocol(string Name, bool TakesAnyEcho)
     public bool IsCshBBrain => Name == HandshakeRequest.CshBBrain;
 
     /// <summary>Returns the protocol to use after a failed handshake.</summary>
-    public DialProtocol After(HandshakeEnd end) => end switch
+    public DialProtocol After(HandshakeOutcome end) => end switch
     {
-        HandshakeEnd.Unanswered => this with { Name = IsCshBBrain ? HandshakeRequest.Clusters : HandshakeRequest.CshBBrain },
-        HandshakeEnd.NotCshBBrain => new DialProtocol(HandshakeRequest.Clusters, TakesAnyEcho: true),
+        HandshakeOutcome.Unanswered => this with { Name = IsCshBBrain ? HandshakeRequest.Clusters : HandshakeRequest.CshBBrain },
+        HandshakeOutcome.NotCshBBrain => new DialProtocol(HandshakeRequest.Clusters, TakesAnyEcho: true),
         _ => this,
     };
 

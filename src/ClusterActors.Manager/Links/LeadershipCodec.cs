@@ -32,7 +32,7 @@ internal sealed class LeadershipCodec(IActorRef? authority, Connection connectio
         {
             PeerNotices.Notify { Message: RegisterReplicaRequest or RegisterReplicaReply } notify => LeadershipMessageWriter.Write(notify.Message) with { Seq = NotificationSeq },
             PeerNotices.Notify notify => LeadershipMessageWriter.Write(notify.Message),
-            PeerNotices.Introduce introduce => LeadershipMessageWriter.Write(introduce.Standing),
+            PeerNotices.Introduce introduce => LeadershipMessageWriter.Write(introduce.OwnPeerStatus),
             PeerNotices.Announce announce => Move(announce),
             _ => null,
         };

@@ -131,7 +131,7 @@ internal sealed class LeadershipFields(AuthorityNote note)
         var lease = Time("lease", LeadershipLimits.MinLease, LeadershipLimits.MaxLease);
         if (Find("voters", Allowed) is not { } text)
             return null;
-        if (LeadershipLists.ReadVoters(text) is not { } voters || VoterSet.WhyNot(voters) is not null)
+        if (LeadershipLists.ReadVoters(text) is not { } voters || VoterSet.Validate(voters) is not null)
             Wrong("voters", text, Allowed);
         else if (Reason is null)
             return Checked(VoterSet.Create(voters, lease, id.Version), id);

@@ -28,8 +28,8 @@ internal static class LeadershipMessageReader
             65 => new Transfer(from, set, fields.Number("epoch")),
             66 => new WorkerRequest.Claim(from, set, fields.Number("n"), fields.Number("epoch")),
             67 => ReadWorkerReply(fields, from, set),
-            68 => ReadOfVoters(fields, from, set),
-            AuthorityNote.RegisterAction => ReadOfRegisters(fields, from, set),
+            68 => ReadVoterMessage(fields, from, set),
+            AuthorityNote.RegisterAction => ReadRegisterMessage(fields, from, set),
             _ => null,
         };
         reason = fields.Reason ?? (message is null ? $"action {note.Action} is not 49 or 60-68" : null);
@@ -63,7 +63,7 @@ internal static class LeadershipMessageReader
         fields.Name("to"),
         fields.Number("n"),
         fields.Number("epoch"),
-        fields.Has("refused") ? fields.Word("refused", LeadershipWords.Refusals) : VoterRefusal.None,
+        fields.Has("refused") ? fields.Word("refused", LeadershipKeywords.Refusals) : VoterRefusal.None,
         fields.Number("promised"),
         fields.Name("incarnation"),
         fields.Table());
@@ -74,30 +74,30 @@ internal static class LeadershipMessageReader
         fields.Name("to"),
         fields.Number("n"),
         fields.Number("epoch"),
-        fields.Word("verdict", LeadershipWords.Verdicts),
+        fields.Word("verdict", LeadershipKeywords.Verdicts),
         fields.Number("fence"));
 
-    private static LeadershipMessage? ReadOfVoters(LeadershipFields fields, ManagerRun from, VoterSetId set) =>
-        fields.Word("kind", LeadershipWords.Kinds) switch
+    private static LeadershipMessage? ReadVoterMessage(LeadershipFields fields, ManagerRun from, VoterSetId set) =>
+        fields.Word("kind", LeadershipKeywords.Kinds) switch
         {
-            LeadershipWords.Confirm => new IncarnationMessage.Confirm(from, set, fields.Name("id")),
-            LeadershipWords.Confirmed => new IncarnationMessage.Confirmed(from, set, fields.Name("id"), fields.Incarnation("known")),
-            LeadershipWords.Readmit => new IncarnationMessage.Readmit(from, set, fields.Incarnation("new")),
-            LeadershipWords.Readmitted => ReadReadmitted(fields, from, set),
-            LeadershipWords.Ask => new VoterSetMessage.Ask(from, set),
+            LeadershipKeywords.Confirm => new IncarnationMessage.Confirm(from, set, fields.Name("id")),
+            LeadershipKeywords.Confirmed => new IncarnationMessage.Confirmed(from, set, fields.Name("id"), fields.Incarnation("known")),
+            LeadershipKeywords.Readmit => new IncarnationMessage.Readmit(from, set, fields.Incarnation("new")),
+            LeadershipKeywords.Readmitted => ReadReadmitted(fields, from, set),
+            LeadershipKeywords.Ask => new VoterSetMessage.Ask(from, set),
             _ => fields.Voters(set) is { } voters ? new VoterSetMessage.Announcement(from, voters) : null,
         };
 
-    private static LeadershipMessage ReadOfRegisters(LeadershipFields fields, ManagerRun from, VoterSetId set)
+    private static LeadershipMessage ReadRegisterMessage(LeadershipFields fields, ManagerRun from, VoterSetId set)
     {
-        var kind = fields.Word("kind", LeadershipWords.RegisterKinds);
+        var kind = fields.Word("kind", LeadershipKeywords.RegisterKinds);
         var (seq, epoch) = (fields.Number("n"), fields.Number("epoch"));
         return kind switch
         {
-            LeadershipWords.Read => new RegisterReplicaRequest.Read(from, set, seq, epoch, fields.NameOrNull("after")),
-            LeadershipWords.Write => new RegisterReplicaRequest.Write(from, set, seq, epoch, fields.Name("to"), fields.Registers()),
-            LeadershipWords.Settle => new RegisterReplicaRequest.Settle(from, set, seq, epoch, fields.Name("to")),
-            LeadershipWords.Taken => new RegisterReplicaReply.Taken(from, set, fields.Name("to"), seq, epoch, fields.Number("promised")),
+            LeadershipKeywords.Read => new RegisterReplicaRequest.Read(from, set, seq, epoch, fields.NameOrNull("after")),
+            LeadershipKeywords.Write => new RegisterReplicaRequest.Write(from, set, seq, epoch, fields.Name("to"), fields.Registers()),
+            LeadershipKeywords.Settle => new RegisterReplicaRequest.Settle(from, set, seq, epoch, fields.Name("to")),
+            LeadershipKeywords.Acknowledged => new RegisterReplicaReply.Acknowledged(from, set, fields.Name("to"), seq, epoch, fields.Number("promised")),
             _ => new RegisterReplicaReply.Page(
                 from, set, fields.Name("to"), seq, epoch, fields.Number("whole"), fields.Flag("complete"), fields.Registers(), fields.Flag("more")),
         };

@@ -24,28 +24,28 @@ internal static class LeadershipMessageWriter
         Transfer transfer => Note(65, transfer, Number("epoch", transfer.Epoch)),
         WorkerRequest.Claim claim => Note(66, claim, Number("n", claim.Seq), Number("epoch", claim.Epoch)),
         WorkerReply reply => Write(reply),
-        IncarnationMessage.Confirm confirm => OfVoters(LeadershipWords.Confirm, confirm, Text("id", confirm.Id)),
+        IncarnationMessage.Confirm confirm => OfVoters(LeadershipKeywords.Confirm, confirm, Text("id", confirm.Id)),
         IncarnationMessage.Confirmed confirmed => OfVoters(
-            LeadershipWords.Confirmed, confirmed, Text("id", confirmed.Id), Incarnation("known", confirmed.Known)),
-        IncarnationMessage.Readmit readmit => OfVoters(LeadershipWords.Readmit, readmit, Incarnation("new", readmit.New)),
+            LeadershipKeywords.Confirmed, confirmed, Text("id", confirmed.Id), Incarnation("known", confirmed.Known)),
+        IncarnationMessage.Readmit readmit => OfVoters(LeadershipKeywords.Readmit, readmit, Incarnation("new", readmit.New)),
         IncarnationMessage.Readmitted readmitted => Write(readmitted),
-        VoterSetMessage.Ask ask => OfVoters(LeadershipWords.Ask, ask),
+        VoterSetMessage.Ask ask => OfVoters(LeadershipKeywords.Ask, ask),
         VoterSetMessage.Announcement announcement => OfVoters(
-            LeadershipWords.Told, announcement, Text("voters", LeadershipLists.Write(announcement.Voters.Voters)), Time("lease", announcement.Voters.Lease)),
+            LeadershipKeywords.Announced, announcement, Text("voters", LeadershipLists.Write(announcement.Voters.Voters)), Time("lease", announcement.Voters.Lease)),
         RegisterReplicaRequest.Read read => OfRegisters(
-            LeadershipWords.Read, read, Number("n", read.Seq), Number("epoch", read.Epoch), read.After is { } after ? Text("after", after) : null),
+            LeadershipKeywords.Read, read, Number("n", read.Seq), Number("epoch", read.Epoch), read.After is { } after ? Text("after", after) : null),
         RegisterReplicaRequest.Write write => OfRegisters(
-            LeadershipWords.Write,
+            LeadershipKeywords.Write,
             write,
             Number("n", write.Seq),
             Text("to", write.Run),
             Number("epoch", write.Epoch),
             Text("registers", RegisterLists.Write(write.Registers))),
         RegisterReplicaRequest.Settle settle => OfRegisters(
-            LeadershipWords.Settle, settle, Number("n", settle.Seq), Text("to", settle.Run), Number("epoch", settle.Epoch)),
+            LeadershipKeywords.Settle, settle, Number("n", settle.Seq), Text("to", settle.Run), Number("epoch", settle.Epoch)),
         RegisterReplicaReply.Page page => Write(page),
-        RegisterReplicaReply.Taken taken => OfRegisters(
-            LeadershipWords.Taken,
+        RegisterReplicaReply.Acknowledged taken => OfRegisters(
+            LeadershipKeywords.Acknowledged,
             taken,
             Number("n", taken.Seq),
             Text("to", taken.Run),
@@ -73,7 +73,7 @@ internal static class LeadershipMessageWriter
         Number("n", reply.Seq),
         Text("to", reply.Run),
         Number("epoch", reply.Epoch),
-        reply.Granted ? null : Text("refused", LeadershipWords.For(LeadershipWords.Refusals, reply.Refusal)),
+        reply.Granted ? null : Text("refused", LeadershipKeywords.For(LeadershipKeywords.Refusals, reply.Refusal)),
         Number("promised", reply.Promised),
         Text("incarnation", reply.Incarnation),
         Text("table", LeadershipLists.Write(reply.Table)));
@@ -84,11 +84,11 @@ internal static class LeadershipMessageWriter
         Number("n", reply.Seq),
         Text("to", reply.Run),
         Number("epoch", reply.Epoch),
-        Text("verdict", LeadershipWords.For(LeadershipWords.Verdicts, reply.Verdict)),
+        Text("verdict", LeadershipKeywords.For(LeadershipKeywords.Verdicts, reply.Verdict)),
         Number("fence", reply.Fence));
 
     private static AuthorityNote Write(IncarnationMessage.Readmitted readmitted) => OfVoters(
-        LeadershipWords.Readmitted,
+        LeadershipKeywords.Readmitted,
         readmitted,
         Incarnation("new", readmitted.New),
         Incarnation("known", readmitted.Known),
@@ -98,7 +98,7 @@ internal static class LeadershipMessageWriter
         Time("longest", readmitted.LongestLease));
 
     private static AuthorityNote Write(RegisterReplicaReply.Page page) => OfRegisters(
-        LeadershipWords.Page,
+        LeadershipKeywords.Page,
         page,
         Number("n", page.Seq),
         Text("to", page.Run),
@@ -112,8 +112,8 @@ internal static class LeadershipMessageWriter
     [
         Number("promised", voter.Promised),
         Number("admitted", voter.Admitted ? 1 : 0),
-        Time("silent", Left(voter.Silent)),
-        Time("lease", Left(voter.Lease)),
+        Time("silent", ClampRemaining(voter.Silent)),
+        Time("lease", ClampRemaining(voter.Lease)),
         voter.Leader is { } leader ? Text("holder", leader) : null,
         Number("epoch", voter.Epoch),
     ];
@@ -156,32 +156,32 @@ internal static class LeadershipMessageWriter
     // Round up, so that a remaining time is zero only when it has expired and a silent period is never shortened.
     private static Parameter Time(string name, TimeSpan value) => Number(name, (long)Math.Ceiling(value.TotalMilliseconds));
 
-    private static TimeSpan Left(TimeSpan time) =>
+    private static TimeSpan ClampRemaining(TimeSpan time) =>
         TimeSpan.FromTicks(Math.Clamp(time.Ticks, 0, LeadershipLimits.MaxLease.Ticks));
 }
 
 /// <summary>The keywords of actions 49 and 60-69 (PROTOCOL.md sections 4.8 and 4.5) and their meanings.</summary>
-internal static class LeadershipWords
+internal static class LeadershipKeywords
 {
     public const string Confirm = "confirm";
     public const string Confirmed = "confirmed";
     public const string Readmit = "readmit";
     public const string Readmitted = "readmitted";
     public const string Ask = "ask";
-    public const string Told = "told";
+    public const string Announced = "told";
     public const string Read = "read";
     public const string Write = "write";
     public const string Settle = "settle";
     public const string Page = "page";
-    public const string Taken = "taken";
+    public const string Acknowledged = "taken";
 
     /// <summary>Parameter <c>kind</c> of action 68.</summary>
     public static readonly ImmutableArray<(string Word, string Meaning)> Kinds =
-        [.. new[] { Confirm, Confirmed, Readmit, Readmitted, Ask, Told }.Select(kind => (kind, kind))];
+        [.. new[] { Confirm, Confirmed, Readmit, Readmitted, Ask, Announced }.Select(kind => (kind, kind))];
 
     /// <summary>Parameter <c>kind</c> of action 49.</summary>
     public static readonly ImmutableArray<(string Word, string Meaning)> RegisterKinds =
-        [.. new[] { Read, Write, Settle, Page, Taken }.Select(kind => (kind, kind))];
+        [.. new[] { Read, Write, Settle, Page, Acknowledged }.Select(kind => (kind, kind))];
 
     /// <summary>Parameter <c>refused</c> of action 64. It is omitted if the request is granted.</summary>
     public static readonly ImmutableArray<(string Word, VoterRefusal Meaning)> Refusals =

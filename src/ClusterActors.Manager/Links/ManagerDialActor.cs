@@ -163,10 +163,10 @@ internal sealed class ManagerDialActor : UntypedActor, IWithTimers
     /// Tries the other handshake at the same address, or else starts with the next address of the name. A frozen process
     /// accepts connections, so it would win the race between the addresses every time.
     /// </summary>
-    private void ChooseNextAttempt(HandshakeEnd handshake)
+    private void ChooseNextAttempt(HandshakeOutcome handshake)
     {
         var next = _protocol.After(handshake);
-        var triesOtherHandshake = handshake == HandshakeEnd.NotCshBBrain || (next.IsCshBBrain && !_protocol.IsCshBBrain);
+        var triesOtherHandshake = handshake == HandshakeOutcome.NotCshBBrain || (next.IsCshBBrain && !_protocol.IsCshBBrain);
         if (!triesOtherHandshake)
             _firstAddress++;
         _protocol = next;

@@ -23,7 +23,7 @@ internal sealed class RegisterRequestHandler(IActorRef? authority, LeadershipGat
     /// <summary>Forwards a request and returns null, or returns its refusal.</summary>
     public Reply? Ask(RegisterRequest request, IActorRef self)
     {
-        if (WhyNot(request) is { } refusal)
+        if (GetRefusal(request) is { } refusal)
             return refusal with { Seq = request.Seq };
         _open++;
         authority!.Tell(new LeadershipQueries.Register(request), self);
@@ -39,7 +39,7 @@ internal sealed class RegisterRequestHandler(IActorRef? authority, LeadershipGat
         return answer.Epoch is null || gate.MayAct(answer.Epoch) ? answer.Reply : LeadershipReplies.Interrupted(answer.Reply.Seq);
     }
 
-    private Reply? WhyNot(RegisterRequest request) => request switch
+    private Reply? GetRefusal(RegisterRequest request) => request switch
     {
         _ when authority is null => Reply.Failed(FailureCode.NotAuthorized, LinkAuthenticator.NoRegisters),
         { Seq: null } => Reply.Failed(FailureCode.BadRequest, "action 48 needs seq: its replies come in any order"),

@@ -30,7 +30,7 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
     private readonly LinkedServer _server;
     private readonly ReportRelay _relay;
     private readonly RegisterRequestHandler _registers;
-    private IActorRef _asker = ActorRefs.Nobody;
+    private IActorRef _requester = ActorRefs.Nobody;
     private int _unanswered;
     private bool _isLeaving;
 
@@ -104,11 +104,11 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
                 Ask(ask);
                 break;
             case LeadershipQueries.RegisterAnswer answer:
-                _asker.Tell(new LinkEvents.Answered(answer.Reply.Seq!, _registers.Answer(answer)));
+                _requester.Tell(new LinkEvents.Answered(answer.Reply.Seq!, _registers.Answer(answer)));
                 break;
             case LinkEvents.Leave:
                 _isLeaving = true;
-                EndWhenAnswered();
+                StopIfDrained();
                 break;
             case PeerNotices.Introduce or LinkEvents.Reports:
                 // This server knows itself, and reports to itself from the start.
@@ -169,19 +169,19 @@ internal sealed class SelfLinkActor : UntypedActor, IWithTimers
             _manager.Tell(new ManagerEvents.ServerReported(_server, report));
         _manager.Tell(new ManagerEvents.CommandAnswered(_server.Link, reply));
         _unanswered--;
-        EndWhenAnswered();
+        StopIfDrained();
     }
 
     private void Ask(LinkEvents.Ask ask)
     {
-        _asker = ask.ReplyTo;
+        _requester = ask.ReplyTo;
         if (ask.Request is not RegisterRequest register)
             Context.ActorOf(LocalRequestActor.Props(ask, _address.Host, _routes));
         else if (_registers.Ask(register, Self) is { } refusal)
             ask.ReplyTo.Tell(new LinkEvents.Answered(register.Seq!, refusal));
     }
 
-    private void EndWhenAnswered()
+    private void StopIfDrained()
     {
         if (_isLeaving && _unanswered == 0)
             Context.Stop(Self);

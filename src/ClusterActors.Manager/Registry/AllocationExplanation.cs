@@ -15,16 +15,16 @@ internal static class AllocationExplanation
             .Select(server => Candidate(server, state, key, choice, now)),
     ];
 
-    public static string Why(Choice choice, ManagerSettings settings) => choice switch
+    public static string ExplainChoice(Choice choice, ManagerSettings settings) => choice switch
     {
-        { Ground: ChoiceReason.OnlyOne } => "chosen: the only one with room",
-        { Ground: ChoiceReason.Trial } => "chosen: to test whether clients can reach it again",
-        { Ground: ChoiceReason.Origin } => "chosen: it serves the requested data",
-        { Ground: ChoiceReason.LastResort } => "chosen: it is starting or stopping, but no other worker has room",
-        { Ground: ChoiceReason.Key } => "chosen: first with room in the order of this key",
-        { Ground: ChoiceReason.Load, Other: { } other } => Invariant(
+        { Reason: ChoiceReason.OnlyOne } => "chosen: the only one with room",
+        { Reason: ChoiceReason.Trial } => "chosen: to test whether clients can reach it again",
+        { Reason: ChoiceReason.Origin } => "chosen: it serves the requested data",
+        { Reason: ChoiceReason.LastResort } => "chosen: it is starting or stopping, but no other worker has room",
+        { Reason: ChoiceReason.Key } => "chosen: first with room in the order of this key",
+        { Reason: ChoiceReason.Load, Other: { } other } => Invariant(
             $"chosen: lowest load of two picked ({choice.Chosen.Load(settings):0.00##} against {other.Load(settings):0.00##})"),
-        { Ground: ChoiceReason.Cpu, Other: { } other } => Invariant(
+        { Reason: ChoiceReason.Cpu, Other: { } other } => Invariant(
             $"chosen: lowest CPU of two picked with equal load ({choice.Chosen.Report.CpuUsage:0.##} % against {other.Report.CpuUsage:0.##} %)"),
         _ => "chosen: at random from two picked with equal load and CPU",
     };
@@ -43,23 +43,23 @@ internal static class AllocationExplanation
             chosen,
             choice is not null && choice.Avoided.Contains(server.Node) && !chosen
                 ? "skipped: this client could not reach it"
-                : choice is not null && (chosen || standing == Standing.Eligible)
+                : choice is not null && (chosen || standing == Eligibility.Eligible)
                 ? WhyEligible(server, state, key, choice, now)
-                : StandingReason.Of(server, state.Settings, now));
+                : EligibilityReason.Of(server, state.Settings, now));
     }
 
     private static string WhyEligible(ServerEntry server, ManagerState state, string? key, Choice choice, TimeSpan now)
     {
         var settings = state.Settings;
-        if (choice.Ground == ChoiceReason.Origin)
-            return server.Node == choice.Chosen.Node ? Why(choice, settings) : "does not serve the requested data";
+        if (choice.Reason == ChoiceReason.Origin)
+            return server.Node == choice.Chosen.Node ? ExplainChoice(choice, settings) : "does not serve the requested data";
         if (server.Node == choice.Chosen.Node)
-            return key is null || choice.Ground is ChoiceReason.Trial or ChoiceReason.LastResort ? Why(choice, settings) : WhyKey(server, state, key, now);
+            return key is null || choice.Reason is ChoiceReason.Trial or ChoiceReason.LastResort ? ExplainChoice(choice, settings) : ExplainKeyChoice(server, state, key, now);
         if (key is not null)
             return "further down in the order of this key";
         if (server.Node != choice.Other?.Node)
             return "not picked by the draw";
-        return choice.Ground switch
+        return choice.Reason switch
         {
             ChoiceReason.Load => Invariant(
                 $"picked, but its load is higher ({server.Load(settings):0.00##} against {choice.Chosen.Load(settings):0.00##})"),
@@ -70,12 +70,12 @@ internal static class AllocationExplanation
     }
 
     /// <summary>Mentions full workers that rank higher for the key. Otherwise the move would look like lost affinity.</summary>
-    private static string WhyKey(ServerEntry chosen, ManagerState state, string key, TimeSpan now)
+    private static string ExplainKeyChoice(ServerEntry chosen, ManagerState state, string key, TimeSpan now)
     {
         var hash = Rendezvous.Hash(key);
         var score = Rendezvous.Score(hash, chosen.Hash);
         var before = state.Registry.Servers.Count(server =>
-            server.Judge(state.Settings, now) == Standing.Full && Rendezvous.Score(hash, server.Hash) > score);
+            server.Judge(state.Settings, now) == Eligibility.Full && Rendezvous.Score(hash, server.Hash) > score);
         return before == 0
             ? "chosen: first in the order of this key"
             : Invariant($"chosen: next in the order of this key, {before} before it full");

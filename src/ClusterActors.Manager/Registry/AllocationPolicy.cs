@@ -32,7 +32,7 @@ internal static class AllocationPolicy
         ManagerState state, string? key, ImmutableArray<string> avoided, ImmutableArray<string> impossible, TimeSpan now, Random random)
     {
         // Do not use a client that has already failed once as a probe.
-        if (avoided.IsEmpty && impossible.IsEmpty && state.Registry is { Doubtful.Count: > 0, Eligible.Count: > 0 } && random.Next(RequestsPerTrial) == 0)
+        if (avoided.IsEmpty && impossible.IsEmpty && state.Registry is { SuspectWorkers.Count: > 0, Eligible.Count: > 0 } && random.Next(RequestsPerTrial) == 0)
         {
             (state, var trial) = Try(state, key, now, random);
             if (trial is not null)
@@ -56,9 +56,9 @@ internal static class AllocationPolicy
     /// <summary>Picks a worker that is starting or stopping, so that a fleet that has just started refuses no client.</summary>
     private static Choice? LastResort(ManagerState state, string? key, ImmutableArray<string> impossible, TimeSpan now)
     {
-        if (state.Registry.CountOf(Standing.Draining) == 0)
+        if (state.Registry.CountOf(Eligibility.Draining) == 0)
             return null;
-        var workers = state.Registry.Servers.Where(server => server.Report.LastResort && !impossible.Contains(server.Node) && server.HasRoomDespiteDraining(state.Settings, now));
+        var workers = state.Registry.Servers.Where(server => server.Report.LastResort && !impossible.Contains(server.Node) && server.HasCapacityDespiteDraining(state.Settings, now));
         var chosen = key is null ? workers.MinBy(server => server.Load(state.Settings)) : workers.MaxBy(server => Rendezvous.Score(Rendezvous.Hash(key), server.Hash));
         return chosen is null ? null : new Choice(chosen, null, ChoiceReason.LastResort);
     }
@@ -81,13 +81,13 @@ internal static class AllocationPolicy
     }
 
     private static EligibleWorkers Workers(ManagerState state, bool isDoubtful, ImmutableArray<string> without) =>
-        without.Aggregate(isDoubtful ? state.Registry.Doubtful : state.Registry.Eligible, (workers, node) => workers.Remove(node));
+        without.Aggregate(isDoubtful ? state.Registry.SuspectWorkers : state.Registry.Eligible, (workers, node) => workers.Remove(node));
 
     private static (ManagerState State, Choice? Choice) Draw(ManagerState state, bool isDoubtful, ImmutableArray<string> without, TimeSpan now, Random random)
     {
         while (Workers(state, isDoubtful, without) is { Count: > 0 } workers)
         {
-            var first = state.Registry.MovingCount > 0 ? Emptiest(state, workers, random.Next(workers.Count)) : random.Next(workers.Count);
+            var first = state.Registry.MovingCount > 0 ? LeastLoaded(state, workers, random.Next(workers.Count)) : random.Next(workers.Count);
             var second = workers.Count == 1 ? first : Second(workers.Count, first, random);
             var next = Confirm(Confirm(state, workers[first], now), workers[second], now);
             if (ReferenceEquals(next, state))
@@ -106,7 +106,7 @@ internal static class AllocationPolicy
     /// Returns the position of the least loaded worker near <paramref name="start"/>. Two random workers would often miss the one
     /// that a move is meant to fill, and the clients would have to move again.
     /// </summary>
-    private static int Emptiest(ManagerState state, EligibleWorkers workers, int start) => Enumerable.Range(start, Math.Min(workers.Count, MaxCompared))
+    private static int LeastLoaded(ManagerState state, EligibleWorkers workers, int start) => Enumerable.Range(start, Math.Min(workers.Count, MaxCompared))
         .Select(position => position % workers.Count)
         .MinBy(position => Find(state, workers[position]).Load(state.Settings));
 
@@ -168,9 +168,9 @@ internal static class Allocation
     /// <summary>The maximum key length, in UTF-16 code units.</summary>
     public const int MaxKeyLength = 256;
 
-    private static readonly ImmutableArray<Standing> ReasonsAgainst =
+    private static readonly ImmutableArray<Eligibility> ReasonsAgainst =
     [
-        Standing.Full, Standing.Draining, Standing.Late, Standing.Unreachable, Standing.NoPort,
+        Eligibility.Full, Eligibility.Draining, Eligibility.Late, Eligibility.Unreachable, Eligibility.NoPort,
     ];
 
     /// <summary>Decides one request. The cost grows with the fleet only for a key, an origin or an explanation.</summary>
@@ -198,7 +198,7 @@ internal static class Allocation
             request.Explain ? AllocationExplanation.Of(next, key, choice, now) : [];
         if (choice is not { Chosen: var worker })
         {
-            var why = !impossible.IsEmpty ? NoTls(impossible) : request.Origin is null ? WhyNone(next.Registry) : StorePrimaries.WhyNone(next, request.Origin, now);
+            var why = !impossible.IsEmpty ? NoTls(impossible) : request.Origin is null ? ExplainNoWorker(next.Registry) : StorePrimaries.ExplainNoPrimary(next, request.Origin, now);
             return new(next, new AllocationRefused("no-capacity", why, explain), null);
         }
 
@@ -210,14 +210,14 @@ internal static class Allocation
 
     private static IEnumerable<string> WithoutTls(ServerRegistry registry) =>
         from server in registry.Servers
-        where !server.IsSecure && (server.Standing is Standing.Eligible or Standing.Doubtful || server is { Standing: Standing.Draining, Report.LastResort: true })
+        where !server.IsSecure && (server.Eligibility is Eligibility.Eligible or Eligibility.Suspect || server is { Eligibility: Eligibility.Draining, Report.LastResort: true })
         select server.Node;
 
     private static string NoTls(ImmutableArray<string> without) =>
         $"no worker can accept a client that requires TLS: {without[0]}{(without.Length > 1 ? " and others have" : " has")} no TLS port (set tls or publicAddress on the worker)";
 
     /// <summary>Uses the registry's counts per standing, so it does not scan the servers.</summary>
-    private static string WhyNone(ServerRegistry registry)
+    private static string ExplainNoWorker(ServerRegistry registry)
     {
         var reasons = ReasonsAgainst.Where(standing => registry.CountOf(standing) > 0).ToArray();
         if (reasons.Length == 0)
@@ -236,8 +236,8 @@ internal sealed record AllocationDecision(ManagerState State, IAllocationAnswer 
 /// <summary>Which worker was chosen, against which, and why.</summary>
 /// <param name="Chosen">The worker, as it was before the allocation.</param>
 /// <param name="Other">The other drawn worker. Null if there was none or a key decided.</param>
-/// <param name="Ground">The deciding criterion.</param>
-internal sealed record Choice(ServerEntry Chosen, ServerEntry? Other, ChoiceReason Ground)
+/// <param name="Reason">The deciding criterion.</param>
+internal sealed record Choice(ServerEntry Chosen, ServerEntry? Other, ChoiceReason Reason)
 {
     /// <summary>Node ids of workers that the client could not reach. They were used only as a last resort.</summary>
     public ImmutableArray<string> Avoided { get; init; } = [];

@@ -27,7 +27,7 @@ internal sealed record BalancePlan(ImmutableArray<WorkerBalance> Workers, bool I
     /// <param name="slack">A deviation of this many clients is always allowed.</param>
     public static BalancePlan Of(IEnumerable<ServerView> servers, double tolerance = Tolerance, int slack = 1)
     {
-        var workers = servers.Where(TakesClients).OrderBy(server => server.Node, StringComparer.Ordinal).ToList();
+        var workers = servers.Where(AcceptsClients).OrderBy(server => server.Node, StringComparer.Ordinal).ToList();
         var load = workers.Sum(server => (double)server.Report.ClientCount) / workers.Sum(server => (double)server.Report.MaxClientCount!);
         double ShareOf(ServerView server) => load * server.Report.MaxClientCount!.Value;
         var isBalanced = workers.TrueForAll(server => Math.Abs(server.Report.ClientCount - ShareOf(server)) <= Math.Max(slack, tolerance * ShareOf(server)));
@@ -41,7 +41,7 @@ internal sealed record BalancePlan(ImmutableArray<WorkerBalance> Workers, bool I
     }
 
     // Clients that are moved toward a worker that they cannot reach would only come back.
-    private static bool TakesClients(ServerView server) =>
+    private static bool AcceptsClients(ServerView server) =>
         server is { State: ServerState.Up, Report: { MaxClientCount: > 0, Port: > 0 } }
         && !server.Notes.Any(note => note.StartsWith(ServerNotes.Unreached, StringComparison.Ordinal));
 }
@@ -58,7 +58,7 @@ internal sealed record SlowRebalance(TimeSpan QuietSince)
 
     private const int Slack = 5;
     private const double SharePerSecond = 0.005;
-    private const double LongestMoveSeconds = 60;
+    private const double MaxMoveSeconds = 60;
 
     /// <summary>Returns the next state, and the commands to send.</summary>
     /// <param name="isLeader">Whether this manager is the leader.</param>
@@ -67,7 +67,7 @@ internal sealed record SlowRebalance(TimeSpan QuietSince)
     /// <param name="now">The manager's clock.</param>
     public (SlowRebalance Next, ImmutableArray<CommandRequest> Commands) Tick(bool isLeader, ServerRegistry registry, Func<IEnumerable<ServerView>> view, TimeSpan now)
     {
-        if (!isLeader || registry.MovingCount > 0 || registry.CountOf(Standing.Late) + registry.CountOf(Standing.Unreachable) > 0)
+        if (!isLeader || registry.MovingCount > 0 || registry.CountOf(Eligibility.Late) + registry.CountOf(Eligibility.Unreachable) > 0)
             return (new SlowRebalance(now), []);
         return now - QuietSince < Quiet
             ? (this, [])
@@ -77,7 +77,7 @@ internal sealed record SlowRebalance(TimeSpan QuietSince)
     private static CommandRequest CommandFor(WorkerBalance worker)
     {
         var rate = Math.Max(1, worker.Clients * SharePerSecond);
-        var count = Math.Min(worker.Move, (int)(rate * LongestMoveSeconds));
+        var count = Math.Min(worker.Move, (int)(rate * MaxMoveSeconds));
         return new CommandRequest(new ServerCommand.MoveClients(count, (int)(1000 * count / rate), All: false)) { Node = worker.Node, By = Operator };
     }
 }

@@ -29,7 +29,7 @@ internal readonly record struct MissedWorker(string Node, TimeSpan At);
 internal sealed record ClaimWatch
 {
     /// <summary>Consecutive unclaimed leases that make a worker doubtful. One or two can be clients that gave up.</summary>
-    public const int LeasesUntilDoubt = 3;
+    public const int SuspectThreshold = 3;
 
     // Bounds the memory that unauthenticated clients can use. Further addresses are not tracked.
     private const int MaxAddresses = 10_000;
@@ -87,8 +87,8 @@ internal sealed record ClaimWatch
         // A restart or a new address may have fixed the problem.
         if (entry.UnclaimedSince is null || !(wasReached || IsElsewhere(known, entry)))
             return (state, entry);
-        if (wasReached && entry.IsDoubtful)
-            state = state.Note(new ManagerNotice.ReachedAgain(entry.Node, entry.Server.Link));
+        if (wasReached && entry.IsSuspect)
+            state = state.Note(new ManagerNotice.ReachableByClients(entry.Node, entry.Server.Link));
         return (state, entry with { Unclaimed = 0, UnclaimedSince = null });
     }
 
@@ -129,8 +129,8 @@ internal sealed record ClaimWatch
         var since = worker.UnclaimedSince ?? claim.GivenAt;
         var others = state.Claims.LastReachedAt is { } sign && sign > since;
         var next = worker with { UnclaimedSince = since, Unclaimed = worker.Unclaimed + (others ? 1 : 0) };
-        if (next.IsDoubtful && !worker.IsDoubtful)
-            state = state.Note(new ManagerNotice.Unreached(next.Node, next.Server.Link, next.Server.Ip, next.NextPort));
+        if (next.IsSuspect && !worker.IsSuspect)
+            state = state.Note(new ManagerNotice.UnreachableByClients(next.Node, next.Server.Link, next.Server.Ip, next.NextPort));
         return state.Put(next, now);
     }
 

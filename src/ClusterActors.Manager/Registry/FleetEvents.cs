@@ -35,7 +35,7 @@ internal sealed record FleetEvents
     {
         ManagerNotice.StateChanged { From: null } added => new FleetEvent(time, FleetEventKind.Came, added.Node, $"{added.Node} reports to this manager: {added.Reason}"),
         ManagerNotice.StateChanged changed => new FleetEvent(time, KindOf(changed.State), changed.Node, Sentence(changed)),
-        ManagerNotice.Happened happened => new FleetEvent(time, happened.Kind, happened.Node, happened.Text) { By = happened.By },
+        ManagerNotice.EventOccurred happened => new FleetEvent(time, happened.Kind, happened.Node, happened.Text) { By = happened.By },
         _ => null,
     };
 
@@ -68,7 +68,7 @@ internal static class ReportedEvents
         foreach (var reported in report.Events)
         {
             if (reported.Kind is FleetEventKind.Command or FleetEventKind.Refused)
-                state = state.Note(new ManagerNotice.Happened(reported.Kind, node, reported.Text) { By = reported.By });
+                state = state.Note(new ManagerNotice.EventOccurred(reported.Kind, node, reported.Text) { By = reported.By });
         }
 
         // A first report is not a change.
@@ -83,22 +83,22 @@ internal static class ReportedEvents
         return state;
     }
 
-    private static ManagerNotice.Happened? Change(string node, OriginView? before, OriginView data)
+    private static ManagerNotice.EventOccurred? Change(string node, OriginView? before, OriginView data)
     {
         var origin = Wording.Name(data.Origin);
         return (before?.State, data.State) switch
         {
             var (old, now) when old == now => null,
-            (OriginState.Serving, OriginState.Degraded) => new(FleetEventKind.Degraded, node, $"The data of {origin} has fewer replicas than configured{Why(data)}"),
+            (OriginState.Serving, OriginState.Degraded) => new(FleetEventKind.Degraded, node, $"The data of {origin} has fewer replicas than configured{ReasonSuffix(data)}"),
             (OriginState.Degraded, OriginState.Serving) => new(FleetEventKind.Serving, node, $"The data of {origin} has all its replicas"),
-            (_, OriginState.Broken) => new(FleetEventKind.Broken, node, $"The data of {origin} is damaged and not served{Why(data)}"),
+            (_, OriginState.Broken) => new(FleetEventKind.Broken, node, $"The data of {origin} is damaged and not served{ReasonSuffix(data)}"),
             (OriginState.Elsewhere, OriginState.Serving or OriginState.Degraded) => new(FleetEventKind.Adopted, node, $"{node} serves its own data again"),
             (_, OriginState.Serving or OriginState.Degraded) when data.Origin != node => new(FleetEventKind.Adopted, node, $"{node} serves the data of {origin} now"),
             _ => null,
         };
     }
 
-    private static string Why(OriginView data) => data.Why is { } why ? $": {Wording.WithoutControls(why)}" : "";
+    private static string ReasonSuffix(OriginView data) => data.Why is { } why ? $": {Wording.WithoutControls(why)}" : "";
 }
 
 /// <summary>The most recent leader. <paramref name="IsCurrent"/> is whether it was still the leader at the last check.</summary>
@@ -117,13 +117,13 @@ internal sealed record SeenLeader(string Node, long Epoch, bool IsCurrent)
                 return state;
             var seen = new SeenLeader(newest.NodeOf(leader.Node), leader.Epoch, IsCurrent: true);
             var after = known is null || known.Node == seen.Node ? "" : $", after {known.Node}";
-            return (state with { Leader = seen }).Note(new ManagerNotice.Happened(
+            return (state with { Leader = seen }).Note(new ManagerNotice.EventOccurred(
                 FleetEventKind.Authority, seen.Node, FormattableString.Invariant($"{seen.Node} is the leader at epoch {seen.Epoch}{after}")));
         }
 
         return known is not { IsCurrent: true }
             ? state
-            : (state with { Leader = known with { IsCurrent = false } }).Note(new ManagerNotice.Happened(
+            : (state with { Leader = known with { IsCurrent = false } }).Note(new ManagerNotice.EventOccurred(
                 FleetEventKind.NoAuthority, known.Node, $"There is no leader: {NoLeader.Why(newest, now)}"));
     }
 }

@@ -44,8 +44,8 @@ internal static class LeaderViews
         {
             Promised = voter.Promised,
             Admitted = voter.Admitted,
-            Silent = Milliseconds(Left(voter.Silent, now - server.At)),
-            Lease = Milliseconds(Left(voter.Lease, now - server.At)),
+            Silent = Milliseconds(Remaining(voter.Silent, now - server.At)),
+            Lease = Milliseconds(Remaining(voter.Lease, now - server.At)),
             Holder = voter.Leader,
             Epoch = voter.Epoch,
         };
@@ -59,14 +59,14 @@ internal static class LeaderViews
         {
             Promised = voter.Ballot.Promised,
             Admitted = voter.Ballot.Admitted,
-            Silent = Milliseconds(Left(voter.SilentUntil, now)),
-            Lease = Milliseconds(Left(voter.LeaseUntil, now)),
+            Silent = Milliseconds(Remaining(voter.SilentUntil, now)),
+            Lease = Milliseconds(Remaining(voter.LeaseUntil, now)),
             Holder = voter.LeaseHolder?.Node,
             Epoch = state.Leader?.Epoch ?? 0,
         };
     }
 
-    private static TimeSpan Left(TimeSpan until, TimeSpan past) => until > past ? until - past : TimeSpan.Zero;
+    private static TimeSpan Remaining(TimeSpan until, TimeSpan past) => until > past ? until - past : TimeSpan.Zero;
 
     private static long Milliseconds(TimeSpan time) => (long)time.TotalMilliseconds;
 }
@@ -115,18 +115,18 @@ internal static class StorePrimaries
     /// Returns the primary if it has room, otherwise null. Leases must have been expired up to <paramref name="now"/>.
     /// </summary>
     public static Choice? Choose(ManagerState state, string origin, TimeSpan now) =>
-        ReportsOf(state, origin, now).FirstOrDefault(reported => Serves(reported) && TakesClients(reported.Server, state.Settings, now)) is { } owner
+        ReportsOf(state, origin, now).FirstOrDefault(reported => Serves(reported) && AcceptsClients(reported.Server, state.Settings, now)) is { } owner
             ? new Choice(owner.Server, null, ChoiceReason.Origin)
             : null;
 
     /// <summary>Explains why no worker was chosen, without a final period.</summary>
-    public static string WhyNone(ManagerState state, string origin, TimeSpan now) => ReportsOf(state, origin, now).FirstOrDefault() switch
+    public static string ExplainNoPrimary(ManagerState state, string origin, TimeSpan now) => ReportsOf(state, origin, now).FirstOrDefault() switch
     {
         null => $"this manager knows of no store named {origin}; 'backup status' lists the stores",
         { Data.State: OriginState.Elsewhere, Data.Owner: var owner } =>
             $"{owner ?? "another worker"} is the primary for {origin} but has not reported that to this manager; see 'backup status {origin}'",
         var reported when Serves(reported) =>
-            $"{reported.Server.Node} has the data of {origin} but accepts no clients now: {StandingReason.Of(reported.Server, state.Settings, now)}"
+            $"{reported.Server.Node} has the data of {origin} but accepts no clients now: {EligibilityReason.Of(reported.Server, state.Settings, now)}"
             + (IsSilent(reported.Server, state.Settings, now) ? $"; 'backup adopt {origin} --by NODE' moves it to another worker" : ""),
         var reported => $"the data of {origin} is {reported.Data.State.ToWord()} at {reported.Server.Node}{(reported.Data.Why is { } why ? $": {why}" : "")}; see 'backup status {origin}'",
     };
@@ -144,14 +144,14 @@ internal static class StorePrimaries
     /// nowhere
     /// else. A worker that an operator has drained accepts no clients.
     /// </summary>
-    private static bool TakesClients(ServerEntry server, ManagerSettings settings, TimeSpan now)
+    private static bool AcceptsClients(ServerEntry server, ManagerSettings settings, TimeSpan now)
     {
         var lacksItsOwn = server.Report.Origins.Any(data => data.Origin == server.Node && data.State is not (OriginState.Serving or OriginState.Degraded));
-        return (lacksItsOwn || server.Report is { Draining: false } or { LastResort: true }) && server.HasRoomDespiteDraining(settings, now);
+        return (lacksItsOwn || server.Report is { Draining: false } or { LastResort: true }) && server.HasCapacityDespiteDraining(settings, now);
     }
 
     private static bool IsSilent(ServerEntry server, ManagerSettings settings, TimeSpan now) =>
-        server.Judge(settings, now) is Standing.Late or Standing.Unreachable or Standing.Gone;
+        server.Judge(settings, now) is Eligibility.Late or Eligibility.Unreachable or Eligibility.Gone;
 
     // A primary that rejects writes still serves reads.
     private static bool Serves(StoreReport reported) =>
@@ -174,7 +174,7 @@ internal static class LiveWorkers
         var names = NamesOf(gate);
         return new Workers(now >= SettledAfter, [
             .. state.Registry.Servers
-                .Where(server => Lives(server, state.Settings, now))
+                .Where(server => IsLiveWorker(server, state.Settings, now))
                 .OrderByDescending(server => server.Node == request.Origin)
                 .ThenByDescending(server => Rendezvous.Score(origin, server.Hash))
                 .Select(server => KeyValuePair.Create(server.Node, AddressOf(server, names)))
@@ -193,7 +193,7 @@ internal static class LiveWorkers
         return server => AddressOf(server, names);
     }
 
-    private static bool Lives(ServerEntry server, ManagerSettings settings, TimeSpan now) =>
+    private static bool IsLiveWorker(ServerEntry server, ManagerSettings settings, TimeSpan now) =>
         server.Role != 2
         && server.Server.Kind == PeerKind.ClusterActors
         && server.Judge(settings, now).ToState() is ServerState.Up or ServerState.Late or ServerState.Draining;

@@ -42,11 +42,11 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
 
     private const string TickKey = "tick";
     private const string CommandKey = "command";
-    private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
-    private readonly ManagerFigures _figures = ManagerFigures.Of(Context.System);
+    private readonly ManagerStatistics _figures = ManagerStatistics.Of(Context.System);
     private readonly TimeProvider _time;
     private readonly Random _random;
     private readonly long _startedAt;
@@ -101,7 +101,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
                 HandleOrder(order);
                 break;
             case CommandAnswered answered:
-                Advance(CommandAnswers.HandleAnswer(_state, answered, Now));
+                Advance(CommandCompletion.HandleAnswer(_state, answered, Now));
                 break;
             case ServerLinked linked:
                 Apply(SilentServers.Add(_state, linked.Server, Now));
@@ -110,7 +110,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
                 Close(closed);
                 break;
             case IMemberEvent member:
-                Apply(MemberNews.Apply(_state, member, Now));
+                Apply(MemberEventRules.Apply(_state, member, Now));
                 break;
             case ViewFleet view:
                 Sender.Tell(WithOwnProgram(FleetViews.Of(_state, Now, _gate)) with { Events = _state.Events.Newest(view.Events), HasDataView = true });
@@ -119,17 +119,17 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
                 Sender.Tell(_gate.Epoch is null ? NotAuthority.Instance : LiveWorkers.Of(_state, list, Now, _gate));
                 break;
             case LeadershipEvents.LeaderChanged changed:
-                foreach (var notice in LeaderNews.Of(_state, changed))
+                foreach (var notice in LeaderChangeRules.Of(_state, changed))
                     ManagerLog.Write(_log, notice, _throttle);
                 if (_gate.Newest?.State.HasLiveLeader(_gate.Now) == true)
                     Apply(SeenLeader.Observe(_state, _gate));
                 break;
             case CommandDue:
-                Advance(CommandAnswers.Expire(_state, Now));
+                Advance(CommandCompletion.Expire(_state, Now));
                 break;
             case Tick:
                 Apply(SeenLeader.Observe(Housekeeping.Tick(_state, Now), _gate));
-                Advance(CommandAnswers.Expire(_state, Now));
+                Advance(CommandCompletion.Expire(_state, Now));
                 if (_state.Settings.RebalancesSlowly)
                     Rebalance();
                 break;
@@ -175,7 +175,7 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
     {
         if (_gate.Run != _state.Settings.Run)
             _state = _state with { Settings = _state.Settings with { Run = _gate.Run } };
-        if (LeaderNews.Of(_state, reported, _gate) is { } stranded)
+        if (LeaderChangeRules.Of(_state, reported, _gate) is { } stranded)
             ManagerLog.Write(_log, stranded, _throttle);
         var (next, receipt) = ReportIntake.Take(_state, reported, Now);
         _router.Remember(reported.Server, link);
@@ -187,8 +187,8 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
     {
         var ticket = _router.NextTicket();
         var step = _gate.Epoch is null
-            ? CommandOrders.Refuse(_state, order, ticket, LeadershipReplies.NotAuthority(_gate), Now)
-            : CommandOrders.Enqueue(_state, order, ticket, Now, Lease.NewToken);
+            ? CommandDispatch.Refuse(_state, order, ticket, LeadershipReplies.NotAuthority(_gate), Now)
+            : CommandDispatch.Enqueue(_state, order, ticket, Now, Lease.NewToken);
         _router.Await(ticket, Sender);
         Advance(step);
     }
@@ -197,14 +197,14 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
     {
         (_rebalance, var commands) = _rebalance.Tick(_gate.Epoch is not null, _state.Registry, () => FleetViews.Of(_state, Now, _gate).Servers, Now);
         foreach (var command in commands)
-            Advance(CommandOrders.Enqueue(_state, new Command(command, _state.Settings.Node), _router.NextTicket(), Now, Lease.NewToken));
+            Advance(CommandDispatch.Enqueue(_state, new Command(command, _state.Settings.Node), _router.NextTicket(), Now, Lease.NewToken));
     }
 
     private void Close(LinkClosed closed)
     {
         _router.Forget(closed.Link);
         Apply(Departures.Close(_state, closed, Now));
-        Advance(CommandAnswers.Lose(_state, closed, Now));
+        Advance(CommandCompletion.Lose(_state, closed, Now));
     }
 
     /// <summary>Applies a step. A running timer is kept, because it is due before any command that started later.</summary>
@@ -212,10 +212,10 @@ internal sealed class ManagerActor : UntypedActor, IWithTimers
     {
         Apply(step.State);
         _router.Deliver(step.Effects);
-        if (Timers.IsTimerActive(CommandKey) || CommandAnswers.NextDue(_state) is not { } due)
+        if (Timers.IsTimerActive(CommandKey) || CommandCompletion.NextDue(_state) is not { } due)
             return;
         var wait = due - Now;
-        Timers.StartSingleTimer(CommandKey, CommandDue.Instance, wait > ShortestWait ? wait : ShortestWait);
+        Timers.StartSingleTimer(CommandKey, CommandDue.Instance, wait > MinWait ? wait : MinWait);
     }
 
     private void Answer(Allocate request)
@@ -261,8 +261,8 @@ internal static class Departures
             entry with
             {
                 Presence = message.Left ? Presence.Left : Presence.Lost,
-                AwaySince = now,
-                AwayReason = message.Reason,
+                DisconnectedSince = now,
+                DisconnectReason = message.Reason,
             },
             now);
     }
@@ -287,7 +287,7 @@ internal static class Housekeeping
     }
 
     /// <summary>If the registry is full, drops the server that has been gone the longest, if any.</summary>
-    public static ManagerState MakeRoom(ManagerState state, TimeSpan now)
+    public static ManagerState EvictIfFull(ManagerState state, TimeSpan now)
     {
         if (state.Registry.Count < state.Settings.MaxServers)
             return state;
@@ -300,7 +300,7 @@ internal static class Housekeeping
     }
 
     private static bool IsGone(ServerEntry server, ManagerSettings settings, TimeSpan now) =>
-        server.Judge(settings, now) == Standing.Gone;
+        server.Judge(settings, now) == Eligibility.Gone;
 }
 
 /// <summary>Builds a server's warnings (PROTOCOL.md section 4.3, <c>notes</c>): a short label, a colon and a sentence.</summary>
@@ -321,16 +321,16 @@ internal static class ServerNotes
             yield return $"moving clients: has {moving} left to move to other workers";
         if (server.Report.Decommissioned == true)
             yield return $"decommissioned: its data is moved to other workers; 'decommission {server.Node}' shows the progress";
-        if (server.Judge(settings, now) == Standing.Draining
+        if (server.Judge(settings, now) == Eligibility.Draining
             && server.Report.Origins.FirstOrDefault(origin => origin is { State: OriginState.Waiting, Why: not null, IsInCustody: false }) is { } waiting)
             yield return $"rejects writes: {waiting.Why}";
-        if (Namesakes.Describe(server) is { } other)
+        if (DuplicateServers.Describe(server) is { } other)
             yield return $"duplicate: {other}";
         else if (server.ContestLoggedAt is { } at && now - at < ReportIntake.WarningInterval)
             yield return $"duplicate: two servers use the node id {server.Node}, so their client counts are mixed up: give each a unique id (node)";
-        if (server.IsDoubtful && server.Judge(settings, now) is Standing.Doubtful or Standing.Full)
-            yield return $"{Unreached}{StandingReason.OfDoubt(server)}";
-        else if (server is { Unclaimed: > 0, Report.ClientTotal: 0 } && server.Judge(settings, now) is Standing.Eligible or Standing.Full)
-            yield return $"no client yet: no client that was sent to it has connected: can clients reach {StandingReason.Address(server)}?";
+        if (server.IsSuspect && server.Judge(settings, now) is Eligibility.Suspect or Eligibility.Full)
+            yield return $"{Unreached}{EligibilityReason.OfSuspect(server)}";
+        else if (server is { Unclaimed: > 0, Report.ClientTotal: 0 } && server.Judge(settings, now) is Eligibility.Eligible or Eligibility.Full)
+            yield return $"no client yet: no client that was sent to it has connected: can clients reach {EligibilityReason.Address(server)}?";
     }
 }

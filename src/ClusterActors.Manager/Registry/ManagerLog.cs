@@ -31,19 +31,19 @@ internal static class ManagerLog
                     "two servers report as {Node}, on link {Link} and on link {Other}: give each its own node id; their client counts are mixed up until then",
                     contested.Node, contested.Link, contested.Other);
                 break;
-            case ManagerNotice.Unreached unreached:
+            case ManagerNotice.UnreachableByClients unreached:
                 log.Warning(
                     "clients do not seem to reach server {Node} at {Address}: none of its last leases was claimed, while others were. It gets only a few clients until one connects; "
                     + "check its host and port, firewalls and published ports",
-                    unreached.Node, StandingReason.Address(unreached.Ip, unreached.Port));
+                    unreached.Node, EligibilityReason.Address(unreached.Ip, unreached.Port));
                 break;
-            case ManagerNotice.ReachedAgain reached:
+            case ManagerNotice.ReachableByClients reached:
                 log.Info("clients reach server {Node} on link {Link} again", reached.Node, reached.Link);
                 break;
             case ManagerNotice.Duplicate two:
                 log.Warning(
                     "two servers use the node id {Node}, at {First} and at {Second}: the second gets no clients and no commands until you give it another id (node)",
-                    two.Node, Namesakes.AddressOf(two.First), Namesakes.AddressOf(two.Second));
+                    two.Node, DuplicateServers.AddressOf(two.First), DuplicateServers.AddressOf(two.Second));
                 break;
             case ManagerNotice.Dropped dropped:
                 log.Info("server {Node}, last on link {Link}, is gone and no longer listed", dropped.Node, dropped.Link);
@@ -81,7 +81,7 @@ internal static class ManagerLog
             case AllocationGranted granted when decision.Choice is { } choice:
                 log.Debug("allocated {Node} port {Port} under lease {Lease} for key {Key}, against {Other}: {Reason}",
                     granted.Node, granted.Port, granted.Lease, key, choice.Other?.Node ?? "none",
-                    AllocationExplanation.Why(choice, decision.State.Settings));
+                    AllocationExplanation.ExplainChoice(choice, decision.State.Settings));
                 break;
             case AllocationRefused refused:
                 log.Debug("allocated nothing for key {Key}: {Code}, {Reason}", key, refused.Code, refused.Message);
@@ -105,7 +105,7 @@ internal abstract record ManagerNotice
     }
 
     /// <summary>A fleet event that the manager does not log, because another component does.</summary>
-    public sealed record Happened(FleetEventKind Kind, string Node, string Text) : ManagerNotice
+    public sealed record EventOccurred(FleetEventKind Kind, string Node, string Text) : ManagerNotice
     {
         /// <summary>The operator who caused the event, if any.</summary>
         public string? By { get; init; }
@@ -120,10 +120,10 @@ internal abstract record ManagerNotice
     /// <summary>
     /// Clients do not seem to reach a worker: its leases stay unclaimed while those of other workers are claimed.
     /// </summary>
-    public sealed record Unreached(string Node, LinkId Link, string Ip, int Port) : ManagerNotice;
+    public sealed record UnreachableByClients(string Node, LinkId Link, string Ip, int Port) : ManagerNotice;
 
     /// <summary>A client has connected to a doubtful worker.</summary>
-    public sealed record ReachedAgain(string Node, LinkId Link) : ManagerNotice;
+    public sealed record ReachableByClients(string Node, LinkId Link) : ManagerNotice;
 
     /// <summary>Two live servers share a node id. The reports of the second are ignored.</summary>
     public sealed record Duplicate(string Node, LinkedServer First, LinkedServer Second) : ManagerNotice;
@@ -137,8 +137,8 @@ internal abstract record ManagerNotice
     /// <summary>A command was sent to its worker.</summary>
     public sealed record CommandSent(OrderedCommand Command, LinkId Link) : ManagerNotice;
 
-    /// <summary>A command completed. <paramref name="IsOfWorker"/> is true if the reply's text comes from the worker.</summary>
-    public sealed record CommandEnded(OrderedCommand Command, Reply Reply, TimeSpan Elapsed, bool IsOfWorker = false) : ManagerNotice;
+    /// <summary>A command completed. <paramref name="IsWorkerReply"/> is true if the reply's text comes from the worker.</summary>
+    public sealed record CommandEnded(OrderedCommand Command, Reply Reply, TimeSpan Elapsed, bool IsWorkerReply = false) : ManagerNotice;
 
     /// <summary>
     /// A CshBBrain server reports to this manager and cannot follow the leader, whose address is null if unknown.

@@ -9,7 +9,7 @@ namespace ClusterActors.Actors.Manager;
 
 /// <summary>
 /// The manager's immutable state. <see cref="ReportIntake"/>, <see cref="Departures"/>, <see cref="Allocation"/>,
-/// <see cref="CommandOrders"/>, <see cref="CommandAnswers"/> and <see cref="Housekeeping"/> compute the next state from a
+/// <see cref="CommandDispatch"/>, <see cref="CommandCompletion"/> and <see cref="Housekeeping"/> compute the next state from a
 /// message.
 /// </summary>
 /// <remarks>All times are on the manager's clock, which is the monotonic time since the manager started.</remarks>
@@ -56,24 +56,24 @@ internal sealed record ManagerState
     public ManagerState Put(ServerEntry entry, TimeSpan now)
     {
         var standing = entry.Judge(Settings, now);
-        var judged = standing == entry.Standing && standing != Standing.Gone ? entry : entry with
+        var judged = standing == entry.Eligibility && standing != Eligibility.Gone ? entry : entry with
         {
-            Standing = standing,
-            Leases = standing == Standing.Gone ? [] : entry.Leases,
+            Eligibility = standing,
+            Leases = standing == Eligibility.Gone ? [] : entry.Leases,
         };
-        var before = Registry.Find(entry.Node)?.Standing.ToState();
+        var before = Registry.Find(entry.Node)?.Eligibility.ToState();
         var next = this with { Registry = Registry.Put(judged) };
         var state = standing.ToState();
         return before == state
             ? next
             : next.Note(new ManagerNotice.StateChanged(
-                judged.Node, judged.Server.Link, before, state, StandingReason.Of(judged, Settings, now))
-            { Cause = StandingReason.OfAbsence(judged) });
+                judged.Node, judged.Server.Link, before, state, EligibilityReason.Of(judged, Settings, now))
+            { Cause = EligibilityReason.OfAbsence(judged) });
     }
 
     /// <summary>Updates an entry if elapsed time has changed its standing.</summary>
     public ManagerState Refresh(ServerEntry entry, TimeSpan now) =>
-        entry.Judge(Settings, now) == entry.Standing ? this : Put(entry, now);
+        entry.Judge(Settings, now) == entry.Eligibility ? this : Put(entry, now);
 
     /// <summary>Removes a server that is gone.</summary>
     public ManagerState Drop(ServerEntry entry) =>
@@ -151,7 +151,7 @@ public sealed record ManagerSettings
 }
 
 /// <summary>Applies Akka.Cluster membership events to the registry.</summary>
-internal static class MemberNews
+internal static class MemberEventRules
 {
     /// <summary>Updates the server immediately, or at its first report if it has not reported yet.</summary>
     public static ManagerState Apply(ManagerState state, IMemberEvent news, TimeSpan now)
@@ -182,7 +182,7 @@ internal sealed record Membership(MemberState State, TimeSpan Since)
 }
 
 /// <summary>Finds the servers that cannot follow a change of leader.</summary>
-internal static class LeaderNews
+internal static class LeaderChangeRules
 {
     /// <summary>Warns about each CshBBrain server, because it stays with one manager (PROTOCOL.md section 5).</summary>
     public static IEnumerable<ManagerNotice> Of(ManagerState state, LeadershipEvents.LeaderChanged changed) => changed.IsSelf

@@ -8,7 +8,7 @@ namespace ClusterActors.Actors.Manager;
 /// <summary>Applies a report to the registry.</summary>
 /// <remarks>
 /// The link that reported last owns the entry. A duplicate node id never closes a link, because a reconnecting server has two
-/// links for a while. Servers that share a node id are distinguished by their run ids (<see cref="Namesakes"/>). Without run
+/// links for a while. Servers that share a node id are distinguished by their run ids (<see cref="DuplicateServers"/>). Without run
 /// ids, a
 /// duplicate is detected only when an older link is still alive and takes the id back.
 /// </remarks>
@@ -35,11 +35,11 @@ internal static class ReportIntake
         var next = isBound ? state : Rename(SilentServers.Remove(state, link), link, node, now);
         var known = next.Registry.Find(node);
         if (known is null)
-            next = Housekeeping.MakeRoom(next, now);
+            next = Housekeeping.EvictIfFull(next, now);
         if (known is null && next.Registry.Count >= next.Settings.MaxServers)
-            return RefuseForRoom(state, node, link, now);
+            return RefuseAsFull(state, node, link, now);
 
-        if (Namesakes.Judge(next, known, message, now) is { } namesake)
+        if (DuplicateServers.Judge(next, known, message, now) is { } namesake)
             return namesake;
         next = NoteOwner(next, known, link, now, out var contestLoggedAt);
         var isOnTime = known is { Presence: Presence.Linked } && known.Silence(now) <= next.Settings.LateAfter(known.Server.Kind);
@@ -50,7 +50,7 @@ internal static class ReportIntake
             Report = message.Report.Events.Count == 0 ? message.Report : message.Report with { Events = [] },
             ReportedAt = now,
             Presence = Presence.Linked,
-            AwayReason = "",
+            DisconnectReason = "",
             ContestLoggedAt = contestLoggedAt,
         };
         if (message.Report.Leases.Count > 0)
@@ -59,7 +59,7 @@ internal static class ReportIntake
         if (!isBound)
             next = next with { Registry = next.Registry.Bind(link, node) };
         next = ReportedEvents.Note(next, node, known?.Report, message.Report);
-        (entry, var receipt) = Namesakes.CreateReceipt(entry, now);
+        (entry, var receipt) = DuplicateServers.CreateReceipt(entry, now);
         return (next.Put(entry, now), receipt);
     }
 
@@ -84,11 +84,11 @@ internal static class ReportIntake
         if (state.Registry.NodeOf(link) is not { } before)
             return state;
         return state.Registry.Find(before) is { Presence: Presence.Linked } entry && entry.Server.Link == link
-            ? state.Put(entry with { Presence = Presence.Left, AwaySince = now, AwayReason = $"reports as {node} now" }, now)
+            ? state.Put(entry with { Presence = Presence.Left, DisconnectedSince = now, DisconnectReason = $"reports as {node} now" }, now)
             : state;
     }
 
-    private static (ManagerState State, IReportReceipt Receipt) RefuseForRoom(
+    private static (ManagerState State, IReportReceipt Receipt) RefuseAsFull(
         ManagerState state, string node, LinkId link, TimeSpan now)
     {
         var receipt = new ReportRefused(link, "no-capacity",

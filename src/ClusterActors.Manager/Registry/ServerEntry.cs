@@ -28,10 +28,10 @@ internal sealed record ServerEntry
     public TimeSpan OnTimeSince { get; init; }
 
     /// <summary>When the link was lost or the server left. Meaningless while it is linked.</summary>
-    public TimeSpan AwaySince { get; init; }
+    public TimeSpan DisconnectedSince { get; init; }
 
     /// <summary>Why the link closed. Empty while it is linked.</summary>
-    public string AwayReason { get; init; } = "";
+    public string DisconnectReason { get; init; } = "";
 
     /// <summary>Tokens given out for this server, neither claimed nor expired.</summary>
     public ImmutableHashSet<string> Leases { get; init; } = [];
@@ -46,29 +46,29 @@ internal sealed record ServerEntry
     public int Rotation { get; init; }
 
     /// <summary>The result of <see cref="Judge"/> when the entry was last stored.</summary>
-    public Standing Standing { get; init; }
+    public Eligibility Eligibility { get; init; }
 
     /// <summary>Another server that reports under this node id; null when there is none.</summary>
-    public Namesake? Namesake { get; init; }
+    public DuplicateServer? DuplicateServer { get; init; }
 
     /// <summary>When it was last logged that two live links report this node id.</summary>
     public TimeSpan? ContestLoggedAt { get; init; }
 
     /// <summary>Whether clients do not seem to reach it.</summary>
-    public bool IsDoubtful => Unclaimed >= ClaimWatch.LeasesUntilDoubt;
+    public bool IsSuspect => Unclaimed >= ClaimWatch.SuspectThreshold;
 
     /// <summary>1 worker, 2 manager, 3 both. A server that reports no role is a worker.</summary>
     public int Role => Report.Role ?? 1;
 
     /// <summary>Connected clients plus reserved slots.</summary>
-    public int Taken => Math.Max(0, Report.ClientCount) + Leases.Count;
+    public int UsedSlots => Math.Max(0, Report.ClientCount) + Leases.Count;
 
     public int Capacity(ManagerSettings settings) =>
         Math.Max(0, Report.MaxClientCount ?? settings.CshBBrainMaxClientCount);
 
     /// <summary>The used share of the capacity. 1 or more means full.</summary>
     public double Load(ManagerSettings settings) =>
-        Capacity(settings) is > 0 and var capacity ? (double)Taken / capacity : 1;
+        Capacity(settings) is > 0 and var capacity ? (double)UsedSlots / capacity : 1;
 
     /// <summary>The port for the next client, or 0 if none is open.</summary>
     public int NextPort =>
@@ -92,7 +92,7 @@ internal sealed record ServerEntry
 
     /// <summary>Returns when the server became gone, or when it will if it does not return.</summary>
     public TimeSpan GoneSince(ManagerSettings settings) =>
-        Presence == Presence.Left ? AwaySince : AwaySince + settings.ForgetAfter;
+        Presence == Presence.Left ? DisconnectedSince : DisconnectedSince + settings.ForgetAfter;
 
     /// <summary>
     /// Returns whether Akka.Cluster's "unreachable" overrides the open link. The link to a partitioned machine stays open
@@ -110,21 +110,21 @@ internal sealed record ServerEntry
     }
 
     /// <summary>Whether it would have room for a client if it did not report that it is draining.</summary>
-    public bool HasRoomDespiteDraining(ManagerSettings settings, TimeSpan now) =>
-        (this with { Report = Report with { Draining = false } }).Judge(settings, now) is Standing.Eligible or Standing.Doubtful;
+    public bool HasCapacityDespiteDraining(ManagerSettings settings, TimeSpan now) =>
+        (this with { Report = Report with { Draining = false } }).Judge(settings, now) is Eligibility.Eligible or Eligibility.Suspect;
 
     /// <summary>Whether the server can be allocated to at <paramref name="now"/>, and otherwise why not.</summary>
-    public Standing Judge(ManagerSettings settings, TimeSpan now) => Presence switch
+    public Eligibility Judge(ManagerSettings settings, TimeSpan now) => Presence switch
     {
-        Presence.Left => Standing.Gone,
-        Presence.Lost => now - AwaySince > settings.ForgetAfter ? Standing.Gone : Standing.Unreachable,
-        _ when IsDoubted(settings) => Standing.Unreachable,
-        _ when Silence(now) > settings.LateAfter(Server.Kind) => Standing.Late,
-        _ when Report.Draining => Standing.Draining,
-        _ when Role == 2 => Standing.ManagerOnly,
-        _ when NextPort == 0 => Standing.NoPort,
-        _ when Taken >= Capacity(settings) => Standing.Full,
-        _ when IsDoubtful => Standing.Doubtful,
-        _ => Standing.Eligible,
+        Presence.Left => Eligibility.Gone,
+        Presence.Lost => now - DisconnectedSince > settings.ForgetAfter ? Eligibility.Gone : Eligibility.Unreachable,
+        _ when IsDoubted(settings) => Eligibility.Unreachable,
+        _ when Silence(now) > settings.LateAfter(Server.Kind) => Eligibility.Late,
+        _ when Report.Draining => Eligibility.Draining,
+        _ when Role == 2 => Eligibility.ManagerOnly,
+        _ when NextPort == 0 => Eligibility.NoPort,
+        _ when UsedSlots >= Capacity(settings) => Eligibility.Full,
+        _ when IsSuspect => Eligibility.Suspect,
+        _ => Eligibility.Eligible,
     };
 }

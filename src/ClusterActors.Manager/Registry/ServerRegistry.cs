@@ -20,13 +20,13 @@ internal sealed record ServerRegistry
 
     private ImmutableDictionary<LinkId, string> NodesByLink { get; init; } = ImmutableDictionary<LinkId, string>.Empty;
 
-    private ImmutableArray<int> Counts { get; init; } = [.. new int[Enum.GetValues<Standing>().Length]];
+    private ImmutableArray<int> Counts { get; init; } = [.. new int[Enum.GetValues<Eligibility>().Length]];
 
     /// <summary>The workers that were eligible at their last evaluation.</summary>
     public EligibleWorkers Eligible { get; private init; } = EligibleWorkers.Empty;
 
     /// <summary>The workers with room that clients do not seem to reach.</summary>
-    public EligibleWorkers Doubtful { get; private init; } = EligibleWorkers.Empty;
+    public EligibleWorkers SuspectWorkers { get; private init; } = EligibleWorkers.Empty;
 
     /// <summary>The number of workers that are moving their clients.</summary>
     public int MovingCount { get; private init; }
@@ -43,25 +43,25 @@ internal sealed record ServerRegistry
     public string? NodeOf(LinkId link) => NodesByLink.GetValueOrDefault(link);
 
     /// <summary>Counts the servers that had this standing at their last evaluation.</summary>
-    public int CountOf(Standing standing) => Counts[(int)standing];
+    public int CountOf(Eligibility standing) => Counts[(int)standing];
 
     /// <summary>Adds or replaces an entry.</summary>
     public ServerRegistry Put(ServerEntry entry)
     {
         var old = Find(entry.Node);
-        var before = old?.Standing;
+        var before = old?.Eligibility;
         var next = this with { Entries = Entries.SetItem(entry.Node, entry), MovingCount = MovingCount - Moves(old) + Moves(entry) };
-        if (before == entry.Standing)
+        if (before == entry.Eligibility)
             return next;
         return next with
         {
-            Counts = Move(Counts, before, entry.Standing),
-            Eligible = entry.Standing == Standing.Eligible
+            Counts = Move(Counts, before, entry.Eligibility),
+            Eligible = entry.Eligibility == Eligibility.Eligible
                 ? Eligible.Add(entry.Node, entry.Hash)
                 : Eligible.Remove(entry.Node),
-            Doubtful = entry.Standing == Standing.Doubtful
-                ? Doubtful.Add(entry.Node, entry.Hash)
-                : Doubtful.Remove(entry.Node),
+            SuspectWorkers = entry.Eligibility == Eligibility.Suspect
+                ? SuspectWorkers.Add(entry.Node, entry.Hash)
+                : SuspectWorkers.Remove(entry.Node),
         };
     }
 
@@ -70,9 +70,9 @@ internal sealed record ServerRegistry
     {
         Entries = Entries.Remove(entry.Node),
         MovingCount = MovingCount - Moves(Find(entry.Node)),
-        Counts = Move(Counts, Find(entry.Node)?.Standing, null),
+        Counts = Move(Counts, Find(entry.Node)?.Eligibility, null),
         Eligible = Eligible.Remove(entry.Node),
-        Doubtful = Doubtful.Remove(entry.Node),
+        SuspectWorkers = SuspectWorkers.Remove(entry.Node),
     };
 
     /// <summary>Records the node id that a live link reported last.</summary>
@@ -84,7 +84,7 @@ internal sealed record ServerRegistry
 
     private static int Moves(ServerEntry? entry) => entry is { Presence: Presence.Linked, Report.Moving: > 0 } ? 1 : 0;
 
-    private static ImmutableArray<int> Move(ImmutableArray<int> counts, Standing? less, Standing? more)
+    private static ImmutableArray<int> Move(ImmutableArray<int> counts, Eligibility? less, Eligibility? more)
     {
         var next = counts.ToArray();
         if (less is { } from)
@@ -141,7 +141,7 @@ public sealed record LinkedServer(LinkId Link, PeerKind Kind, string Ip, int Clu
 /// <summary>
 /// A second server that reports under a registered node id. <paramref name="Run"/> is null if it sends no run id.
 /// </summary>
-internal sealed record Namesake(LinkedServer Server, string? Run, TimeSpan Since, TimeSpan SeenAt)
+internal sealed record DuplicateServer(LinkedServer Server, string? Run, TimeSpan Since, TimeSpan SeenAt)
 {
     /// <summary>When the duplicate was last logged. Null until both servers are known to be alive.</summary>
     public TimeSpan? LoggedAt { get; init; }
@@ -162,7 +162,7 @@ internal sealed record Namesake(LinkedServer Server, string? Run, TimeSpan Since
 /// The second server's link stays open. It may be the older server, paused while it was replaced, and it must learn over
 /// that link that it is no longer the primary.
 /// </remarks>
-internal static class Namesakes
+internal static class DuplicateServers
 {
     private static readonly TimeSpan RememberFor = TimeSpan.FromMinutes(1);
 
@@ -178,16 +178,16 @@ internal static class Namesakes
             || known.Silence(now) > state.Settings.LateAfter(known.Server.Kind))
             return null;
 
-        var namesake = known.Namesake is { } seen && seen.Run == message.Report.Run && IsFresh(seen, now)
+        var namesake = known.DuplicateServer is { } seen && seen.Run == message.Report.Run && IsFresh(seen, now)
             ? seen with { Server = message.Server, SeenAt = now }
-            : new Namesake(message.Server, message.Report.Run, now, now);
+            : new DuplicateServer(message.Server, message.Report.Run, now, now);
         if (known.ReportedAt <= namesake.Since)
-            return (state.Put(known with { Namesake = namesake }, now), new ReportTaken(message.Server.Link));
+            return (state.Put(known with { DuplicateServer = namesake }, now), new ReportTaken(message.Server.Link));
 
         if (namesake.LoggedAt is { } loggedAt && now - loggedAt < ReportIntake.WarningInterval)
-            return (state.Put(known with { Namesake = namesake }, now), new ReportTaken(message.Server.Link) { IsSecond = true });
+            return (state.Put(known with { DuplicateServer = namesake }, now), new ReportTaken(message.Server.Link) { IsSecond = true });
         return (
-            state.Put(known with { Namesake = namesake with { LoggedAt = now } }, now).Note(new ManagerNotice.Duplicate(known.Node, known.Server, message.Server)),
+            state.Put(known with { DuplicateServer = namesake with { LoggedAt = now } }, now).Note(new ManagerNotice.Duplicate(known.Node, known.Server, message.Server)),
             new ReportTaken(message.Server.Link)
             {
                 IsSecond = true,
@@ -199,24 +199,24 @@ internal static class Namesakes
     public static (ServerEntry Entry, ReportTaken Receipt) CreateReceipt(ServerEntry entry, TimeSpan now)
     {
         // The duplicate has replaced the first server.
-        if (entry.Namesake is { } former && former.Run == entry.Report.Run)
-            entry = entry with { Namesake = null };
+        if (entry.DuplicateServer is { } former && former.Run == entry.Report.Run)
+            entry = entry with { DuplicateServer = null };
         var receipt = new ReportTaken(entry.Server.Link);
-        if (entry.Namesake is not { LoggedAt: not null } namesake)
+        if (entry.DuplicateServer is not { LoggedAt: not null } namesake)
             return (entry, receipt);
         if (!IsFresh(namesake, now))
-            return (entry with { Namesake = null }, receipt);
+            return (entry with { DuplicateServer = null }, receipt);
         return namesake.WarnedAt is { } warnedAt && now - warnedAt < ReportIntake.WarningInterval
             ? (entry, receipt)
-            : (entry with { Namesake = namesake with { WarnedAt = now } }, receipt with { Warning = Describe(entry) });
+            : (entry with { DuplicateServer = namesake with { WarnedAt = now } }, receipt with { Warning = Describe(entry) });
     }
 
     /// <summary>Returns the warning about a server's duplicate, or null if it has none.</summary>
-    public static string? Describe(ServerEntry server) => server.Namesake is { LoggedAt: not null } namesake
+    public static string? Describe(ServerEntry server) => server.DuplicateServer is { LoggedAt: not null } namesake
         ? $"the server at {AddressOf(namesake.Server)} also uses the node id {server.Node}, and gets no clients and no commands: give it another id (node)"
         : null;
 
-    public static string AddressOf(LinkedServer server) => StandingReason.Address(server.Ip, server.ClustersPort);
+    public static string AddressOf(LinkedServer server) => EligibilityReason.Address(server.Ip, server.ClustersPort);
 
-    private static bool IsFresh(Namesake namesake, TimeSpan now) => now - namesake.SeenAt < RememberFor;
+    private static bool IsFresh(DuplicateServer namesake, TimeSpan now) => now - namesake.SeenAt < RememberFor;
 }

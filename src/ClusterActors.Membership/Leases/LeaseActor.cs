@@ -131,7 +131,7 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
             _members[key] = member;
             _downing = _downing.Add(key, isHost);
             if (member.Status == MemberStatus.Exiting)
-                (_state, _otherHosts) = (_state.Left(key), _otherHosts.Remove(key));
+                (_state, _otherHosts) = (_state.WithoutMember(key), _otherHosts.Remove(key));
             else if (isHost && key != _self)
                 (_state, _otherHosts) = (_state.HostJoined(key), _otherHosts.Add(key));
         }
@@ -143,7 +143,7 @@ internal sealed class LeaseActor : UntypedActor, IWithTimers
     {
         // Gossip can skip the status Exiting.
         if (_members.Remove(key, out var last) && last.Status == MemberStatus.Leaving && _downing.Members.GetValueOrDefault(key) is { UnreachableSince: null })
-            _state = _state.Left(key);
+            _state = _state.WithoutMember(key);
         (_downing, _otherHosts) = (_downing.Remove(key), _otherHosts.Remove(key));
     }
 

@@ -57,7 +57,7 @@ internal sealed record LeaseState
     public LeaseState HostJoined(string host) => this with { Witnesses = Witnesses?.Add(host) };
 
     /// <summary>Records a member that has stopped its actors and left gracefully.</summary>
-    public LeaseState Left(string member) => this with { Witnesses = Witnesses?.Remove(member), Confirmed = Confirmed.Remove(member) };
+    public LeaseState WithoutMember(string member) => this with { Witnesses = Witnesses?.Remove(member), Confirmed = Confirmed.Remove(member) };
 
     /// <summary>Handles a reply. A member also sends each request to itself.</summary>
     /// <param name="from">The member that replied.</param>

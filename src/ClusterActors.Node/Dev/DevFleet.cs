@@ -43,7 +43,7 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
             {
                 await Task.WhenAny([view, _isReady ? typed : view, .. _running.Select(node => node.Exited), .. _starting.Select(node => node.Ready)]);
                 if (stop.IsCancellationRequested)
-                    return ExitCodes.Left;
+                    return ExitCodes.Success;
                 if (await ReportNodesAsync() is { } exitCode)
                     return exitCode;
                 if (view.IsCompleted)
@@ -55,14 +55,14 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
                 if (_isReady && typed.IsCompletedSuccessfully)
                 {
                     if (!await ExecuteAsync((await typed).Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries), stop))
-                        return ExitCodes.Left;
+                        return ExitCodes.Success;
                     typed = input.ReadAsync(stop).AsTask();
                 }
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         }
         finally
         {

@@ -43,7 +43,7 @@ internal static class AllocateCommand
 
             if (!json)
                 Show(allocations, console);
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         });
         return command;
     }

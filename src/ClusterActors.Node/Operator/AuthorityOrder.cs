@@ -16,7 +16,7 @@ internal static class AuthorityOrder
         try
         {
             console.WriteLine(line(await order));
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         }
         catch (RequestRefusedException refusal)
         {
@@ -126,7 +126,7 @@ internal static class ReadmitCommand
                 voters = (await managers.ViewAsync(cancellation)).Voters;
             if (Find(voters, name) is not { } address)
             {
-                console.WriteError(WhyNot(voters, name));
+                console.WriteError(DescribeUnknownVoter(voters, name));
                 return ExitCodes.Failed;
             }
 
@@ -147,7 +147,7 @@ internal static class ReadmitCommand
             ? address
             : null;
 
-    private static string WhyNot(IReadOnlyList<VoterView> voters, string name) => voters.Count == 0
+    private static string DescribeUnknownVoter(IReadOnlyList<VoterView> voters, string name) => voters.Count == 0
         ? "The manager reports no voters."
         : $"Unknown voter {name}. The voters are {string.Join(", ", voters.Select(voter => voter.Node is { } node ? $"{node} ({voter.Address})" : voter.Address))}.";
 }

@@ -100,7 +100,7 @@ internal static class ClientsCommand
                 console.WriteLine(ReplyJson.Of(node, page));
             else
                 console.Out.Write(ClientTable.Of(node, list.Which, page, what));
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         }
         catch (RequestRefusedException refusal)
         {

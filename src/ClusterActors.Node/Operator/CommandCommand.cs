@@ -54,7 +54,7 @@ internal static class CommandCommand
         {
             var outcome = await client.CommandAsync(node, what, seq, console.By, cancellation);
             console.WriteLine(json ? ReplyJson.Of(outcome) : CommandLines.Of(outcome));
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         }
         catch (RequestRefusedException refusal)
         {
@@ -210,7 +210,7 @@ internal static class CommandLines
             notes.Add($"{HumanUnits.Count(outcome.Finishing)} still finishing their work");
         if (!outcome.IsKept)
             notes.Add("could not be saved to disk, so a restart reverts it");
-        return Line(outcome.Node, What(outcome), width) + (notes.Count == 0 ? "" : $"  ({string.Join("; ", notes)})");
+        return Line(outcome.Node, DescribeOutcome(outcome), width) + (notes.Count == 0 ? "" : $"  ({string.Join("; ", notes)})");
     }
 
     /// <summary><c>worker-1  refused (port-in-use): port 9091 is taken  (manager 10.0.0.1:9292)</c>.</summary>
@@ -226,7 +226,7 @@ internal static class CommandLines
     public static string TitleOf(ServerCommand.Backup order) =>
         (order.What == BackupOrder.Adopt ? "adoption" : order.What.ToString().ToLowerInvariant()) + (order.Origin is { } origin ? $" of {origin}" : "");
 
-    private static string What(CommandOutcome outcome) => outcome.Command switch
+    private static string DescribeOutcome(CommandOutcome outcome) => outcome.Command switch
     {
         ServerCommand.AddThreads or ServerCommand.RemoveThreads => Change("worker threads", outcome),
         ServerCommand.AddReaderWriters or ServerCommand.RemoveReaderWriters => Change("reader-writers", outcome),

@@ -35,7 +35,7 @@ internal static class DashboardCommand
                 address => console.WriteLine(parsed.GetValue(options.Json) ? $"{{\"url\":\"{address}\"}}" : $"Open {address} in a browser. Press Ctrl-C to stop."),
                 console.WriteError,
                 cancellation);
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         });
         return command;
     }

@@ -90,7 +90,7 @@ internal static class DeleteRoomsCommand
         }
 
         if (deleted.Problem is not { } problem)
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         console.WriteError($"The deletion is incomplete: {problem.TrimEnd('.')}. See 'rooms list', and run the command again.");
         return ExitCodes.Failed;
     }

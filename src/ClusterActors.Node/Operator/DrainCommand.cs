@@ -33,7 +33,7 @@ internal static class DrainCommand
             if (pace.IsGiven(parsed.CommandResult))
                 return await MoveAsync(client, console, name, pace.Read(parsed), json, cancellation);
             var code = await CommandCommand.RunOneAsync(client, console, name, new ServerCommand.Drain(true), null, json, cancellation);
-            return code == ExitCodes.Left && parsed.GetValue(wait)
+            return code == ExitCodes.Success && parsed.GetValue(wait)
                 ? await new DrainWatch(client, console, name, json).RunAsync(parsed.GetValue(timeout), cancellation)
                 : code;
         });
@@ -58,7 +58,7 @@ internal static class DrainCommand
     private static async Task<int> MoveAsync(ManagerClient client, OperatorConsole console, string node, MovePace pace, bool json, CancellationToken cancellation)
     {
         var undo = $"it stays drained (undo with 'clusteractors undrain {node}')";
-        if (WorkerMoves.WhyNoRoom(await client.ViewAsync(cancellation), node) is { } reason)
+        if (WorkerMoves.ExplainMissingCapacity(await client.ViewAsync(cancellation), node) is { } reason)
         {
             console.WriteError($"{reason}. Nothing was changed.");
             return ExitCodes.Failed;
@@ -72,7 +72,7 @@ internal static class DrainCommand
             var progress = await moves.EmptyAsync(node, drained.Clients ?? 0, pace, cancellation);
             console.WriteLine(json ? JsonLines.Of(node, progress) : CommandLines.Line(node, progress.Words, 0));
             if (progress.IsEmpty)
-                return ExitCodes.Left;
+                return ExitCodes.Success;
             console.WriteError(progress.Ended is { } end ? $"{node} {end}." : $"{node} is not empty. Clients may be connecting to it without asking a manager; {undo}.");
         }
         catch (RequestRefusedException refusal) when (WorkerMoves.IsTooOld(refusal))
@@ -108,11 +108,11 @@ internal sealed record DrainProgress(ServerState? State, long Clients, long Leas
     public string Words => State switch
     {
         null => "is not known to the manager",
-        ServerState.Draining or ServerState.Up => $"{Left} left",
-        { } other => $"{Left} left at its last report, now {other.ToString().ToLowerInvariant()}",
+        ServerState.Draining or ServerState.Up => $"{RemainingText} left",
+        { } other => $"{RemainingText} left at its last report, now {other.ToString().ToLowerInvariant()}",
     };
 
-    public string Left => $"{CommandLines.Clients(Clients)} and {CommandLines.Counted(Leases, "outstanding lease")}";
+    public string RemainingText => $"{CommandLines.Clients(Clients)} and {CommandLines.Counted(Leases, "outstanding lease")}";
 
     /// <summary>Reads the progress from a view. A report older than <paramref name="drainedFor"/> predates the drain.</summary>
     public static DrainProgress Of(ViewReply view, string node, TimeSpan drainedFor)
@@ -152,7 +152,7 @@ internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, 
         }
 
         if (sentence is null)
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         console.WriteError(sentence);
         return ExitCodes.Failed;
     }
@@ -174,7 +174,7 @@ internal sealed class DrainWatch(ManagerClient client, OperatorConsole console, 
             if (last is { Ended: { } end })
                 return $"{node} {end}.";
             if (limit is { } max && Elapsed >= max)
-                return $"{node} has {last?.Left ?? "an unknown number of clients"} left after {HumanUnits.Duration(max)}; {Undo}.";
+                return $"{node} has {last?.RemainingText ?? "an unknown number of clients"} left after {HumanUnits.Duration(max)}; {Undo}.";
             await console.PauseAsync(Pause(limit), cancellation);
         }
     }

@@ -113,7 +113,7 @@ internal sealed class EntryRun(ManagerClient client, OperatorConsole console, bo
     private int Finish(string node, List<string> missing)
     {
         if (missing.Count == 0)
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         console.WriteError(CommandLines.Line(node, $"has no entry for {CommandLines.Counted(missing.Count, "key")}: {string.Join(", ", missing)}", 0));
         return ExitCodes.Failed;
     }

@@ -30,7 +30,7 @@ internal sealed class FleetCommand(Func<ManagerClient> connect, OperatorConsole 
         var lines = Channel.CreateBounded<(string Line, bool Done)>(MaxConcurrency);
         var senders = Enumerable.Range(0, Math.Min(MaxConcurrency, targets.Count)).Select(_ => SendAsync(what, targets, width, lines.Writer, cancellation));
         var sending = CompleteAsync(senders, lines.Writer);
-        var code = ExitCodes.Left;
+        var code = ExitCodes.Success;
         await foreach (var (line, done) in lines.Reader.ReadAllAsync(cancellation))
         {
             console.WriteLine(line);

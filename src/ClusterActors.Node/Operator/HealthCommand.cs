@@ -29,7 +29,7 @@ internal static class HealthCommand
                 console.WriteError(problem);
 
             // Docker reserves exit code 2.
-            return problem is null ? ExitCodes.Left : ExitCodes.Failed;
+            return problem is null ? ExitCodes.Success : ExitCodes.Failed;
         });
         return command;
     }

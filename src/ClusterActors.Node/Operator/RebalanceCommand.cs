@@ -48,7 +48,7 @@ internal static class RebalanceCommand
             var plan = BalancePlan.Of((await client.ViewAsync(cancellation)).Nodes, tolerance);
             Print(plan, console, json, isResult: false);
             if (parsed.GetValue(dryRun))
-                return ExitCodes.Left;
+                return ExitCodes.Success;
             if (plan.Moves > 0)
             {
                 plan = await RunAsync(client, console, plan, tolerance, pace.Read(parsed), WorkerMoves.Printer(console, json), cancellation);
@@ -56,7 +56,7 @@ internal static class RebalanceCommand
             }
 
             if (WhyUnbalanced(plan) is not { } reason)
-                return ExitCodes.Left;
+                return ExitCodes.Success;
             console.WriteError(reason);
             return ExitCodes.Failed;
         });
@@ -100,7 +100,7 @@ internal static class RebalanceCommand
         var workers = (await client.ViewAsync(cancellation)).Nodes.Where(server => server is { State: ServerState.Up, Report.Moving: > 0 }).ToList();
         if (workers.Count == 0 && !json)
             console.WriteLine("No rebalance is in progress.");
-        var code = ExitCodes.Left;
+        var code = ExitCodes.Success;
         foreach (var worker in workers)
             code = Math.Max(code, await CommandCommand.RunOneAsync(client, console, worker.Node, ServerCommand.MoveClients.Stop, null, json, cancellation));
         return code;

@@ -45,7 +45,7 @@ internal static class ReloadCommand
                 Print(console, target, isApplied, parsed.GetValue(options.Json));
             if (HasErrors(targets) && !isApplied)
                 console.WriteError("Nothing has changed on any node. Fix the errors and reload again.");
-            return HasErrors(targets) ? ExitCodes.Configuration : targets.Any(target => target.Failure is not null) ? ExitCodes.Failed : ExitCodes.Left;
+            return HasErrors(targets) ? ExitCodes.Configuration : targets.Any(target => target.Failure is not null) ? ExitCodes.Failed : ExitCodes.Success;
         });
         return command;
     }

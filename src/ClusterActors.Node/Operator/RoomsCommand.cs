@@ -100,13 +100,13 @@ internal static class RoomsCommand
         if (json)
         {
             console.WriteLine(view.ToJson());
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         }
 
         if (view.Workers.Count == 0)
         {
             console.WriteLine("No worker reports rooms.");
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         }
 
         var live = rows.Sum(row => row.Figures.Live);
@@ -121,12 +121,12 @@ internal static class RoomsCommand
             row.Figures.Calls == 0 ? HumanUnits.Unknown : string.Create(CultureInfo.InvariantCulture, $"{row.Figures.DurationMs / row.Figures.Calls:N2} ms"),
         })));
         if (view.Running.Count == 0)
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         console.WriteLine("");
         console.Out.Write(TableOf(["type", "id", "worker"], firstNumber: 3, view.Running.Select(room => new[] { room.Type, room.Id, room.Node })));
         if (view.Running.Count == request.Count && live > request.Count)
             console.WriteLine($"and {HumanUnits.Count(live - request.Count)} more (--count lists up to {RoomsRequest.MaxCount})");
-        return ExitCodes.Left;
+        return ExitCodes.Success;
     }
 
     private static int Show(OperatorConsole console, RoomsRequest request, RoomsView view, bool json)
@@ -157,7 +157,7 @@ internal static class RoomsCommand
         }
 
         if (view.Stored?.Problem is not { } problem)
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         console.WriteError(problem);
         return ExitCodes.Failed;
     }

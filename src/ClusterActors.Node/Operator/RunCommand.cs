@@ -82,7 +82,7 @@ internal static class CheckConfigCommand
         {
             foreach (var line in ConfigurationSummary.Describe(options.Load().Settings))
                 console.WriteLine(line);
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         }
         catch (ConfigurationException failure)
         {

@@ -50,7 +50,7 @@ internal sealed class SendCommand(OperatorConsole console)
                 Show(await relay.ExecuteAsync<Presence>(request, cancellation), parsed.GetValue(_options.Json));
             else
                 Show(request, await relay.ExecuteAsync<PushResult>(request, cancellation), parsed.GetValue(_options.Json));
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         });
         return command;
     }

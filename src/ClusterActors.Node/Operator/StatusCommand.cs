@@ -35,7 +35,7 @@ internal static class StatusCommand
                 await new StatusWatch(reader, console, status => Table(status, console), Json) { Events = newest }.RunAsync(json, cancellation);
             else
                 await ShowAsync(reader, console, newest, json, cancellation);
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         });
         return command;
     }

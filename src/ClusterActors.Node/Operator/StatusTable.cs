@@ -81,7 +81,7 @@ internal static class StatusTable
     private static Table Servers(IReadOnlyList<ServerRow> rows, int width)
     {
         var table = new Table { Border = TableBorder.None, ShowHeaders = true };
-        var columns = StatusColumn.Fitting(rows, width);
+        var columns = StatusColumn.SelectForWidth(rows, width);
         foreach (var column in columns)
         {
             var padding = column == columns[^1] ? 0 : StatusColumn.Gap;
@@ -186,7 +186,7 @@ internal sealed record StatusColumn(string Group, string Title, int Rank, Func<S
     ];
 
     /// <summary>Returns the columns that fit the terminal, in display order.</summary>
-    public static IReadOnlyList<StatusColumn> Fitting(IReadOnlyList<ServerRow> rows, int width)
+    public static IReadOnlyList<StatusColumn> SelectForWidth(IReadOnlyList<ServerRow> rows, int width)
     {
         var room = width + Gap;
         var chosen = new HashSet<StatusColumn>();

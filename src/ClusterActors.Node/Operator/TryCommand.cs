@@ -46,7 +46,7 @@ internal static class TryCommand
                     Show(done, count, console);
             }
 
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         });
         return command;
     }

@@ -34,7 +34,7 @@ internal static class VotersCommand
                 console.WriteLine("Write them into clustersServer and clustersWitness on every node before its next start.");
             }
 
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         });
         return command;
     }

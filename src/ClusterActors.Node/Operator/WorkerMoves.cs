@@ -40,7 +40,7 @@ internal sealed class WorkerMoves(ManagerClient client, OperatorConsole console,
     }
 
     /// <summary>Returns why the other workers cannot take the clients of a worker, or null if they can.</summary>
-    public static string? WhyNoRoom(ViewReply view, string node)
+    public static string? ExplainMissingCapacity(ViewReply view, string node)
     {
         var clients = view.Nodes.FirstOrDefault(server => server.Node == node)?.Report.ClientCount ?? 0;
         var room = view.Nodes.Where(server => server.State == ServerState.Up && server.Node != node)

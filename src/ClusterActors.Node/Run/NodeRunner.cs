@@ -27,7 +27,7 @@ internal static class NodeRunner
             var configuration = ConfigurationSource.Open(options.Load);
             var run = RunAsync(configuration, TimeProvider.System, cancellation);
             var limit = ShutdownTimeout + (configuration.Settings.RunsWorker ? configuration.Settings.FleetStore.HandOverTimeout : default);
-            if (await Task.WhenAny(run, TakesTooLongAsync(limit, cancellation)).ConfigureAwait(false) == run)
+            if (await Task.WhenAny(run, WaitForStopTimeoutAsync(limit, cancellation)).ConfigureAwait(false) == run)
                 return await run.ConfigureAwait(false);
             WriteError($"The node did not shut down within {limit.TotalSeconds:0} s. Exiting now.");
             return ExitCodes.Failed;
@@ -39,7 +39,7 @@ internal static class NodeRunner
         }
     }
 
-    private static async Task TakesTooLongAsync(TimeSpan limit, CancellationToken stop)
+    private static async Task WaitForStopTimeoutAsync(TimeSpan limit, CancellationToken stop)
     {
         await Task.Delay(Timeout.InfiniteTimeSpan, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Systemd.Stopping(limit + ExitMargin);
@@ -49,8 +49,8 @@ internal static class NodeRunner
     private static async Task<int> RunAsync(LoadedConfiguration configuration, TimeProvider time, CancellationToken stop)
     {
         var startedAt = time.GetTimestamp();
-        var end = await NodeLife.RunAsync(configuration, isFirst: true, stop).ConfigureAwait(false);
-        if (end is NodeEnd.NotStarted { Reason: var reason })
+        var end = await NodeLifecycle.RunAsync(configuration, isFirst: true, stop).ConfigureAwait(false);
+        if (end is NodeExit.NotStarted { Reason: var reason })
         {
             WriteError($"The node cannot start: {reason}");
             return ExitCodes.NotUsable;
@@ -58,7 +58,7 @@ internal static class NodeRunner
 
         // The node has started once, so its configuration is valid. Restart it until it runs again.
         var backoff = RestartBackoff.First;
-        while (end is not (NodeEnd.Left or NodeEnd.StoreBroken) && !stop.IsCancellationRequested)
+        while (end is not (NodeExit.Graceful or NodeExit.StoreBroken) && !stop.IsCancellationRequested)
         {
             (var pause, backoff) = backoff.After(time.GetElapsedTime(startedAt));
             LogRestart(configuration.Settings, end, pause, time);
@@ -69,11 +69,11 @@ internal static class NodeRunner
 
             // The node must keep what was reloaded, and must not return to withdrawn secrets.
             configuration = configuration.Settings.Source?.InUse ?? configuration;
-            end = await NodeLife.RunAsync(configuration, isFirst: false, stop).ConfigureAwait(false);
+            end = await NodeLifecycle.RunAsync(configuration, isFirst: false, stop).ConfigureAwait(false);
         }
 
-        if (end is not NodeEnd.StoreBroken broken)
-            return ExitCodes.Left;
+        if (end is not NodeExit.StoreBroken broken)
+            return ExitCodes.Success;
         WriteError($"The node stopped because its store is broken: {broken.Reason}");
         return ExitCodes.StoreBroken;
     }
@@ -81,12 +81,12 @@ internal static class NodeRunner
     private static void WriteError(string text) => Console.Error.WriteLine(Journal.Error(text));
 
     // No actor system is running, so write the log line directly.
-    private static void LogRestart(NodeSettings settings, NodeEnd end, TimeSpan pause, TimeProvider time)
+    private static void LogRestart(NodeSettings settings, NodeExit end, TimeSpan pause, TimeProvider time)
     {
         var what = end switch
         {
-            NodeEnd.NotStarted { Reason: var reason } => $"node {settings.Node} could not restart: {reason}; trying again in {pause.TotalSeconds:0} s",
-            NodeEnd.Ended { Reason: var reason } => $"node {settings.Node} has stopped: {reason}; restarting in {pause.TotalSeconds:0} s",
+            NodeExit.NotStarted { Reason: var reason } => $"node {settings.Node} could not restart: {reason}; trying again in {pause.TotalSeconds:0} s",
+            NodeExit.Ended { Reason: var reason } => $"node {settings.Node} has stopped: {reason}; restarting in {pause.TotalSeconds:0} s",
             _ => "",
         };
         Systemd.Restarting(what);
@@ -112,7 +112,7 @@ internal sealed record RunOptions(string? ConfigFile, IReadOnlyList<string> Sets
 internal static class ExitCodes
 {
     /// <summary>The node shut down gracefully, or the command succeeded.</summary>
-    public const int Left = 0;
+    public const int Success = 0;
 
     /// <summary>A failure without a more specific code.</summary>
     public const int Failed = 1;

@@ -88,7 +88,7 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
         var value = Value(name);
         if (!value.IsEmpty && System.Text.Ascii.Equals(value, known))
             return known;
-        if (BackupWords.ToName(value) is { } store)
+        if (BackupWireNames.ToName(value) is { } store)
             known = store;
         else
             Fail(name, value, $"an id of 1-{CommandRequest.MaxNameBytes} bytes without control characters");
@@ -192,7 +192,7 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
         {
             if (name.SequenceEqual("use"u8))
             {
-                use = BackupWords.ToUse(value);
+                use = BackupWireNames.ToUse(value);
                 if (use is null)
                     return (null, $"use {Wording.Quote(value)} must be copy, read or forward");
                 continue;
@@ -201,7 +201,7 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
             var isOrigin = name.SequenceEqual("origin"u8);
             if (!isOrigin && !name.SequenceEqual("node"u8))
                 continue;
-            var id = BackupWords.ToName(value);
+            var id = BackupWireNames.ToName(value);
             if (id is null)
                 return (null, $"{(isOrigin ? "origin" : "node")} {Wording.Quote(value)} must be a node id: 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
             (origin, node) = isOrigin ? (id, node) : (origin, id);
@@ -217,6 +217,6 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
     {
         parameters.Add("origin"u8, Origin);
         parameters.Add("node"u8, Node);
-        parameters.AddUtf8("use"u8, BackupWords.Of(Use));
+        parameters.AddUtf8("use"u8, BackupWireNames.Of(Use));
     }
 }

@@ -113,7 +113,7 @@ public sealed class BackupMessageReader
         if (!line.IsNext("refused"u8))
             return null;
         var word = line.Value("refused"u8);
-        var refusal = BackupWords.ToRefusal(word);
+        var refusal = BackupWireNames.ToRefusal(word);
         if (refusal is null)
             line.Fail("refused"u8, word, "fenced, behind, waits or broken");
         return refusal;
@@ -122,7 +122,7 @@ public sealed class BackupMessageReader
     private static BackupMessage? ReadFetch(ref BackupLine line)
     {
         var word = line.Value("what"u8);
-        if (BackupWords.ToKind(word) is not { } what)
+        if (BackupWireNames.ToKind(word) is not { } what)
         {
             line.Fail("what"u8, word, "entries or log");
             return null;
@@ -137,7 +137,7 @@ public sealed class BackupMessageReader
 }
 
 /// <summary>Converts backup enums to and from their wire names (PROTOCOL.md section 4.10).</summary>
-internal static class BackupWords
+internal static class BackupWireNames
 {
     public static ReadOnlySpan<byte> Of(StreamUse use) => use switch
     {

@@ -100,19 +100,19 @@ public sealed class BackupMessageWriter
                 break;
             case BackupMessage.FetchEntries fetch:
                 line.Add("action"u8, 47);
-                line.AddUtf8("what"u8, BackupWords.Of(FetchKind.Entries));
+                line.AddUtf8("what"u8, BackupWireNames.Of(FetchKind.Entries));
                 line.AddUtf8("after"u8, fetch.After.Span);
                 line.Add("most"u8, fetch.Most);
                 break;
             case BackupMessage.FetchLog fetch:
                 line.Add("action"u8, 47);
-                line.AddUtf8("what"u8, BackupWords.Of(FetchKind.Log));
+                line.AddUtf8("what"u8, BackupWireNames.Of(FetchKind.Log));
                 line.Add("after"u8, fetch.After);
                 line.Add("most"u8, fetch.Most);
                 break;
             case BackupMessage.Fetched fetched:
                 line.Add("action"u8, 47);
-                line.AddUtf8("what"u8, BackupWords.Of(fetched.What));
+                line.AddUtf8("what"u8, BackupWireNames.Of(fetched.What));
                 Add(ref line, "point"u8, fetched.Point);
                 line.Add("more"u8, fetched.HasMore ? 1 : 0);
                 break;
@@ -131,7 +131,7 @@ public sealed class BackupMessageWriter
         line.Add("through"u8, ack.Through);
         line.Add("sent"u8, ack.Sent);
         if (ack.Refused is { } refused)
-            line.AddUtf8("refused"u8, BackupWords.Of(refused));
+            line.AddUtf8("refused"u8, BackupWireNames.Of(refused));
         if (ack.Promised is { } promised)
             Add(ref line, "promised"u8, promised);
         if (ack.Last is { } last)

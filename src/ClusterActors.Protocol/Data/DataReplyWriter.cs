@@ -24,7 +24,7 @@ public static class DataReplyWriter
     {
         var parameters = Begin(writer, true, mark);
         WriteVersion(writer, ref parameters, version);
-        parameters.AddUtf8("acks"u8, DataWords.Of(acks));
+        parameters.AddUtf8("acks"u8, DataWireNames.Of(acks));
     }
 
     /// <summary>Writes the reply to a successful read.</summary>
@@ -103,7 +103,7 @@ public static class DataReplyWriter
     {
         ArgumentNullException.ThrowIfNull(writer);
         var parameters = new ParameterWriter(writer);
-        parameters.AddUtf8("event"u8, DataWords.Of(kind));
+        parameters.AddUtf8("event"u8, DataWireNames.Of(kind));
         if (origin is not null)
             parameters.Add("origin"u8, origin);
         parameters.AddUtf8("key"u8, key);

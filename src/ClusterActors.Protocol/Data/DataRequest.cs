@@ -121,15 +121,15 @@ public ref struct DataRequest
     {
         if (!given.Op.IsGiven)
         {
-            Fail($"there is no op; it must be one of {DataWords.Operations}");
+            Fail($"there is no op; it must be one of {DataWireNames.Operations}");
             return;
         }
 
-        Operation = DataWords.ToOperation(given.Op.Bytes);
+        Operation = DataWireNames.ToOperation(given.Op.Bytes);
         if (Operation == DataOperation.None)
-            Failure = new DataFailure(DataCode.UnknownAction, $"op {Wording.Quote(given.Op.Bytes)} is not known here; it must be one of {DataWords.Operations}");
+            Failure = new DataFailure(DataCode.UnknownAction, $"op {Wording.Quote(given.Op.Bytes)} is not known here; it must be one of {DataWireNames.Operations}");
         else if (Operation != DataOperation.Put && !body.Bytes.IsEmpty)
-            Fail($"{DataWords.Of(Operation)} takes no value, but {body.Bytes.Length} bytes follow the line feed");
+            Fail($"{DataWireNames.Of(Operation)} takes no value, but {body.Bytes.Length} bytes follow the line feed");
         else
             TakeParameters(given, isBinary, body, room);
         if (given.Origin.IsGiven)
@@ -138,7 +138,7 @@ public ref struct DataRequest
 
     private void TakeOrigin(ReadOnlySpan<byte> origin)
     {
-        Origin = BackupWords.ToName(origin);
+        Origin = BackupWireNames.ToName(origin);
         if (Origin is null)
             Fail($"origin {Wording.Quote(origin)} must be a node id: 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
     }
@@ -174,7 +174,7 @@ public ref struct DataRequest
     private void TakeWatched(in DataParameters given, int room)
     {
         if (given.Key.IsGiven && given.Prefix.IsGiven)
-            Fail($"{DataWords.Of(Operation)} takes key or prefix, not both");
+            Fail($"{DataWireNames.Of(Operation)} takes key or prefix, not both");
         else if (Operation == DataOperation.Watch && !given.Key.IsGiven && !given.Prefix.IsGiven)
             Fail("watch needs key or prefix; an empty prefix matches every key");
         else if (given.Key.IsGiven)
@@ -188,7 +188,7 @@ public ref struct DataRequest
         HasKey = true;
         Key = TakeText("key", key, room);
         if (!key.IsGiven)
-            Fail($"{DataWords.Of(Operation)} needs key");
+            Fail($"{DataWireNames.Of(Operation)} needs key");
         else if (Key.IsEmpty)
             Fail($"key '' must be 1-{DataLimits.MaxKeyBytes} bytes of UTF-8");
     }

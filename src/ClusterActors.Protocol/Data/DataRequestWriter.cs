@@ -80,7 +80,7 @@ public static class DataRequestWriter
     {
         ArgumentNullException.ThrowIfNull(writer);
         var parameters = new ParameterWriter(writer);
-        parameters.Add("op"u8, DataWords.Of(operation));
+        parameters.Add("op"u8, DataWireNames.Of(operation));
         if (seq is not null)
             parameters.Add("seq"u8, seq);
         if (origin is not null)

@@ -70,7 +70,7 @@ public sealed class FrameReader : IDisposable
     private int Room => _rules.MaxMessageBytes - _fragments.Length;
 
     // A frame is cut after a multiple of the masking key's length, so that the same key unmasks the rest.
-    private int RoomInWholeMasks => Math.Max(sizeof(uint), Room - (Room % sizeof(uint)));
+    private int MaskAlignedCapacity => Math.Max(sizeof(uint), Room - (Room % sizeof(uint)));
 
     /// <summary>Sets the size limit for subsequent messages, for example after a link has authenticated.</summary>
     public void Allow(int maxMessageBytes) => _rules = _rules with { MaxMessageBytes = maxMessageBytes };
@@ -155,7 +155,7 @@ public sealed class FrameReader : IDisposable
             }
 
             var endsPiece = !header.IsControl && header.PayloadLength > Room;
-            var length = start + (int)(endsPiece ? Math.Min(header.PayloadLength, RoomInWholeMasks) : header.PayloadLength);
+            var length = start + (int)(endsPiece ? Math.Min(header.PayloadLength, MaskAlignedCapacity) : header.PayloadLength);
             if (rest.Length < length)
                 return FrameEvent.NeedMore(length);
             consumed += length;

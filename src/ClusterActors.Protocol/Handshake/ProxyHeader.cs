@@ -163,7 +163,7 @@ public static class ForwardedFor
             if (Ascii.EqualsIgnoreCase(name, "X-Forwarded-For"u8))
                 common.AddRange(Encoding.Latin1.GetString(value).Split(',', StringSplitOptions.TrimEntries));
             else if (Ascii.EqualsIgnoreCase(name, "Forwarded"u8))
-                standard.AddRange(Encoding.Latin1.GetString(value).Split(',').Select(ForOf));
+                standard.AddRange(Encoding.Latin1.GetString(value).Split(',').Select(ParseForParameter));
         }
 
         isStandard = common.Count == 0;
@@ -171,7 +171,7 @@ public static class ForwardedFor
     }
 
     /// <summary>The node of <c>for=192.0.2.60;proto=http</c>, without its quotes.</summary>
-    private static string ForOf(string element) => element
+    private static string ParseForParameter(string element) => element
         .Split(';', StringSplitOptions.TrimEntries)
         .Where(pair => pair.StartsWith("for=", StringComparison.OrdinalIgnoreCase))
         .Select(pair => pair["for=".Length..].Trim('"'))

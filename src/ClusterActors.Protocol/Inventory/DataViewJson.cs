@@ -32,7 +32,7 @@ internal static class DataViewJson
         {
             IsSettled = members.FlagIfAny("settled") ?? false,
             StoreId = members.TextIfAny("storeId"),
-            LastBackupAt = members.WholeIfAny("lastBackup", DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } time
+            LastBackupAt = members.OptionalInteger("lastBackup", DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } time
                 ? DateTimeOffset.FromUnixTimeMilliseconds(time)
                 : null,
             Partitions = members.Objects("partitions", ReadStore, FleetPartitions.MaxCount),
@@ -51,7 +51,7 @@ internal static class DataViewJson
         if (store.IsInCustody)
             json.WriteBoolean("custody"u8, true);
         if (store.Acks is { } acks)
-            json.WriteString("acks"u8, DataWords.Of(acks));
+            json.WriteString("acks"u8, DataWireNames.Of(acks));
         json.WriteNumber("needed"u8, store.Needed);
         json.WriteNumber("wanted"u8, store.Wanted);
         WriteNumber(json, "sequence"u8, store.Sequence);
@@ -71,13 +71,13 @@ internal static class DataViewJson
         {
             Primary = members.TextIfAny("primary"),
             IsInCustody = members.FlagIfAny("custody") ?? false,
-            Acks = members.TextIfAny("acks") is { } acks ? DataWords.ToAckLevel(Encoding.UTF8.GetBytes(acks)) : null,
+            Acks = members.TextIfAny("acks") is { } acks ? DataWireNames.ToAckLevel(Encoding.UTF8.GetBytes(acks)) : null,
             Needed = (int)members.Whole("needed", int.MaxValue, 0),
             Wanted = (int)members.Whole("wanted", int.MaxValue, 0),
-            Sequence = members.WholeIfAny("sequence", long.MaxValue),
-            ScrubbedMs = members.WholeIfAny("scrubbed", long.MaxValue),
-            Repaired = (int?)members.WholeIfAny("repaired", int.MaxValue),
-            ProgressDone = members.WholeIfAny("done", long.MaxValue),
+            Sequence = members.OptionalInteger("sequence", long.MaxValue),
+            ScrubbedMs = members.OptionalInteger("scrubbed", long.MaxValue),
+            Repaired = (int?)members.OptionalInteger("repaired", int.MaxValue),
+            ProgressDone = members.OptionalInteger("done", long.MaxValue),
             Replicas = members.Objects("replicas", OriginViewJson.ReadReplica, MaxReplicas),
             Move = members.TextIfAny("move"),
             Problem = members.TextIfAny("problem"),
@@ -102,7 +102,7 @@ internal static class DataViewJson
             Address = members.TextIfAny("address"),
             IsLive = members.FlagIfAny("live") ?? false,
             IsLeaving = members.FlagIfAny("leaving") ?? false,
-            FreeBytes = members.WholeIfAny("freeBytes", long.MaxValue),
+            FreeBytes = members.OptionalInteger("freeBytes", long.MaxValue),
         };
         return members.Reason is null ? worker : null;
     }

@@ -102,7 +102,7 @@ public sealed record AllocationReply(
         var values = new ReplyReader(reply);
         var (ip, port, node) = (values.Text("ip"), values.Whole("port", 1, 65535), values.Text("node"));
         var (lease, expires) = (values.Text("lease"), values.Whole("expires", 0, int.MaxValue));
-        var epoch = values.WholeIfAny("epoch", 0, long.MaxValue);
+        var epoch = values.OptionalInteger("epoch", 0, long.MaxValue);
         reason = values.Reason;
         if (reason is null && !LeaseToken.IsValid(lease))
             reason = $"lease {Wording.Quote(lease)} must be {LeaseToken.Form}";

@@ -23,7 +23,7 @@ public sealed record AuthenticateRequest(string Node, AccessScope Scope, string 
         {
             if (name.SequenceEqual("node"u8))
             {
-                node = Backup.BackupWords.ToName(value);
+                node = Backup.BackupWireNames.ToName(value);
                 if (node is null)
                     return (null, $"node {Wording.Quote(value)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
             }

@@ -66,13 +66,13 @@ internal ref struct AuthorityReader
             return CommandReader.TakeName("by", value, ref _by);
         return action switch
         {
-            MoveAction => TakeOfMove(name, value),
-            ForceAction => TakeOfForce(name, value),
+            MoveAction => TakeMoveParameter(name, value),
+            ForceAction => TakeForceParameter(name, value),
             _ => null,
         };
     }
 
-    private string? TakeOfMove(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
+    private string? TakeMoveParameter(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
         if (name.SequenceEqual("node"u8))
             return CommandReader.TakeName("node", value, ref _node);
@@ -83,7 +83,7 @@ internal ref struct AuthorityReader
         return name.SequenceEqual("epoch"u8) ? TakeEpoch(value) : null;
     }
 
-    private string? TakeOfForce(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
+    private string? TakeForceParameter(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
         if (name.SequenceEqual("voters"u8))
             return TakeVoters(value);

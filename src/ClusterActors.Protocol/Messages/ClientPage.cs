@@ -153,7 +153,7 @@ internal ref struct ClientCommandReader
     private int? _pageSize;
     private string? _reason;
 
-    private readonly ClientFilter Which => new() { Id = _client, Address = _address, User = _user };
+    private readonly ClientFilter Filter => new() { Id = _client, Address = _address, User = _user };
 
     /// <summary>Whether either action has this parameter.</summary>
     public static bool Knows(ReadOnlySpan<byte> name) =>
@@ -165,7 +165,7 @@ internal ref struct ClientCommandReader
     {
         _ when name.SequenceEqual("client"u8) => TakeId("client", value, ref _client),
         _ when name.SequenceEqual("before"u8) => TakeId("before", value, ref _before),
-        _ when name.SequenceEqual("address"u8) => CommandReader.TakeName("address", value, ref _address) ?? Which.WhyNot(),
+        _ when name.SequenceEqual("address"u8) => CommandReader.TakeName("address", value, ref _address) ?? Filter.WhyNot(),
         _ when name.SequenceEqual("user"u8) => CommandReader.TakeName("user", value, ref _user),
         _ when name.SequenceEqual("reason"u8) => TakeReason(value),
         _ => CommandReader.TakeNumber("most", value, 1, ref _pageSize) ?? (_pageSize > ClientPage.MaxClients ? $"most {_pageSize} must be a whole number from 1 to {ClientPage.MaxClients}" : null),
@@ -174,9 +174,9 @@ internal ref struct ClientCommandReader
     /// <summary>Returns the command, or <see langword="null"/> if a parameter is missing.</summary>
     public readonly ServerCommand? Build(long action) => action switch
     {
-        12 => new ServerCommand.ListClients(Which, _before, _pageSize ?? ClientPage.UsualClients),
-        _ when Which == ClientFilter.All => null,
-        _ => new ServerCommand.Disconnect(Which, _reason),
+        12 => new ServerCommand.ListClients(Filter, _before, _pageSize ?? ClientPage.UsualClients),
+        _ when Filter == ClientFilter.All => null,
+        _ => new ServerCommand.Disconnect(Filter, _reason),
     };
 
     private static string? TakeId(string name, ReadOnlySpan<byte> value, ref long? target)

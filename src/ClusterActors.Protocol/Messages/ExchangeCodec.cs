@@ -18,7 +18,7 @@ public static class ExchangeCodec
     // Text whose escapes add more bytes is sent in a binary message, so that text has the same size limit as other content.
     private const int MaxEscapeBytes = 2048;
 
-    private static ReadOnlySpan<byte> Again => "again-"u8;
+    private static ReadOnlySpan<byte> ResendPrefix => "again-"u8;
 
     /// <summary>Writes a request.</summary>
     /// <returns>Whether it must be sent as a binary message rather than as text.</returns>
@@ -29,7 +29,7 @@ public static class ExchangeCodec
         if (request.Node is { } node)
             parameters.Add("node"u8, node);
         if (request.IsResent)
-            parameters.AddUtf8("for"u8, (byte[])[.. Again, .. ToWord(request.Use)]);
+            parameters.AddUtf8("for"u8, (byte[])[.. ResendPrefix, .. ToWord(request.Use)]);
         else if (request.Use != ExchangeUse.Handler)
             parameters.AddUtf8("for"u8, ToWord(request.Use));
         if (request.Stream != 0)
@@ -111,8 +111,8 @@ public static class ExchangeCodec
             else if (name.SequenceEqual("for"u8))
             {
                 var word = CommandReader.Plain(value);
-                isResent = word.StartsWith(Again);
-                if (ToUse(isResent ? word[Again.Length..] : word) is not { } given)
+                isResent = word.StartsWith(ResendPrefix);
+                if (ToUse(isResent ? word[ResendPrefix.Length..] : word) is not { } given)
                     return (null, $"for {Wording.Quote(value)} must be handler, clients, entries or groups");
                 use = given;
             }

@@ -34,7 +34,7 @@ internal sealed class JsonObjectReader
 
     public string? TextIfAny(string name) => Find(name) is null ? null : Text(name);
 
-    public long? WholeIfAny(string name, long max) => Find(name) is null ? null : Whole(name, max, 0);
+    public long? OptionalInteger(string name, long max) => Find(name) is null ? null : Whole(name, max, 0);
 
     public bool? FlagIfAny(string name)
     {
@@ -70,7 +70,7 @@ internal sealed class JsonObjectReader
     /// <summary>Reads a required server state.</summary>
     public ServerState State(string name)
     {
-        if (ServerStateWords.FromWord(Text(name)) is { } state)
+        if (ServerStateNames.FromWord(Text(name)) is { } state)
             return state;
         Refuse($"{name} must be up, late, unreachable, draining or gone");
         return default;
@@ -78,7 +78,7 @@ internal sealed class JsonObjectReader
 
     /// <summary>Reads an Akka.Cluster member state; <see langword="null"/> if it is absent or only a newer manager knows it.</summary>
     public MemberState? Member(string name) =>
-        Find(name) is { ValueKind: JsonValueKind.String } member && TryGetText(member, out var text) ? MemberStateWords.FromWord(text) : null;
+        Find(name) is { ValueKind: JsonValueKind.String } member && TryGetText(member, out var text) ? MemberStateNames.FromWord(text) : null;
 
     /// <summary>Reads an array of objects; empty if it is absent.</summary>
     public IReadOnlyList<T> Objects<T>(string name, Func<JsonObjectReader, T?> readMembers, int maxCount)

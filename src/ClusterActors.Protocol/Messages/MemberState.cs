@@ -18,7 +18,7 @@ public enum MemberState
 }
 
 /// <summary>The wire names of <see cref="MemberState"/> values (PROTOCOL.md section 4.3).</summary>
-internal static class MemberStateWords
+internal static class MemberStateNames
 {
     public static string ToWord(this MemberState state) => state switch
     {

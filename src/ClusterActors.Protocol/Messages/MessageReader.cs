@@ -132,7 +132,7 @@ public static class MessageReader
             }
             else if (name.SequenceEqual("origin"u8))
             {
-                origin = BackupWords.ToName(value);
+                origin = BackupWireNames.ToName(value);
                 if (origin is null)
                     return (null, $"origin {Wording.Quote(value)} must be a node id: 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
             }

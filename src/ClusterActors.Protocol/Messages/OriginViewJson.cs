@@ -8,7 +8,7 @@ namespace ClusterActors.Protocol.Messages;
 internal static class OriginViewJson
 {
     /// <summary>Returns the origins that fit in a report: the worst ones, in their original order.</summary>
-    public static IReadOnlyList<OriginView> Fitting(IReadOnlyList<OriginView> origins) =>
+    public static IReadOnlyList<OriginView> SelectForReport(IReadOnlyList<OriginView> origins) =>
         Worst(origins, OriginView.MaxOrigins, origin => (int)origin.State);
 
     public static void Write(Utf8JsonWriter json, OriginView origin)
@@ -22,7 +22,7 @@ internal static class OriginViewJson
         if (origin.IsInCustody)
             json.WriteBoolean("custody"u8, true);
         if (origin.Acks is { } acks)
-            json.WriteString("acks"u8, DataWords.Of(acks));
+            json.WriteString("acks"u8, DataWireNames.Of(acks));
         json.WriteNumber("wanted"u8, origin.Wanted);
         WriteNumber(json, "sequence"u8, origin.Sequence);
         WriteNumber(json, "committed"u8, origin.Committed);
@@ -33,7 +33,7 @@ internal static class OriginViewJson
         if (origin.Copies.Count == 0)
             return;
         json.WritePropertyName("copies"u8);
-        JsonArrays.Write(json, Worst(origin.Copies, OriginView.MaxCopies, Trouble), WriteReplica);
+        JsonArrays.Write(json, Worst(origin.Copies, OriginView.MaxCopies, Severity), WriteReplica);
     }
 
     public static OriginView? Read(JsonObjectReader members)
@@ -43,14 +43,14 @@ internal static class OriginViewJson
             Why = members.TextIfAny("why"),
             Owner = members.TextIfAny("owner"),
             IsInCustody = members.FlagIfAny("custody") ?? false,
-            Acks = members.TextIfAny("acks") is { } acks ? DataWords.ToAckLevel(Encoding.UTF8.GetBytes(acks)) : null,
+            Acks = members.TextIfAny("acks") is { } acks ? DataWireNames.ToAckLevel(Encoding.UTF8.GetBytes(acks)) : null,
             Wanted = (int)members.Whole("wanted", int.MaxValue, 0),
-            Sequence = members.WholeIfAny("sequence", long.MaxValue),
-            Committed = members.WholeIfAny("committed", long.MaxValue),
-            ScrubbedMs = members.WholeIfAny("scrubbed", long.MaxValue),
-            Repaired = (int?)members.WholeIfAny("repaired", int.MaxValue),
-            ProgressDone = members.WholeIfAny("done", long.MaxValue),
-            ProgressAll = members.WholeIfAny("of", long.MaxValue),
+            Sequence = members.OptionalInteger("sequence", long.MaxValue),
+            Committed = members.OptionalInteger("committed", long.MaxValue),
+            ScrubbedMs = members.OptionalInteger("scrubbed", long.MaxValue),
+            Repaired = (int?)members.OptionalInteger("repaired", int.MaxValue),
+            ProgressDone = members.OptionalInteger("done", long.MaxValue),
+            ProgressAll = members.OptionalInteger("of", long.MaxValue),
             Copies = members.Objects("copies", ReadReplica, OriginView.MaxCopies),
         };
         CheckName(members, "origin", origin.Origin);
@@ -87,7 +87,7 @@ internal static class OriginViewJson
             members.Refuse($"{member} {Wording.Quote(name)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
     }
 
-    private static int Trouble(CopyView replica) => replica switch
+    private static int Severity(CopyView replica) => replica switch
     {
         { IsThere: false } => 3,
         { Counts: false } => 2,

@@ -58,7 +58,7 @@ internal sealed class ReplyReader(Reply reply)
         return "";
     }
 
-    public long? WholeIfAny(string name, long min, long max) => reply.Find(name) is null ? null : Whole(name, min, max);
+    public long? OptionalInteger(string name, long min, long max) => reply.Find(name) is null ? null : Whole(name, min, max);
 
     /// <summary>Reads a required integer.</summary>
     public long Whole(string name, long min, long max)

@@ -119,7 +119,7 @@ internal ref struct ReportReader
     {
         var good = NumberReading.TryReadWhole(value, max, out var number);
         field = (int)number;
-        return good || Refuse(WholeUpTo(max));
+        return good || Refuse(DescribeIntegerRange(max));
     }
 
     private bool Whole(scoped ReadOnlySpan<byte> value, int max, ref int? field)
@@ -134,7 +134,7 @@ internal ref struct ReportReader
     {
         var good = NumberReading.TryReadWhole(value, long.MaxValue, out var number);
         field = number;
-        return good || Refuse(WholeUpTo(long.MaxValue));
+        return good || Refuse(DescribeIntegerRange(long.MaxValue));
     }
 
     private bool Role(scoped ReadOnlySpan<byte> value)
@@ -246,5 +246,5 @@ internal ref struct ReportReader
         return false;
     }
 
-    private static string WholeUpTo(long max) => $"a whole number from 0 to {max}";
+    private static string DescribeIntegerRange(long max) => $"a whole number from 0 to {max}";
 }

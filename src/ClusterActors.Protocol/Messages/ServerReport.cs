@@ -229,7 +229,7 @@ internal static class ReportFields
         if (report.Leases.Count > 0)
             sink.Texts("leases"u8, report.Leases);
         if (report.Origins.Count > 0)
-            sink.Objects("origins"u8, OriginViewJson.Fitting(report.Origins), OriginViewJson.Write);
+            sink.Objects("origins"u8, OriginViewJson.SelectForReport(report.Origins), OriginViewJson.Write);
         if (report.Events.Count > 0)
             sink.Objects("events"u8, [.. report.Events.TakeLast(FleetEvent.MaxReported)], FleetEventJson.WriteReported);
     }

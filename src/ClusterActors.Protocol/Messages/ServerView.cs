@@ -68,7 +68,7 @@ public enum ServerState
 }
 
 /// <summary>Converts a <see cref="ServerState"/> to and from its wire name (PROTOCOL.md section 4).</summary>
-internal static class ServerStateWords
+internal static class ServerStateNames
 {
     public static string ToWord(this ServerState state) => state switch
     {

@@ -86,7 +86,7 @@ public sealed record ViewReply(int Count, string? Authority, long Epoch, string 
         var values = new ReplyReader(reply);
         var (count, epoch) = (values.Whole("count", 0, int.MaxValue), values.Whole("epoch", 0, long.MaxValue));
         var (manager, json) = (values.Text("manager"), values.Text("nodes"));
-        var (since, holder) = (values.WholeIfAny("since", 0, long.MaxValue), reply.Find("holder"));
+        var (since, holder) = (values.OptionalInteger("since", 0, long.MaxValue), reply.Find("holder"));
         reason = values.Reason ?? JsonArrays.TryRead("nodes", json, ServerViewJson.Read, out nodes);
         if (reason is null && holder is not null && !ClusterAddress.IsValid(holder))
             reason = $"holder {Wording.Quote(holder)} must be {ClusterAddress.Form}";
@@ -214,17 +214,17 @@ internal static class VoterViewJson
         var voter = new VoterView(members.Text("address"))
         {
             Node = members.TextIfAny("node"),
-            Role = (int?)members.WholeIfAny("role", 3),
+            Role = (int?)members.OptionalInteger("role", 3),
             Release = members.TextIfAny("release"),
-            Uptime = members.WholeIfAny("uptime", long.MaxValue),
+            Uptime = members.OptionalInteger("uptime", long.MaxValue),
             Linked = members.FlagIfAny("linked") ?? false,
-            Seen = members.WholeIfAny("seen", long.MaxValue),
-            Promised = members.WholeIfAny("promised", long.MaxValue),
+            Seen = members.OptionalInteger("seen", long.MaxValue),
+            Promised = members.OptionalInteger("promised", long.MaxValue),
             Admitted = members.FlagIfAny("admitted"),
-            Silent = members.WholeIfAny("silent", long.MaxValue),
-            Lease = members.WholeIfAny("lease", long.MaxValue),
+            Silent = members.OptionalInteger("silent", long.MaxValue),
+            Lease = members.OptionalInteger("lease", long.MaxValue),
             Holder = members.TextIfAny("holder"),
-            Epoch = members.WholeIfAny("epoch", long.MaxValue),
+            Epoch = members.OptionalInteger("epoch", long.MaxValue),
         };
         if (!ClusterAddress.IsValid(voter.Address))
             members.Refuse($"address {Wording.Quote(voter.Address)} must be {ClusterAddress.Form}");

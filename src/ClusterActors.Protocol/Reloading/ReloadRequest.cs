@@ -33,7 +33,7 @@ public sealed record ReloadRequest : Message
             }
             else if (name.SequenceEqual("by"u8))
             {
-                request = request with { By = Backup.BackupWords.ToName(value) };
+                request = request with { By = Backup.BackupWireNames.ToName(value) };
                 if (request.By is null)
                     return (null, $"by {Wording.Quote(value)} must be 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters");
             }

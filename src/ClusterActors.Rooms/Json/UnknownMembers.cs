@@ -30,7 +30,7 @@ internal static class UnknownMembers
             if (Find(stored, contract).Any())
                 CarryOverItems(storedItems, nextItems, ContractOf(contract.ElementType!, contract));
         }
-        else if (stored is JsonObject before && next is JsonObject after && IsSameThing(before, after, contract))
+        else if (stored is JsonObject before && next is JsonObject after && IsSameEntity(before, after, contract))
         {
             foreach (var child in ChildrenOf(before, contract))
             {
@@ -42,7 +42,7 @@ internal static class UnknownMembers
         }
     }
 
-    private static bool IsSameThing(JsonObject before, JsonObject after, JsonTypeInfo contract) =>
+    private static bool IsSameEntity(JsonObject before, JsonObject after, JsonTypeInfo contract) =>
         DerivedContract(before, contract) == DerivedContract(after, contract)
         && (before.Parent is null || contract.Kind != JsonTypeInfoKind.Object || KeyOf(before) is not (Id, _) || KeyOf(before) == KeyOf(after));
 

@@ -30,7 +30,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
     private sealed record Shape(JsonTypeInfoKind Kind, FieldInfo[] Fields, PropertyInfo? Comparer);
 
     /// <summary>Ends cycles. Most values are shallow, so it begins to remember objects only at a certain depth.</summary>
-    private struct Trail
+    private struct CycleGuard
     {
         public int Depth;
         public HashSet<object>? Seen;
@@ -46,7 +46,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
     /// <summary>Returns the first difference, or <see langword="null"/> if there is none.</summary>
     public Difference? Compare(object? value, object? copy)
     {
-        var trail = default(Trail);
+        var trail = default(CycleGuard);
         return Compare(value, copy, ref trail);
     }
 
@@ -125,7 +125,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
             : new Shape(kind, FieldsOf(type, isCollection), isCollection ? RoomContracts.ComparerOf(type) : null);
     }, options);
 
-    private Difference? Compare(object? value, object? copy, ref Trail trail)
+    private Difference? Compare(object? value, object? copy, ref CycleGuard trail)
     {
         switch (value, copy)
         {
@@ -162,7 +162,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
         return difference;
     }
 
-    private Difference? CompareFields(object value, object copy, Shape shape, ref Trail trail)
+    private Difference? CompareFields(object value, object copy, Shape shape, ref CycleGuard trail)
     {
         foreach (var field in shape.Fields)
         {
@@ -173,7 +173,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
         return null;
     }
 
-    private Difference? CompareCollections(IEnumerable value, IEnumerable copy, Shape shape, ref Trail trail)
+    private Difference? CompareCollections(IEnumerable value, IEnumerable copy, Shape shape, ref CycleGuard trail)
     {
         var comparer = ShapeOf(copy.GetType()).Comparer;
         if (comparer is not null && shape.Comparer is not null && shape.Comparer.GetValue(value) != comparer.GetValue(copy)
@@ -196,7 +196,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
         return CompareItems([.. items.OrderBy(JsonOf, StringComparer.Ordinal)], [.. copies.OrderBy(JsonOf, StringComparer.Ordinal)], ref trail);
     }
 
-    private Difference? CompareEntries(IDictionary entries, IDictionary others, ref Trail trail)
+    private Difference? CompareEntries(IDictionary entries, IDictionary others, ref CycleGuard trail)
     {
         foreach (DictionaryEntry entry in entries)
         {
@@ -207,7 +207,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
         return null;
     }
 
-    private Difference? CompareItems(List<object?> items, List<object?> copies, ref Trail trail)
+    private Difference? CompareItems(List<object?> items, List<object?> copies, ref CycleGuard trail)
     {
         for (var index = 0; index < items.Count; index++)
         {

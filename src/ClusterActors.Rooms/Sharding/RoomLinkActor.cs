@@ -111,7 +111,7 @@ internal sealed class RoomLinkActor : UntypedActor
                 Unpack(batch);
                 break;
             case Flush:
-                SendWhatIsDue();
+                FlushPending();
                 break;
             case AllDeadLetters dropped:
                 Bounce(WrappedMessage.Unwrap(dropped.Message));
@@ -248,7 +248,7 @@ internal sealed class RoomLinkActor : UntypedActor
         _isFlushDue = true;
     }
 
-    private void SendWhatIsDue()
+    private void FlushPending()
     {
         _isFlushDue = false;
         for (var index = _unflushed.Count - 1; index >= 0; index--)

@@ -19,7 +19,7 @@ internal sealed class ShardedRooms(RoomRuntime runtime, string node) : IRoomRout
     {
         public bool MayAct => lease.IsHeld && hosting.State.IsAccepted;
 
-        public string WhyNot => hosting.State.WhyNotReady is { } problem
+        public string InactiveReason => hosting.State.WhyNotReady is { } problem
             ? $"The room's worker may not run it, because {problem}."
             : "The room's worker may have been removed from the cluster.";
 

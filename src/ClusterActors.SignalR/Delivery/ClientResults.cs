@@ -48,8 +48,8 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(2);
 
     // Results that clients of this worker owe, and results that other workers owe. A client can complete only the former.
-    private readonly ConcurrentDictionary<string, Pending> _ofClients = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, Pending> _ofWorkers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, Pending> _pendingFromClients = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, Pending> _pendingFromWorkers = new(StringComparer.Ordinal);
 
     /// <summary>Invokes a method of a client on any worker, and returns its result.</summary>
     /// <exception cref="IOException">The connection does not exist, or a connection of this worker has ended.</exception>
@@ -78,7 +78,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
 
     public bool TryGetReturnType(string invocationId, [NotNullWhen(true)] out Type? type)
     {
-        type = _ofClients.GetValueOrDefault(invocationId)?.GetReturnType(invocationId);
+        type = _pendingFromClients.GetValueOrDefault(invocationId)?.GetReturnType(invocationId);
         return type is not null;
     }
 
@@ -86,7 +86,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
     /// <exception cref="InvalidOperationException">The invocation was sent to another connection. It stays open.</exception>
     public void ReceiveFromClient(string connectionId, CompletionMessage completion)
     {
-        if (!_ofClients.TryGetValue(completion.InvocationId!, out var pending))
+        if (!_pendingFromClients.TryGetValue(completion.InvocationId!, out var pending))
             return;
         if (pending.ConnectionId != connectionId)
             throw new InvalidOperationException($"Connection ID '{connectionId}' is not valid for invocation ID '{completion.InvocationId}'.");
@@ -102,7 +102,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
         var id = Encoding.UTF8.GetString(envelope.InvocationId.Span);
         if (envelope.Kind == EnvelopeKind.Cancellation)
         {
-            _ofClients.GetValueOrDefault(id)?.TrySetResult(null);
+            _pendingFromClients.GetValueOrDefault(id)?.TrySetResult(null);
             return false;
         }
 
@@ -119,7 +119,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
             return ExchangeReply.Refuse("this worker serves SignalR hubs, and accepts only the results of their clients");
         if (outcome.Stored is not null && large.Take(outcome.Stored) is { } stored)
             return ReceiveForwarded(new ExchangeMessage(MessageKind.Text, stored));
-        if (_ofWorkers.TryGetValue(outcome.InvocationId, out var pending))
+        if (_pendingFromWorkers.TryGetValue(outcome.InvocationId, out var pending))
             pending.TrySetResult(CompletionOf(outcome, pending));
         return "";
     }
@@ -152,7 +152,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
 
     private async Task<CompletionMessage?> InvokeLocalAsync(HubConnectionContext connection, InvocationMessage invocation, Pending pending, CancellationToken cancellation)
     {
-        _ofClients[invocation.InvocationId!] = pending;
+        _pendingFromClients[invocation.InvocationId!] = pending;
         try
         {
             using var aborted = connection.ConnectionAborted.Register(() => pending.TrySetResult(null));
@@ -167,7 +167,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
         }
         finally
         {
-            _ofClients.TryRemove(invocation.InvocationId!, out _);
+            _pendingFromClients.TryRemove(invocation.InvocationId!, out _);
         }
     }
 
@@ -177,7 +177,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
         if (!ConnectionIds.TryGetNode(connectionId, out var node) || node == host.Node)
             return null;
         await hub.WhenStartedAsync(cancellation).ConfigureAwait(false);
-        _ofWorkers[id] = pending;
+        _pendingFromWorkers[id] = pending;
         try
         {
             // The probe travels just ahead of the invocation, so a client that has received the call never counts as unknown.
@@ -202,7 +202,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
         }
         finally
         {
-            _ofWorkers.TryRemove(id, out _);
+            _pendingFromWorkers.TryRemove(id, out _);
         }
 
         async Task<bool> IsCompletedSoonAsync()
@@ -216,11 +216,11 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
 
     private async Task RelayAsync(HubConnectionContext connection, string id, string caller)
     {
-        var pending = _ofClients[id] = new Pending(connection.ConnectionId, typeof(RawResult));
+        var pending = _pendingFromClients[id] = new Pending(connection.ConnectionId, typeof(RawResult));
         CompletionMessage? completion;
         using (connection.ConnectionAborted.Register(() => pending.TrySetResult(CompletionMessage.WithError(id, Disconnected(pending.ConnectionId)))))
             completion = await pending.Task.ConfigureAwait(false);
-        _ofClients.TryRemove(id, out _);
+        _pendingFromClients.TryRemove(id, out _);
         if (completion is not null)
             await ForwardAsync(caller, new Forwarded(id, connection.Protocol.Name, connection.Protocol.GetMessageBytes(completion).ToArray())).ConfigureAwait(false);
     }

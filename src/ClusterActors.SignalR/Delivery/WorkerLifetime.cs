@@ -17,7 +17,7 @@ internal sealed class WorkerLifetime(IBusinessHost host, ILogger<HubHandler> log
     /// <summary>The number of operations that are queued. Further ones wait for the start.</summary>
     public const int MaxQueued = 1000;
 
-    private readonly Channel<Func<Task>> _early = Channel.CreateBounded<Func<Task>>(MaxQueued);
+    private readonly Channel<Func<Task>> _queuedBeforeStart = Channel.CreateBounded<Func<Task>>(MaxQueued);
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _hasLoggedWait;
     private int _hasLoggedStop;
@@ -28,8 +28,8 @@ internal sealed class WorkerLifetime(IBusinessHost host, ILogger<HubHandler> log
     /// <summary>Runs the queued operations in order, and then releases the callers that wait.</summary>
     public async Task StartAsync()
     {
-        _early.Writer.TryComplete();
-        while (_early.Reader.TryRead(out var operation))
+        _queuedBeforeStart.Writer.TryComplete();
+        while (_queuedBeforeStart.Reader.TryRead(out var operation))
         {
             try
             {
@@ -49,7 +49,7 @@ internal sealed class WorkerLifetime(IBusinessHost host, ILogger<HubHandler> log
     {
         RequireWorker();
         cancellation.ThrowIfCancellationRequested();
-        if (_early.Writer.TryWrite(operation))
+        if (_queuedBeforeStart.Writer.TryWrite(operation))
             return;
         await WhenStartedAsync(cancellation).ConfigureAwait(false);
         await operation().ConfigureAwait(false);
@@ -79,8 +79,8 @@ internal sealed class WorkerLifetime(IBusinessHost host, ILogger<HubHandler> log
 
     public void Dispose()
     {
-        _early.Writer.TryComplete();
-        if (_started.TrySetCanceled() && _early.Reader.Count is > 0 and var count)
+        _queuedBeforeStart.Writer.TryComplete();
+        if (_started.TrySetCanceled() && _queuedBeforeStart.Reader.Count is > 0 and var count)
             log.LogWarning("Dropped {Count} hub operations, because the node has not started", count);
     }
 

@@ -189,7 +189,7 @@ internal static class RocksLibrary
             }
             catch (Exception failure) when (failure is DllNotFoundException or BadImageFormatException)
             {
-                reason ??= WhyNot(path, failure.Message);
+                reason ??= DescribeLoadError(path, failure.Message);
             }
         }
 
@@ -216,7 +216,7 @@ internal static class RocksLibrary
         return !OperatingSystem.IsWindows() && NativeLibrary.TryLoad(name, out var found) ? found : 0;
     }
 
-    private static string WhyNot(string path, string message)
+    private static string DescribeLoadError(string path, string message)
     {
         // .NET's message starts with advice and ends with the loader's error.
         var reason = message.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)[^1];

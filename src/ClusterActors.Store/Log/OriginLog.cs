@@ -8,7 +8,7 @@ namespace ClusterActors.Store.Log;
 [EditorBrowsable(Never)]
 public sealed class OriginLog : IDisposable
 {
-    private const int AsideBytes = 1024 * 1024;
+    private const int SetAsideChunkBytes = 1024 * 1024;
 
     private readonly ILogDisk _disk;
     private readonly LogOptions _options;
@@ -77,7 +77,7 @@ public sealed class OriginLog : IDisposable
     public void Append(RecordGroup group)
     {
         ArgumentNullException.ThrowIfNull(group);
-        if (RecordGroup.WhyNotNext(Index.Last, group.First) is { } wrong)
+        if (RecordGroup.ValidateSuccessor(Index.Last, group.First) is { } wrong)
             throw new ArgumentException(wrong, nameof(group));
         Change(() =>
         {
@@ -241,7 +241,7 @@ public sealed class OriginLog : IDisposable
 
     private IEnumerable<RecordGroup> From(long sequence)
     {
-        while (ReadFrom(sequence, AsideBytes) is { } group)
+        while (ReadFrom(sequence, SetAsideChunkBytes) is { } group)
         {
             yield return group;
             sequence = group.Last.Sequence + 1;

@@ -52,7 +52,7 @@ public sealed class RecordGroup
                 return false;
             }
 
-            if (count > 0 && WhyNotNext(last, record.Point) is { } gap)
+            if (count > 0 && ValidateSuccessor(last, record.Point) is { } gap)
             {
                 reason = $"byte {offset}: {gap}";
                 return false;
@@ -99,7 +99,7 @@ public sealed class RecordGroup
         new(bytes, count, terms, last);
 
     /// <summary>Returns why a record cannot follow another, or <see langword="null"/>.</summary>
-    internal static string? WhyNotNext(LogPoint last, LogPoint next)
+    internal static string? ValidateSuccessor(LogPoint last, LogPoint next)
     {
         if (next.Sequence != last.Sequence + 1)
             return $"record {next} does not follow {last}";
@@ -229,7 +229,7 @@ public static class RecordLimits
 internal static class RecordRules
 {
     /// <summary>What is wrong with a record, or <see langword="null"/>.</summary>
-    public static string? WhyNot(in LogRecord record)
+    public static string? Validate(in LogRecord record)
     {
         if (record.Point.Sequence < 1)
             return $"its sequence is {record.Point.Sequence}; the first is 1";
@@ -237,14 +237,14 @@ internal static class RecordRules
             return $"its term is {record.Point.Term}; both numbers must be 0 or more";
         return record.Operation switch
         {
-            RecordOperation.Put => WhyNoPut(record),
-            RecordOperation.Remove => WhyNoKey(record) ?? WhyNotBare(record),
-            RecordOperation.Term => record.Key.IsEmpty ? WhyNotBare(record) : "a term record has no key",
+            RecordOperation.Put => ValidatePut(record),
+            RecordOperation.Remove => WhyNoKey(record) ?? ValidateWithoutValue(record),
+            RecordOperation.Term => record.Key.IsEmpty ? ValidateWithoutValue(record) : "a term record has no key",
             _ => $"its operation is {(int)record.Operation}; valid values are 1 (put), 2 (remove) and 3 (term)",
         };
     }
 
-    private static string? WhyNoPut(in LogRecord record)
+    private static string? ValidatePut(in LogRecord record)
     {
         if (record.Value.Length > RecordLimits.MaxValueBytes)
             return $"a value of {record.Value.Length} bytes; the maximum is {RecordLimits.MaxValueBytes}";
@@ -256,7 +256,7 @@ internal static class RecordRules
             ? $"a key of {record.Key.Length} bytes; the valid range is 1 to {RecordLimits.MaxKeyBytes}"
             : null;
 
-    private static string? WhyNotBare(in LogRecord record)
+    private static string? ValidateWithoutValue(in LogRecord record)
     {
         if (!record.Value.IsEmpty)
             return "only a put has a value";

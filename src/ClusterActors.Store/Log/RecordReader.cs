@@ -32,7 +32,7 @@ public static class RecordReader
             return Refuse($"a key of {keyLength} bytes is longer than its record", out reason);
 
         var read = Parse(bytes);
-        reason = bytes[RecordLayout.Zero] == 0 ? RecordRules.WhyNot(read) : "its byte 41 is not 0";
+        reason = bytes[RecordLayout.Zero] == 0 ? RecordRules.Validate(read) : "its byte 41 is not 0";
         if (reason is not null)
             return RecordStatus.Violation;
         record = read;
@@ -117,7 +117,7 @@ public static class RecordWriter
     public static void Write(IBufferWriter<byte> output, in LogRecord record)
     {
         ArgumentNullException.ThrowIfNull(output);
-        if (RecordRules.WhyNot(record) is { } reason)
+        if (RecordRules.Validate(record) is { } reason)
             throw new ArgumentException(reason, nameof(record));
 
         var bytes = output.GetSpan(record.Length)[..record.Length];

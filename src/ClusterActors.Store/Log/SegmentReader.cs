@@ -243,7 +243,7 @@ internal readonly record struct SegmentHeader(long First, LogTerm Previous, UInt
     /// Returns why this version cannot read an intact header; <see langword="null"/> if it can, or the header is damaged.
     /// </summary>
     public static string? WhyTooNew(ReadOnlySpan<byte> bytes) =>
-        WhyNot(bytes) is null && BinaryPrimitives.ReadUInt16LittleEndian(bytes[FormatAt..]) is var format && format != Format
+        Validate(bytes) is null && BinaryPrimitives.ReadUInt16LittleEndian(bytes[FormatAt..]) is var format && format != Format
             ? $"its format is {format}, but this version supports {Format}"
             : null;
 
@@ -251,7 +251,7 @@ internal readonly record struct SegmentHeader(long First, LogTerm Previous, UInt
     public static bool TryRead(ReadOnlySpan<byte> bytes, out SegmentHeader header, out string? reason)
     {
         header = default;
-        reason = WhyNot(bytes);
+        reason = Validate(bytes);
         if (reason is not null)
             return false;
         header = new SegmentHeader(
@@ -261,7 +261,7 @@ internal readonly record struct SegmentHeader(long First, LogTerm Previous, UInt
         return true;
     }
 
-    private static string? WhyNot(ReadOnlySpan<byte> bytes)
+    private static string? Validate(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length < Bytes)
             return $"it has {bytes.Length} bytes; a segment has at least {Bytes}";
@@ -306,7 +306,7 @@ internal sealed record SegmentScan(Segment Segment, ImmutableArray<LogPoint> Ter
                 durable = mark;
                 segment.AddMark();
             }
-            else if (item == SegmentItem.Record && (wrong = RecordGroup.WhyNotNext(segment.Last, record.Point)) is null)
+            else if (item == SegmentItem.Record && (wrong = RecordGroup.ValidateSuccessor(segment.Last, record.Point)) is null)
             {
                 if (record.Point.Term != segment.Last.Term)
                     terms.Add(record.Point);

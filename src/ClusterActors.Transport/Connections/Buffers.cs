@@ -12,14 +12,14 @@ internal static class Buffers
 {
     private const int MaxSharedPoolLength = 128 * 1024;
     private const int MaxPooledLength = 4 * 1024 * 1024;
-    private const int KeptOfEachSize = 8;
+    private const int MaxCachedPerSize = 8;
 
     // The thread-local cache holds buffers of 1, 2, 4 and 8 KiB, up to NearBytes per size.
     private const int MinThreadCacheLog2 = 10;
     private const int ThreadCacheSizes = 4;
     private const int ThreadCacheBytes = 256 * 1024;
 
-    private static readonly ArrayPool<byte> Large = ArrayPool<byte>.Create(MaxPooledLength, KeptOfEachSize);
+    private static readonly ArrayPool<byte> Large = ArrayPool<byte>.Create(MaxPooledLength, MaxCachedPerSize);
 
     private static readonly WeakReference<byte[]>?[] Largest = new WeakReference<byte[]>?[2];
 

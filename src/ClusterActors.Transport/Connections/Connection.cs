@@ -342,7 +342,7 @@ public sealed class Connection : IChannelHandler
             GiveUpMessage(isLate: true);
         else if (_stage == ConnectionStage.Open && _reader.IsListening && _clock.TakeIdle(now))
             Actor.Tell(ConnectionEvents.WentIdle.Instance, ActorRefs.NoSender);
-        else if (_stage == ConnectionStage.Open && _clock.TakeQuiet(now))
+        else if (_stage == ConnectionStage.Open && _clock.TryConsumeQuietTimeout(now))
             Actor.Tell(ConnectionEvents.SentNothing.Instance, ActorRefs.NoSender);
     }
 
@@ -355,7 +355,7 @@ public sealed class Connection : IChannelHandler
         _clock.Progressed(Loop.Now);
         if (!_writer.IsBelowLowWater)
             return;
-        if (_reader.Unchoke())
+        if (_reader.ReleaseBackpressure())
             OnReadingResumed();
         if (!_notifyOnLowOutput)
             return;
@@ -368,14 +368,14 @@ public sealed class Connection : IChannelHandler
     {
         _clock.Stuck(Loop.Now);
         if (aboveHighWater)
-            Choke();
+            ApplyBackpressure();
     }
 
     /// <summary>Applies backpressure: stops reading until output drops to half the high-water mark.</summary>
-    internal void Choke()
+    internal void ApplyBackpressure()
     {
         if (_stage == ConnectionStage.Open)
-            _reader.Choke();
+            _reader.ApplyBackpressure();
     }
 
     /// <summary>Called when all output has been sent.</summary>
@@ -406,7 +406,7 @@ public sealed class Connection : IChannelHandler
         Disconnect(IsClosing ? _end : ConnectionEnd.Broken, _stage == ConnectionStage.Lingering ? SocketError.Success : error);
 
     /// <summary>Measures its share of total output or input memory. The weight is 0 if it uses none or has its own limit.</summary>
-    internal EvictionActor.Candidate Weigh(bool isOutput)
+    internal EvictionActor.Candidate MeasureMemory(bool isOutput)
     {
         if (!Settings.CountsInTotals || _stage == ConnectionStage.Ended)
             return default;
@@ -415,7 +415,7 @@ public sealed class Connection : IChannelHandler
         if (isOutput)
             return IsStuck ? new EvictionActor.Candidate(this, _writer.OwnLength, _writer.Length - _writer.OwnLength, _writer.Length) : default;
 
-        return IsClosing ? default : _arriving.Weigh(this, Loop);
+        return IsClosing ? default : _arriving.MeasureMemory(this, Loop);
     }
 
     /// <summary>Closes the connection to free memory.</summary>

@@ -47,7 +47,7 @@ internal struct ConnectionClock(long now)
     public void SetQuietLimit(long limit) => _quietLimit = limit;
 
     /// <summary>Returns true each time the quiet limit passes without output.</summary>
-    public bool TakeQuiet(long now)
+    public bool TryConsumeQuietTimeout(long now)
     {
         if (_quietLimit == Never || now - _sentAt < _quietLimit)
             return false;

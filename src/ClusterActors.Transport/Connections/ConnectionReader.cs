@@ -24,7 +24,7 @@ internal sealed class ConnectionReader(Connection connection)
     private bool _atEnd;
     private bool _paused;
     private bool _pausedInDelivery;
-    private bool _choked;
+    private bool _hasBackpressure;
     private bool _delivering;
     private bool _redeliver;
     private bool _discarding;
@@ -33,7 +33,7 @@ internal sealed class ConnectionReader(Connection connection)
     private int _needed;
 
     /// <summary>Whether reading is currently enabled.</summary>
-    public bool IsListening => !_paused && !_choked && !_delivering;
+    public bool IsListening => !_paused && !_hasBackpressure && !_delivering;
 
     /// <summary>The number of bytes that the actor has not consumed yet.</summary>
     public int HeldLength => _held.Length;
@@ -70,14 +70,14 @@ internal sealed class ConnectionReader(Connection connection)
         return true;
     }
 
-    public void Choke() => _choked = true;
+    public void ApplyBackpressure() => _hasBackpressure = true;
 
     /// <returns>Whether it was choked.</returns>
-    public bool Unchoke()
+    public bool ReleaseBackpressure()
     {
-        if (!_choked)
+        if (!_hasBackpressure)
             return false;
-        _choked = false;
+        _hasBackpressure = false;
         Queue();
         return true;
     }
@@ -93,7 +93,7 @@ internal sealed class ConnectionReader(Connection connection)
     public void Discard()
     {
         _discarding = true;
-        _paused = _choked = _redeliver = false;
+        _paused = _hasBackpressure = _redeliver = false;
         ReleaseHeld();
         Queue();
     }
@@ -301,7 +301,7 @@ internal struct ArrivingMessage
 
     /// <summary>Computes the eviction weight. It grows with age, because an old partial message is less likely to complete.</summary>
     /// <returns>Weight 0 if the connection is not counted or is about to close.</returns>
-    public readonly EvictionActor.Candidate Weigh(Connection connection, IoLoop loop) =>
+    public readonly EvictionActor.Candidate MeasureMemory(Connection connection, IoLoop loop) =>
         _isGivenUp ? default : new EvictionActor.Candidate(connection, _counted, 0, _counted * (1 + loop.Seconds(loop.Now - _since)));
 
     /// <summary>Abandons the message. Returns true on the first call.</summary>
@@ -316,7 +316,7 @@ internal struct ArrivingMessage
 /// <summary>Buffers a partial frame. Holds no memory between frames.</summary>
 internal sealed class InputBuffer : IDisposable
 {
-    private const int SmallestRent = 1024;
+    private const int MinRentBytes = 1024;
     private const int Spare = 4;
 
     private byte[]? _buffer;
@@ -333,7 +333,7 @@ internal sealed class InputBuffer : IDisposable
     {
         var free = Array.Length - Length;
         if (free == 0 || (needed > Array.Length && free < Length / 2))
-            MoveTo(Math.Max(SmallestRent, Length * 2), Bytes);
+            MoveTo(Math.Max(MinRentBytes, Length * 2), Bytes);
         return _buffer.AsSpan(Length);
     }
 
@@ -349,7 +349,7 @@ internal sealed class InputBuffer : IDisposable
         }
 
         // A few bytes after a large frame must not keep the large buffer alive.
-        var wanted = Math.Max(SmallestRent, rest.Length);
+        var wanted = Math.Max(MinRentBytes, rest.Length);
         if (Array.Length < rest.Length || Array.Length / Spare > wanted)
             MoveTo(wanted, rest);
         else

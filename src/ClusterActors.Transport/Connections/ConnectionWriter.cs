@@ -163,7 +163,7 @@ internal sealed class ConnectionWriter(Connection connection)
         Defer();
         Count();
         if (Length > connection.Settings.OutputHighWater)
-            connection.Choke();
+            connection.ApplyBackpressure();
     }
 
     /// <summary>Sends as much as the socket accepts and returns the number of bytes sent.</summary>

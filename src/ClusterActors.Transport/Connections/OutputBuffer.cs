@@ -10,13 +10,13 @@ namespace ClusterActors.Transport.Connections;
 [EditorBrowsable(Never)]
 public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
 {
-    private const int SmallestRent = 1024;
-    private const int LargestFirstRent = 64 * 1024;
+    private const int MinRentBytes = 1024;
+    private const int MaxInitialRentBytes = 64 * 1024;
 
     private byte[]? _buffer;
     private int _start;
     private int _end;
-    private int _firstRent = SmallestRent;
+    private int _firstRent = MinRentBytes;
     private bool _isBorrowed;
 
     /// <summary>The number of pending bytes.</summary>
@@ -58,7 +58,7 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
         if (_buffer is not null && !_isBorrowed)
         {
             // The next output probably has a similar size. Renting that size first avoids growing.
-            _firstRent = Math.Clamp(_end, SmallestRent, LargestFirstRent);
+            _firstRent = Math.Clamp(_end, MinRentBytes, MaxInitialRentBytes);
             Buffers.Return(_buffer);
         }
 
@@ -88,11 +88,11 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     {
         var wanted = Math.Max(sizeHint, 1);
         if (_buffer is null || _buffer.Length - _end < wanted)
-            MakeRoom(wanted);
+            EnsureCapacity(wanted);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private void MakeRoom(int wanted)
+    private void EnsureCapacity(int wanted)
     {
         if (_buffer is null)
         {
@@ -102,7 +102,7 @@ public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
 
         var target = _buffer;
         if (_isBorrowed || _buffer.Length - Length < wanted || _start < _buffer.Length / 2)
-            target = Buffers.Rent(Math.Max(Length + wanted, Math.Max(SmallestRent, _buffer.Length * 2)));
+            target = Buffers.Rent(Math.Max(Length + wanted, Math.Max(MinRentBytes, _buffer.Length * 2)));
         Pending.CopyTo(target);
         if (target != _buffer && !_isBorrowed)
             Buffers.Return(_buffer);

@@ -24,7 +24,7 @@ public sealed class AcceptLoop : IDisposable
     private readonly CancellationTokenSource _closing = new();
     private int _disposed;
     private bool _paused;
-    private bool _scarce;
+    private bool _isLowOnDescriptors;
 
     private AcceptLoop(Socket socket, ListenSettings settings, LoopGroup group, IConnectionFactory factory, IActorRef owner)
     {
@@ -114,7 +114,7 @@ public sealed class AcceptLoop : IDisposable
 
     private void AcceptOne()
     {
-        if (_scarce && DescriptorReserve.IsNext())
+        if (_isLowOnDescriptors && DescriptorReserve.IsNext())
         {
             _admission.Release();
             Wait();
@@ -122,7 +122,7 @@ public sealed class AcceptLoop : IDisposable
         }
 
         var socket = _socket.Accept();
-        _scarce = DescriptorReserve.Includes(socket);
+        _isLowOnDescriptors = DescriptorReserve.Includes(socket);
         try
         {
             // On Linux, accepted sockets inherit the listener's options.
@@ -136,7 +136,7 @@ public sealed class AcceptLoop : IDisposable
             throw;
         }
 
-        if (_scarce)
+        if (_isLowOnDescriptors)
             ReportPaused(DescriptorReserve.Reason);
         else
             ReportResumed();
@@ -191,7 +191,7 @@ public static class AcceptEvents
 internal static partial class DescriptorReserve
 {
     private const int Reserve = 64;
-    private const int SmallestPart = 8;
+    private const int ReserveDivisor = 8;
 
     // RLIMIT_NOFILE on Linux. On other systems the limit is noticed only when it is hit.
     private const int LimitOfDescriptors = 7;
@@ -209,7 +209,7 @@ internal static partial class DescriptorReserve
     public static bool Includes(Socket socket)
     {
         var allowed = Allowed();
-        return socket.SafeHandle.DangerousGetHandle() >= allowed - Math.Min(Reserve, allowed / SmallestPart);
+        return socket.SafeHandle.DangerousGetHandle() >= allowed - Math.Min(Reserve, allowed / ReserveDivisor);
     }
 
     /// <summary>Whether the next descriptor would come from the reserve.</summary>

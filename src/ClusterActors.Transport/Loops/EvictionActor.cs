@@ -12,11 +12,11 @@ namespace ClusterActors.Transport.Loops;
 /// </summary>
 internal sealed class EvictionActor : UntypedActor, IWithTimers
 {
-    /// <summary>Requests a lane's pending output or incomplete input. The reply is <see cref="Weighed"/>.</summary>
-    public sealed record Weigh(bool IsOutput) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <summary>Requests a lane's pending output or incomplete input. The reply is <see cref="MemoryMeasured"/>.</summary>
+    public sealed record MeasureMemory(bool IsOutput) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The connections of a lane that use memory.</summary>
-    public sealed record Weighed(IReadOnlyList<Candidate> Candidates) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record MemoryMeasured(IReadOnlyList<Candidate> Candidates) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The memory use of one connection.</summary>
     /// <param name="Connection">The connection.</param>
@@ -97,10 +97,10 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
         {
             case MemoryTotal.Exceeded:
                 _heldWhenAsked = _total.Held;
-                _unanswered = _group.AskLanes(new Weigh(_isOutput), Self);
+                _unanswered = _group.AskLanes(new MeasureMemory(_isOutput), Self);
                 Timers.StartSingleTimer(nameof(WeighTimedOut), WeighTimedOut.Instance, ReplyTimeout);
                 break;
-            case Weighed weighed when _unanswered > 0:
+            case MemoryMeasured weighed when _unanswered > 0:
                 _candidates.AddRange(weighed.Candidates);
                 if (--_unanswered == 0)
                     Evict();
@@ -108,7 +108,7 @@ internal sealed class EvictionActor : UntypedActor, IWithTimers
             case WeighTimedOut when _unanswered > 0:
                 Evict();
                 break;
-            case Weighed or WeighTimedOut:
+            case MemoryMeasured or WeighTimedOut:
                 break;
             case WatchAgain:
                 _total.Watch(Self);

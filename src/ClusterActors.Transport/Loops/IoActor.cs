@@ -44,8 +44,8 @@ internal sealed class IoActor : UntypedActor, IWithTimers
 
     /// <summary>Calls back once no connection is left.</summary>
     /// <param name="Call">Called once, on the actor's thread; must not throw.</param>
-    /// <param name="ButForLast">Whether to ignore connections with <see cref="Connections.Connection.IsLast"/>.</param>
-    public sealed record WhenEmpty(Action Call, bool ButForLast = false) : INoSerializationVerificationNeeded;
+    /// <param name="IgnoreLast">Whether to ignore connections with <see cref="Connections.Connection.IsLast"/>.</param>
+    public sealed record WhenEmpty(Action Call, bool IgnoreLast = false) : INoSerializationVerificationNeeded;
 
     internal sealed record LaneStarted(Lane Lane, IActorRef Supervisor) : INoSerializationVerificationNeeded;
 
@@ -85,7 +85,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
     private IoLoop? _reserved;
     private (int Before, IActorRef Asker)? _resize;
     private Action? _whenEmpty;
-    private bool _butForLast;
+    private bool _ignoreLast;
     private int _nextLoop;
     private int _nextLane;
 
@@ -175,7 +175,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
                 break;
             case WhenEmpty empty:
                 _whenEmpty += empty.Call;
-                _butForLast = empty.ButForLast;
+                _ignoreLast = empty.IgnoreLast;
                 CallWhenEmpty();
                 break;
             case CountAgain:
@@ -303,7 +303,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
         {
             var lane = lanes[index];
             _moving.Add(lane);
-            lane.Loop.Give(lane, _loops[target], () => self.Tell(new LaneMoved(lane), ActorRefs.NoSender));
+            lane.Loop.TransferLane(lane, _loops[target], () => self.Tell(new LaneMoved(lane), ActorRefs.NoSender));
         }
     }
 
@@ -331,7 +331,7 @@ internal sealed class IoActor : UntypedActor, IWithTimers
 
     private void CallWhenEmpty()
     {
-        if ((_butForLast ? _group.OtherCount : _group.ConnectionCount) > 0)
+        if ((_ignoreLast ? _group.OtherCount : _group.ConnectionCount) > 0)
         {
             Timers.StartSingleTimer(nameof(CountAgain), CountAgain.Instance, CountEvery);
             return;

@@ -134,10 +134,10 @@ public sealed class IoLoop
     }));
 
     /// <summary>Moves a lane to another loop, which calls back on its own thread once it serves the lane.</summary>
-    internal void Give(Lane lane, IoLoop target, Action taken) => Post(new ActionRunnable(() =>
+    internal void TransferLane(Lane lane, IoLoop target, Action taken) => Post(new ActionRunnable(() =>
     {
         // Flush what the lane's actors batched here, so that it precedes their batches on the new loop.
-        EndRoundForGood();
+        DrainRoundCallbacks();
         _lanes.Remove(lane);
         lane.Leave(target);
         target.Take(lane, taken);
@@ -210,11 +210,11 @@ public sealed class IoLoop
         _posted.Enqueue(run);
         Interlocked.MemoryBarrier();
         if (_ended)
-            PassOnPosted();
+            ForwardPostedWork();
     }
 
     // Forward work for lanes that have moved. Other work may run on any thread now.
-    private void PassOnPosted()
+    private void ForwardPostedWork()
     {
         while (_posted.TryDequeue(out var left))
         {
@@ -304,10 +304,10 @@ public sealed class IoLoop
         FlushDeferred(long.MaxValue);
         while (_local.Count > 0 || !_posted.IsEmpty)
             RunPosted();
-        EndRoundForGood();
+        DrainRoundCallbacks();
         _ended = true;
         Interlocked.MemoryBarrier();
-        PassOnPosted();
+        ForwardPostedWork();
         Poller.Dispose();
         _whenEnded(this);
     }
@@ -356,7 +356,7 @@ public sealed class IoLoop
             gatherer.RoundEnded();
     }
 
-    private void EndRoundForGood()
+    private void DrainRoundCallbacks()
     {
         Move(_atNextRoundEnd, _atRoundEnd);
         while (_atRoundEnd.Count > 0 || _afterSending.Count > 0)

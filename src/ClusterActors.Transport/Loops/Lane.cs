@@ -120,8 +120,8 @@ internal sealed class Lane(int number, IoLoop loop, bool isReserved = false)
     }
 
     /// <summary>Returns the connections that count towards the total output or input limit.</summary>
-    public IReadOnlyList<EvictionActor.Candidate> Weigh(bool isOutput) =>
-        [.. _connections.Select(connection => connection.Weigh(isOutput)).Where(candidate => candidate.Weight > 0)];
+    public IReadOnlyList<EvictionActor.Candidate> MeasureMemory(bool isOutput) =>
+        [.. _connections.Select(connection => connection.MeasureMemory(isOutput)).Where(candidate => candidate.Weight > 0)];
 
     /// <summary>
     /// Moves the lane to another loop. Call it on the old loop's thread, which must not touch the lane afterwards. The new

@@ -15,18 +15,18 @@ internal sealed class LaneSupervisor : UntypedActor
     }
 
     /// <summary>
-    /// Broadcasts a message to the lane's actors. With <paramref name="AndLaterOnes"/>, new actors also get it as their
+    /// Broadcasts a message to the lane's actors. With <paramref name="IncludeFutureActors"/>, new actors also get it as their
     /// first message.
     /// </summary>
-    internal sealed record TellAll(object Message, bool AndLaterOnes) : INoSerializationVerificationNeeded;
+    internal sealed record BroadcastToActors(object Message, bool IncludeFutureActors) : INoSerializationVerificationNeeded;
 
     /// <summary>A callback to run on the lane's thread; must not throw.</summary>
-    internal sealed record Visit(Action<int> Call) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    internal sealed record RunCallback(Action<int> Call) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Lane _lane;
     private readonly LoopGroup _group;
-    private object? _forLaterOnes;
+    private object? _messageForNewActors;
 
     public LaneSupervisor(Lane lane, LoopGroup group)
     {
@@ -57,15 +57,15 @@ internal sealed class LaneSupervisor : UntypedActor
                 if (_lane.TakeArrival() is { } arrival)
                     Serve(arrival);
                 break;
-            case EvictionActor.Weigh weigh:
-                Sender.Tell(new EvictionActor.Weighed(_lane.Weigh(weigh.IsOutput)));
+            case EvictionActor.MeasureMemory weigh:
+                Sender.Tell(new EvictionActor.MemoryMeasured(_lane.MeasureMemory(weigh.IsOutput)));
                 break;
-            case Visit visit:
+            case RunCallback visit:
                 visit.Call(_lane.Number);
                 break;
-            case TellAll all:
-                if (all.AndLaterOnes)
-                    _forLaterOnes = all.Message;
+            case BroadcastToActors all:
+                if (all.IncludeFutureActors)
+                    _messageForNewActors = all.Message;
                 foreach (var child in Context.GetChildren())
                     child.Tell(all.Message, ActorRefs.NoSender);
                 break;
@@ -83,7 +83,7 @@ internal sealed class LaneSupervisor : UntypedActor
         {
             connection = _lane.Own(arrival.Socket, _group);
             connection.Actor = Context.ActorOf(arrival.Factory.Props(connection).WithDispatcher(_lane.DispatcherId));
-            if (_forLaterOnes is { } message)
+            if (_messageForNewActors is { } message)
                 connection.Actor.Tell(message, ActorRefs.NoSender);
         }
         catch (SocketException gone)

@@ -64,7 +64,7 @@ public sealed class LoopGroup(ConnectionSettings settings)
         // Break ties round-robin. Otherwise the first loop would serve all short-lived connections.
         var best = factory.WantsReserved && Volatile.Read(ref _reserved) is { } reserved
             ? reserved
-            : Emptiest(Emptiest(loops, (int)(Interlocked.Increment(ref _turn) % (uint)loops.Length)));
+            : LeastLoaded(LeastLoaded(loops, (int)(Interlocked.Increment(ref _turn) % (uint)loops.Length)));
         best.Lane.Offer(new Arrival(socket, factory, admission));
         best.Supervisor.Tell(LaneSupervisor.Arrived.Instance, ActorRefs.NoSender);
     }
@@ -75,7 +75,7 @@ public sealed class LoopGroup(ConnectionSettings settings)
     public int RunOnEachLane(Action<int> call)
     {
         var members = _members;
-        var visit = new LaneSupervisor.Visit(call);
+        var visit = new LaneSupervisor.RunCallback(call);
         foreach (var member in members)
             member.Supervisor.Tell(visit, ActorRefs.NoSender);
         return members.Length;
@@ -91,7 +91,7 @@ public sealed class LoopGroup(ConnectionSettings settings)
         {
             if (member.Lane.Number != lane)
                 continue;
-            member.Supervisor.Tell(new LaneSupervisor.Visit(call), ActorRefs.NoSender);
+            member.Supervisor.Tell(new LaneSupervisor.RunCallback(call), ActorRefs.NoSender);
             return true;
         }
 
@@ -104,7 +104,7 @@ public sealed class LoopGroup(ConnectionSettings settings)
     public void TellConnections(object message, bool andLaterOnes = false)
     {
         foreach (var member in _members)
-            member.Supervisor.Tell(new LaneSupervisor.TellAll(message, andLaterOnes), ActorRefs.NoSender);
+            member.Supervisor.Tell(new LaneSupervisor.BroadcastToActors(message, andLaterOnes), ActorRefs.NoSender);
     }
 
     /// <summary>Sends a request to every lane supervisor and returns the number of replies to expect.</summary>
@@ -150,7 +150,7 @@ public sealed class LoopGroup(ConnectionSettings settings)
         _byLoop = [.. _members.Where(member => !member.Lane.IsReserved).GroupBy(member => member.Lane.Loop).Select(lanes => lanes.ToImmutableArray())];
     }
 
-    private static ImmutableArray<Member> Emptiest(ImmutableArray<ImmutableArray<Member>> loops, int first)
+    private static ImmutableArray<Member> LeastLoaded(ImmutableArray<ImmutableArray<Member>> loops, int first)
     {
         var (best, least) = (loops[first], ConnectionsOf(loops[first]));
         foreach (var loop in loops)
@@ -162,7 +162,7 @@ public sealed class LoopGroup(ConnectionSettings settings)
         return best;
     }
 
-    private static Member Emptiest(ImmutableArray<Member> lanes)
+    private static Member LeastLoaded(ImmutableArray<Member> lanes)
     {
         var best = lanes[0];
         foreach (var lane in lanes)

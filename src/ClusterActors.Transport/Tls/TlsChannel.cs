@@ -32,7 +32,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
     private bool _isDrained;
     private SocketError _sendError;
     private int _handshakeBytes;
-    private int _owed;
+    private int _unreportedSentBytes;
 
     public IChannel Watched => _socket.Watched;
 
@@ -83,7 +83,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         if (!_isOpen)
             Flush();
         else if (Flush())
-            handler.OnWritable(TakeOwed());
+            handler.OnWritable(TakeUnreportedSentBytes());
         else if (_sendError != SocketError.Success)
             handler.OnWritable(0); // it learns of the error when it sends again
     }
@@ -102,24 +102,24 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
             total += count;
             if (count > 0)
                 continue;
-            if (hasPulled || IsOver || !Pull())
+            if (hasPulled || IsInputEnded || !Pull())
                 break;
             hasPulled = true;
         }
 
         // The peer may have sent a TLS message that needs a reply.
         Flush();
-        if (total > 0 || !IsOver)
-            return new IoResult(total, total > 0 ? SocketError.Success : SocketError.WouldBlock, HasMore: IsOver || !_isDrained);
+        if (total > 0 || !IsInputEnded)
+            return new IoResult(total, total > 0 ? SocketError.Success : SocketError.WouldBlock, HasMore: IsInputEnded || !_isDrained);
         return Failure is null ? new IoResult(0, SocketError.Success) : Broken;
     }
 
     public void Prepare(ReadOnlySpan<byte> bytes)
     {
-        if (!_isOpen || Failure is not null || _owed > 0 || _session!.Leaving.Length > 0)
+        if (!_isOpen || Failure is not null || _unreportedSentBytes > 0 || _session!.Leaving.Length > 0)
             return;
-        _owed = Math.Min(bytes.Length, SendSize);
-        _session.Encrypt(bytes[.._owed]);
+        _unreportedSentBytes = Math.Min(bytes.Length, SendSize);
+        _session.Encrypt(bytes[.._unreportedSentBytes]);
     }
 
     public IoResult Send(ReadOnlySpan<byte> bytes)
@@ -133,7 +133,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
 
         // Bytes are reported as sent only after their ciphertext has left. Until then, the caller passes the same bytes again.
         Prepare(bytes);
-        return Flush() ? new IoResult(TakeOwed(), SocketError.Success) : Unsent;
+        return Flush() ? new IoResult(TakeUnreportedSentBytes(), SocketError.Success) : Unsent;
     }
 
     public void AwaitReadable() => _socket.AwaitReadable();
@@ -167,7 +167,7 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
     private IoResult Unsent => new(0, _sendError == SocketError.Success ? SocketError.WouldBlock : _sendError);
 
     /// <summary>Whether no input follows the bytes that can be decrypted now.</summary>
-    private bool IsOver => _hasEnded || _session!.IsEnded || Failure is not null;
+    private bool IsInputEnded => _hasEnded || _session!.IsEnded || Failure is not null;
 
     private void Detect()
     {
@@ -252,10 +252,10 @@ internal sealed class TlsChannel(TlsRole role, IChannelHandler handler) : IChann
         return new IoResult(rest.Count + 1, SocketError.Success);
     }
 
-    private int TakeOwed()
+    private int TakeUnreportedSentBytes()
     {
-        var owed = _owed;
-        _owed = 0;
+        var owed = _unreportedSentBytes;
+        _unreportedSentBytes = 0;
         return owed;
     }
 

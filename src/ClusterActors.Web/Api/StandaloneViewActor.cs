@@ -54,7 +54,7 @@ internal sealed class StandaloneViewActor : UntypedActor
 
     private ViewReply Build(WorkerQueries.Status worker)
     {
-        var report = ProgramFigures.Of(Context.System).AddTo(ReportFigures.Of(worker, _links, _sampler.Sample()));
+        var report = ProgramStatistics.Of(Context.System).AddTo(ReportStatistics.Of(worker, _links, _sampler.Sample()));
         var state = worker.Draining ? ServerState.Draining : ServerState.Up;
         return new ViewReply(1, null, 0, _settings.Node, [new ServerView(_settings.Node, state, _settings.Host, ClustersPort: 0, Role: 1, LastReport: 0, report)]);
     }

@@ -29,7 +29,7 @@ internal static class HealthEndpoints
     {
         if (!startup.Ready.IsCompletedSuccessfully)
             yield return startup.WaitsFor is { } reason ? $"the client ports are not open yet: {reason}" : "not all ports are open yet";
-        if (readiness.WhyNot is { } refusal)
+        if (readiness.NotReadyReason is { } refusal)
             yield return refusal;
         if (readiness.FleetProblem is { } problem)
             yield return problem;

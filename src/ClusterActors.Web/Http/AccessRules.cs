@@ -9,7 +9,7 @@ namespace ClusterActors.Web.Http;
 internal sealed record AccessRules
 {
     /// <summary>The scope of a caller without a secret.</summary>
-    public required AccessScope Everyone { get; init; }
+    public required AccessScope AnonymousScope { get; init; }
 
     /// <summary>Returns the secrets of a kind that are accepted now.</summary>
     public Func<SecretKind, ImmutableArray<SharedSecret>> Secrets { get; init; } = _ => [];
@@ -23,8 +23,8 @@ internal sealed record AccessRules
     /// Returns the rules of a node. <paramref name="isOnLoopback"/> means that only this machine can reach the port.
     /// </summary>
     public static AccessRules Of(Func<SecuritySettings> current, bool isOnLoopback) => current() is var security && security.Secret is null
-        ? new AccessRules { Everyone = isOnLoopback || security.Insecure ? AccessScope.Operator : AccessScope.Viewer }
-        : new AccessRules { Everyone = security.AnonymousView ? AccessScope.Viewer : AccessScope.Anonymous, Secrets = kind => current().Accepted(kind) };
+        ? new AccessRules { AnonymousScope = isOnLoopback || security.Insecure ? AccessScope.Operator : AccessScope.Viewer }
+        : new AccessRules { AnonymousScope = security.AnonymousView ? AccessScope.Viewer : AccessScope.Anonymous, Secrets = kind => current().Accepted(kind) };
 
     /// <summary>Returns whether a text is the content of the push secret file.</summary>
     public bool IsPusher(string text) => SecretIn(text) is { } secret && Count(SecretKind.Push, secret) > 0;

@@ -24,7 +24,7 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
     private const int MaxDelayed = 32;
     private const string Bearer = "Bearer ";
 
-    private SignInBackoff _wrong = SignInBackoff.None;
+    private SignInBackoff _signInBackoff = SignInBackoff.None;
     private int _waiting;
 
     public static RequiredAccess RequiredAccessOf(string method, PathString path)
@@ -85,9 +85,9 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         if (rules.SignIn(secret, name) is { } user)
             return user;
         warn("a wrong secret", context.Connection.RemoteIpAddress);
-        _wrong = _wrong.Add(time.GetUtcNow());
+        _signInBackoff = _signInBackoff.Add(time.GetUtcNow());
         if (Interlocked.Increment(ref _waiting) <= MaxDelayed)
-            await Task.Delay(_wrong.Wait, time, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(_signInBackoff.Wait, time, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Interlocked.Decrement(ref _waiting);
         context.Response.Headers.WWWAuthenticate = "Bearer";
         await Problem.WriteAsync(context, StatusCodes.Status401Unauthorized, FailureCode.NotAuthorized, !rules.HasSecrets
@@ -107,7 +107,7 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
             sessions.End(id);
         }
 
-        return new WebUser(rules.Everyone, "somebody", IsAuthenticated: false);
+        return new WebUser(rules.AnonymousScope, "somebody", IsAuthenticated: false);
     }
 
     private async Task<bool> AuthorizeAsync(HttpContext context, WebUser user)

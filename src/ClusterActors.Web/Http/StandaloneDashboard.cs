@@ -45,9 +45,9 @@ internal sealed class StandaloneDashboard(IReadOnlyList<ServerAddress> managers,
     /// </summary>
     private static AccessRules RulesOf(AccessKey? key) => key switch
     {
-        null => new AccessRules { Everyone = AccessScope.Operator },
-        { Scope: AccessScope.Viewer } => new AccessRules { Everyone = AccessScope.Anonymous, Secrets = kind => kind == SecretKind.Viewer ? [key.Secret] : [] },
-        _ => new AccessRules { Everyone = AccessScope.Anonymous, Secrets = kind => kind == SecretKind.Operator ? [key.Secret] : [] },
+        null => new AccessRules { AnonymousScope = AccessScope.Operator },
+        { Scope: AccessScope.Viewer } => new AccessRules { AnonymousScope = AccessScope.Anonymous, Secrets = kind => kind == SecretKind.Viewer ? [key.Secret] : [] },
+        _ => new AccessRules { AnonymousScope = AccessScope.Anonymous, Secrets = kind => kind == SecretKind.Operator ? [key.Secret] : [] },
     };
 
     private static Socket Listen(int port)

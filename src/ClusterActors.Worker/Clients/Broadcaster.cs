@@ -11,7 +11,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 /// <summary>The open clients of all lanes. Broadcasts a message with one visit per lane.</summary>
 internal sealed class Broadcaster(LoopGroup loops)
 {
-    private sealed class Visit(SharedOutput frames, int lanes, Action done)
+    private sealed class LaneFanOut(SharedOutput frames, int lanes, Action done)
     {
         private int _left = lanes;
 
@@ -64,7 +64,7 @@ internal sealed class Broadcaster(LoopGroup loops)
         frames.Dispose();
 
         // Count down from int.MaxValue, because the number of lanes is known only afterwards.
-        var visit = new Visit(copy, int.MaxValue, done);
+        var visit = new LaneFanOut(copy, int.MaxValue, done);
         var asked = loops.RunOnEachLane(lane =>
         {
             var clients = Of(lane);
@@ -84,7 +84,7 @@ internal sealed class Broadcaster(LoopGroup loops)
         var copy = loops.Share(frames.Length);
         copy.Write(frames.Pending);
         frames.Dispose();
-        var visit = new Visit(copy, lanes.Length, done);
+        var visit = new LaneFanOut(copy, lanes.Length, done);
         foreach (var members in lanes)
         {
             var isThere = loops.RunOnLane(members.Lane, lane =>

@@ -101,7 +101,7 @@ internal sealed class ClientActor : AcceptedActor
     /// <summary>Reads on or completes a delayed close, now that the dispatcher has made progress.</summary>
     internal void AfterDispatch()
     {
-        _handle.CheckRoom();
+        _handle.CheckSendCapacity();
         UpdateReading();
         CloseWhenIdle();
     }
@@ -126,7 +126,7 @@ internal sealed class ClientActor : AcceptedActor
     protected override void PreStart()
     {
         base.PreStart();
-        if (_context.Opening.Goodbye is { } goodbye)
+        if (_context.Opening.DrainCloseRequest is { } goodbye)
             Self.Tell(goodbye, ActorRefs.NoSender);
     }
 
@@ -187,7 +187,7 @@ internal sealed class ClientActor : AcceptedActor
     {
         if (!IsOpen || Connection.IsClosing)
             return;
-        var wasPaused = Throttle is { IsSpent: true };
+        var wasPaused = Throttle is { IsExhausted: true };
         Throttle?.Dispose();
         Throttle = _context.ThrottleOf(Self);
         if (wasPaused)
@@ -282,11 +282,11 @@ internal sealed class ClientActor : AcceptedActor
                 OnReadEnd();
                 break;
             case Gatekeeper.Decided decided when !IsOpen && !Connection.IsClosing:
-                HandleDecision(_pendingPeer!, decided.Admission, decided.Stay);
+                HandleDecision(_pendingPeer!, decided.Admission, decided.ConnectionLifetime);
                 break;
             case PortOpening.Drained drained:
                 if (drained.Opening == _context.Opening)
-                    LeavePort(drained.Goodbye);
+                    LeavePort(drained.CloseWith);
                 break;
             case ConnectionEvents.OutputRanLow:
                 _dispatcher.Run();
@@ -297,7 +297,7 @@ internal sealed class ClientActor : AcceptedActor
             case Gatekeeper.Decided or Reachable:
                 // The connection is closing.
                 break;
-            case ClientHandle.PushesWait:
+            case ClientHandle.PushesPending:
                 _handle.WritePushes();
                 break;
             case ClientHandle.DispatchFailed failed:
@@ -309,7 +309,7 @@ internal sealed class ClientActor : AcceptedActor
                 _ended = ConnectionEnd.SlowConsumer;
                 Context.Stop(Self);
                 break;
-            case ClientHandle.CloseAsked asked:
+            case ClientHandle.HandlerCloseRequested asked:
                 CloseWith(CloseCode.Normal, asked.Reason);
                 break;
             default:
@@ -384,7 +384,7 @@ internal sealed class ClientActor : AcceptedActor
 
     private void CountEnd()
     {
-        _handle.LaneClients.Counters.Add(ClientEnding.CountOf(_ended, OwnCode, HasPeerClosed, _isLost));
+        _handle.LaneClients.Counters.Add(ClientCloseReasons.CountOf(_ended, OwnCode, HasPeerClosed, _isLost));
         if (_handle.IsMovable)
             _handle.LaneClients.Counters.Add(ClientCount.MovableClosed);
         if (_context.Metrics.ConnectionDuration.Enabled)

@@ -9,7 +9,7 @@ internal sealed partial class ClientHandle
 {
     private string? _connectionId;
     private volatile IMessageEncoder? _encoder;
-    private TaskCompletionSource<bool>? _room;
+    private TaskCompletionSource<bool>? _sendCapacity;
 
     public string ConnectionId => Volatile.Read(ref _connectionId) ?? Register();
 
@@ -37,7 +37,7 @@ internal sealed partial class ClientHandle
 
         scope.Flush();
         var created = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var room = Interlocked.CompareExchange(ref _room, created, null) ?? created;
+        var room = Interlocked.CompareExchange(ref _sendCapacity, created, null) ?? created;
         if (_gone)
             EndWait(false);
         else if (room == created)
@@ -46,9 +46,9 @@ internal sealed partial class ClientHandle
     }
 
     /// <summary>Ends <see cref="WaitToSendAsync"/> if there is room, or has the check repeated. On the event loop only.</summary>
-    internal void CheckRoom()
+    internal void CheckSendCapacity()
     {
-        if (Volatile.Read(ref _room) is not null && !WaitForOutput())
+        if (Volatile.Read(ref _sendCapacity) is not null && !WaitForOutput())
             EndWait(true);
     }
 
@@ -114,5 +114,5 @@ internal sealed partial class ClientHandle
             Context.Connections.Remove(id, this);
     }
 
-    private void EndWait(bool hasRoom) => Interlocked.Exchange(ref _room, null)?.TrySetResult(hasRoom);
+    private void EndWait(bool hasRoom) => Interlocked.Exchange(ref _sendCapacity, null)?.TrySetResult(hasRoom);
 }

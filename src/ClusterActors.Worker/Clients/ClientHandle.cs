@@ -21,13 +21,13 @@ namespace ClusterActors.Actors.Gateway.Clients;
 internal sealed partial class ClientHandle(Connection connection, IActorRef actor, ClientContext context) : IClient
 {
     /// <summary>Frames were pushed: <see cref="WritePushes"/>.</summary>
-    internal sealed record PushesWait : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    internal sealed record PushesPending : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The client's output has passed its limit, so the connection is closed immediately.</summary>
     internal sealed record Overrun : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The handler wants the connection closed.</summary>
-    internal sealed record CloseAsked(string Reason) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    internal sealed record HandlerCloseRequested(string Reason) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The dispatcher failed outside the actor, so the connection is closed immediately.</summary>
     internal sealed record DispatchFailed(Exception Failure) : INoSerializationVerificationNeeded;
@@ -120,9 +120,9 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
         ArgumentNullException.ThrowIfNull(reason);
         HandlerScope.OfThisThread.Flush();
         if (MustDivert)
-            Divert(() => Tell(new CloseAsked(reason)));
+            Divert(() => Tell(new HandlerCloseRequested(reason)));
         else
-            Tell(new CloseAsked(reason));
+            Tell(new HandlerCloseRequested(reason));
     }
 
     public IDeferral Defer() => CurrentBatch().Defer();
@@ -259,7 +259,7 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
 
         // One notification serves all pushes that the event loop takes together.
         if (before is null)
-            Tell(new PushesWait());
+            Tell(new PushesPending());
     }
 
     private void Divert(Push push) => Divert(() =>

@@ -5,7 +5,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 internal sealed class ClientMove<TClient>
 {
     // After a stall, the move ends later instead of closing a burst of clients.
-    private static readonly TimeSpan LongestStep = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan MaxStep = TimeSpan.FromMilliseconds(200);
 
     private readonly Queue<TClient> _first;
     private readonly Queue<TClient> _last = new();
@@ -29,15 +29,15 @@ internal sealed class ClientMove<TClient>
     }
 
     /// <summary>The most clients that the move will still close.</summary>
-    public int Left => Math.Min(_total - _closed, _first.Count + _last.Count);
+    public int Remaining => Math.Min(_total - _closed, _first.Count + _last.Count);
 
     /// <summary>Lets time pass, and returns the clients to close now.</summary>
     public IReadOnlyList<TClient> Advance(TimeSpan time)
     {
-        _elapsed += time < LongestStep ? time : LongestStep;
+        _elapsed += time < MaxStep ? time : MaxStep;
         var due = _elapsed >= _duration ? _total : (int)(_total * (_elapsed / _duration));
         var closing = new List<TClient>();
-        while (_closed < due && Left > 0)
+        while (_closed < due && Remaining > 0)
         {
             var isFirstTurn = _first.Count > 0;
             var client = (isFirstTurn ? _first : _last).Dequeue();

@@ -133,8 +133,8 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
         var move = new ClientMove<ClientHandle>(
             order.Clients.OrderBy(client => client.Id), order.Command.Count, TimeSpan.FromMilliseconds(order.Command.Milliseconds),
             static client => client.IsGone, static client => client.MoveLast);
-        (_order, _move, _steppedAt, _progress.Moving) = (null, move, Now, move.Left);
-        order.Started(move.Left);
+        (_order, _move, _steppedAt, _progress.Moving) = (null, move, Now, move.Remaining);
+        order.Started(move.Remaining);
         Timers.StartPeriodicTimer(nameof(Step), new Step(), StepInterval);
     }
 
@@ -143,8 +143,8 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
         var now = Now;
         foreach (var client in move.Advance(now - _steppedAt))
             client.Tell(_leave is null ? Moving : Leaving);
-        (_steppedAt, _progress.Moving) = (now, move.Left);
-        if (move.Left > 0)
+        (_steppedAt, _progress.Moving) = (now, move.Remaining);
+        if (move.Remaining > 0)
             return;
         _move = null;
         Timers.Cancel(nameof(Step));

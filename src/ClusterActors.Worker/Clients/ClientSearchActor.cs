@@ -75,7 +75,7 @@ internal sealed class ClientSearchActor : UntypedActor
         ServerCommand.ListClients list => new ClientSearch(list.Which, list.Before ?? long.MaxValue, list.Most),
         ServerCommand.Disconnect disconnect => new ClientSearch(disconnect.Which)
         {
-            Goodbye = new FramedActor.CloseRequest(CloseCode.PolicyViolation, disconnect.Reason ?? DefaultReason, GracePeriod),
+            CloseWith = new FramedActor.CloseRequest(CloseCode.PolicyViolation, disconnect.Reason ?? DefaultReason, GracePeriod),
         },
         _ => throw new ArgumentException($"{command.GetType().Name} is not about clients.", nameof(command)),
     };
@@ -129,7 +129,7 @@ internal sealed class ClientSearch(ClientFilter filter, long before = 0, int max
     private int _older;
 
     /// <summary>The close request for matching clients; null to only list them.</summary>
-    public FramedActor.CloseRequest? Goodbye { get; init; }
+    public FramedActor.CloseRequest? CloseWith { get; init; }
 
     /// <summary>The number of matches so far.</summary>
     public int Count { get; private set; }
@@ -137,7 +137,7 @@ internal sealed class ClientSearch(ClientFilter filter, long before = 0, int max
     public bool IsDone => _next == 0;
 
     /// <summary>Scans the next batch.</summary>
-    public void Scan(ClientSet clients) => _next = clients.Scan(_next, Goodbye is null ? ScanBatchSize : CloseBatchSize, Scan);
+    public void Scan(ClientSet clients) => _next = clients.Scan(_next, CloseWith is null ? ScanBatchSize : CloseBatchSize, Scan);
 
     /// <summary>Returns the newest matches of all lanes. The first client may exceed <paramref name="maxBytes"/>.</summary>
     public static ClientPage Page(ICollection<ClientSearch> parts, int maxCount, int maxBytes)
@@ -165,8 +165,8 @@ internal sealed class ClientSearch(ClientFilter filter, long before = 0, int max
             || (filter.User is { } user && handle.Admission.User != user))
             return;
         Count++;
-        if (Goodbye is not null)
-            handle.Tell(Goodbye);
+        if (CloseWith is not null)
+            handle.Tell(CloseWith);
         else if (handle.Id < before)
             Keep(client);
     }

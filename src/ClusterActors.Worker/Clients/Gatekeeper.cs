@@ -19,12 +19,12 @@ namespace ClusterActors.Actors.Gateway.Clients;
 internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? application, TokenCookie? cookie, TimeSpan timeout, TimeProvider time, ILoggingAdapter log)
 {
     /// <summary>The decision for a client. <c>Stay</c> is how long it may stay connected; null for no limit.</summary>
-    public sealed record Decided(ClientAdmission Admission, TimeSpan? Stay) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record Decided(ClientAdmission Admission, TimeSpan? ConnectionLifetime) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private const string Bearer = "Bearer ";
 
     // Just under int.MaxValue milliseconds, which every timer accepts.
-    private static readonly TimeSpan MaxStay = TimeSpan.FromDays(24);
+    private static readonly TimeSpan MaxConnectionLifetime = TimeSpan.FromDays(24);
 
     /// <summary>Starts the admission of a client. <paramref name="client"/> receives <see cref="Decided"/>.</summary>
     /// <remarks>
@@ -73,13 +73,13 @@ internal sealed class Gatekeeper(IClientGate? tokens, IClientGate? application, 
     private async Task AskAsync(ClientRequest request, IActorRef client)
     {
         var admission = await DecideAsync(request).ConfigureAwait(false);
-        client.Tell(new Decided(admission, admission.Until is { } end ? StayUntil(end) : null), ActorRefs.NoSender);
+        client.Tell(new Decided(admission, admission.Until is { } end ? LifetimeUntil(end) : null), ActorRefs.NoSender);
     }
 
-    private TimeSpan StayUntil(DateTimeOffset end)
+    private TimeSpan LifetimeUntil(DateTimeOffset end)
     {
         var left = end - time.GetUtcNow();
-        return left < TimeSpan.Zero ? TimeSpan.Zero : left > MaxStay ? MaxStay : left;
+        return left < TimeSpan.Zero ? TimeSpan.Zero : left > MaxConnectionLifetime ? MaxConnectionLifetime : left;
     }
 
     private async Task<ClientAdmission> DecideAsync(ClientRequest request)

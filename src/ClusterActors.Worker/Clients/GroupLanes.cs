@@ -14,7 +14,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
 {
     /// <summary>A client has left a group, or could not be added.</summary>
-    public sealed record Left(LaneMembers Members) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record MemberRemoved(LaneMembers Members) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     // Per worker, so that a list of members fits into one message.
     private const int MaxListed = 1000;
@@ -22,13 +22,13 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
     private static readonly TimeSpan CloseGrace = TimeSpan.FromSeconds(1);
 
     /// <summary>Closes a client that has missed messages.</summary>
-    public static FramedActor.CloseRequest GapGoodbye { get; } = new(
+    public static FramedActor.CloseRequest GapCloseRequest { get; } = new(
         CloseCode.MessageGap, "Messages were lost between servers. Reconnect and catch up.", CloseGrace);
 
     /// <summary>Closes a client on the request of a backend.</summary>
-    public static FramedActor.CloseRequest Goodbye(string reason) => new(CloseCode.PolicyViolation, reason, CloseGrace);
+    public static FramedActor.CloseRequest CreateCloseRequest(string reason) => new(CloseCode.PolicyViolation, reason, CloseGrace);
 
-    /// <summary>Adds a client. If it has disconnected or is already a member, <see cref="Left"/> undoes the addition.</summary>
+    /// <summary>Adds a client. If it has disconnected or is already a member, <see cref="MemberRemoved"/> undoes the addition.</summary>
     public void Add(LaneMembers members, ClientHandle client) => loops.RunOnLane(members.Lane, _ => members.Admit(client));
 
     /// <summary>
@@ -47,7 +47,7 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
             report(false);
     }
 
-    /// <summary>Removes a client. <see cref="Left"/> confirms it.</summary>
+    /// <summary>Removes a client. <see cref="MemberRemoved"/> confirms it.</summary>
     public void Remove(LaneMembers members, ClientHandle client) => loops.RunOnLane(members.Lane, _ => client.Present?.Memberships.Remove(members));
 
     /// <summary>Disconnects the members of a group.</summary>
@@ -117,7 +117,7 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
 
     private static void Close(FramedActor.CloseRequest goodbye, ClientHandle client)
     {
-        if (goodbye == GapGoodbye)
+        if (goodbye == GapCloseRequest)
             client.Tell(goodbye);
         else
             client.Expel(goodbye);
@@ -214,7 +214,7 @@ internal sealed class LaneMembers(int lane, object group, IActorRef owner, Membe
     }
 
     /// <summary>Reports that a client has left, or could not be added.</summary>
-    public void Leave() => owner.Tell(new GroupLanes.Left(this), ActorRefs.NoSender);
+    public void Leave() => owner.Tell(new GroupLanes.MemberRemoved(this), ActorRefs.NoSender);
 }
 
 /// <summary>A client's groups and its index in each. On the client's event loop only.</summary>

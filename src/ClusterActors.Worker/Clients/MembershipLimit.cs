@@ -14,7 +14,7 @@ internal sealed class MembershipLimit(int perClient, int total)
 {
     // The arrays are never changed, and never empty.
     private readonly ConcurrentDictionary<IClient, ulong[]> _groups = new();
-    private int _taken;
+    private int _inUse;
 
     /// <summary>How many groups a client may be in. Lowering it removes no member.</summary>
     public int PerClient { get; set; } = perClient;
@@ -23,7 +23,7 @@ internal sealed class MembershipLimit(int perClient, int total)
     public int Total { get; set; } = total;
 
     /// <summary>How many memberships there are.</summary>
-    public int Taken => Volatile.Read(ref _taken);
+    public int InUse => Volatile.Read(ref _inUse);
 
     /// <summary>Counts a membership, unless it exists.</summary>
     /// <exception cref="InvalidOperationException">A limit is reached.</exception>
@@ -37,15 +37,15 @@ internal sealed class MembershipLimit(int perClient, int total)
                 return;
             if (groups.Length >= PerClient)
                 throw new InvalidOperationException($"Client {client.Id} is in {PerClient} groups, which is the limit (worker.groups.perClient).");
-            if (Interlocked.Increment(ref _taken) > Total)
+            if (Interlocked.Increment(ref _inUse) > Total)
             {
-                Interlocked.Decrement(ref _taken);
+                Interlocked.Decrement(ref _inUse);
                 throw new InvalidOperationException($"The groups of this worker have {Total} memberships, which is the limit (worker.groups.memberships).");
             }
 
             if (groups.Length == 0 ? _groups.TryAdd(client, [key]) : _groups.TryUpdate(client, [.. groups, key], groups))
                 return;
-            Interlocked.Decrement(ref _taken);
+            Interlocked.Decrement(ref _inUse);
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed class MembershipLimit(int perClient, int total)
                 : _groups.TryUpdate(client, [.. groups.AsSpan(0, index), .. groups.AsSpan(index + 1)], groups);
             if (!isFreed)
                 continue;
-            Interlocked.Decrement(ref _taken);
+            Interlocked.Decrement(ref _inUse);
             return;
         }
     }
@@ -69,7 +69,7 @@ internal sealed class MembershipLimit(int perClient, int total)
     public void FreeAll(IClient client)
     {
         if (_groups.TryRemove(client, out var groups))
-            Interlocked.Add(ref _taken, -groups.Length);
+            Interlocked.Add(ref _inUse, -groups.Length);
     }
 
     // Eight bytes instead of the name. The string's own hash is random per process, so a client cannot choose names that collide.

@@ -12,7 +12,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 /// <param name="content">The size of its payload.</param>
 internal sealed class Push(ArraySegment<byte> frames, int messages, int content)
 {
-    private const long Taken = -1;
+    private const long Consumed = -1;
 
     // The appended frames, in one word for atomic access. 16 bits each, from the lowest: frame bytes, payload bytes, messages.
     private long _added;
@@ -35,7 +35,7 @@ internal sealed class Push(ArraySegment<byte> frames, int messages, int content)
     public bool TryExtend(ArraySegment<byte> frame, int bytes)
     {
         var added = Volatile.Read(ref _added);
-        return added != Taken && bytes <= frame.Count && frame.Array == frames.Array && frame.Offset == frames.Offset + frames.Count + (ushort)added
+        return added != Consumed && bytes <= frame.Count && frame.Array == frames.Array && frame.Offset == frames.Offset + frames.Count + (ushort)added
             && Interlocked.CompareExchange(ref _added, added + frame.Count + ((long)bytes << 16) + (1L << 32), added) == added;
     }
 
@@ -44,7 +44,7 @@ internal sealed class Push(ArraySegment<byte> frames, int messages, int content)
     /// <param name="bytes">The total size of their payloads.</param>
     public ReadOnlySpan<byte> Take(out int count, out int bytes)
     {
-        var added = Interlocked.Exchange(ref _added, Taken);
+        var added = Interlocked.Exchange(ref _added, Consumed);
         count = messages + (ushort)(added >> 32);
         bytes = content + (ushort)(added >> 16);
         return frames.Array.AsSpan(frames.Offset, frames.Count + (ushort)added);

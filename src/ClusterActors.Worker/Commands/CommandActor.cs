@@ -155,7 +155,7 @@ internal sealed class CommandActor : UntypedActor, IWithTimers
     private void Report(CommandRequest request, Reply reply)
     {
         if (CommandEventText.Of(_queue.Settings.Node, request, reply) is { } happened)
-            _subscriber.Tell(new WorkerEvents.Happened(happened));
+            _subscriber.Tell(new WorkerEvents.EventOccurred(happened));
     }
 
     private void Start(CommandEffect.Begin begin)
@@ -241,7 +241,7 @@ internal sealed record ResizeRule(string Word, string Setting, int Max)
     /// <summary>Why the change cannot be made; <see langword="null"/> when it can.</summary>
     /// <param name="present">The current number.</param>
     /// <param name="change">The number to add; negative to remove.</param>
-    public CommandOutcome.Refused? WhyNot(int present, long change)
+    public CommandOutcome.Refused? ValidateChange(int present, long change)
     {
         if (present + change > Max)
             return Refuse($"{change} more are too many, {Setting} allows {Max} in all: up to {Math.Max(0, Max - present)} can be added");

@@ -61,7 +61,7 @@ internal sealed class ReaderWriterActor : UntypedActor
     {
         // A change is relative to the last pending resize.
         var present = _orders.Count > 0 ? _last : _count();
-        if (_rule.WhyNot(present, change) is { } refused)
+        if (_rule.ValidateChange(present, change) is { } refused)
         {
             Sender.Tell(new WorkerEvents.Executed(run, refused));
             return;

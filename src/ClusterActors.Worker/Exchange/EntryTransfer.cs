@@ -69,7 +69,7 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
         while (more && time.GetElapsedTime(began) < OrderTime)
         {
             var page = Read(order.Which, position);
-            if (page.Entries.Count > 0 && Hand(order.To, page.Entries) is { } failed)
+            if (page.Entries.Count > 0 && SendPage(order.To, page.Entries) is { } failed)
             {
                 // Report the progress so far. The next command resumes after it and reports the failure.
                 if (sent == 0)
@@ -95,7 +95,7 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
     private static int SecondsLeft(long expiresAt, long now) =>
         expiresAt == 0 ? 0 : (int)Math.Clamp((expiresAt - now + 999) / 1000, 1, DataLimits.MaxExpirySeconds);
 
-    private IReadOnlyList<string> KeysBehind(string position, EntrySelection which) => which switch
+    private IReadOnlyList<string> KeysAfter(string position, EntrySelection which) => which switch
     {
         EntrySelection.ByPrefix(var prefix) => store.Keys(prefix, position),
         EntrySelection.ByKeys(var keys) => keys.Behind(position),
@@ -108,7 +108,7 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
         var (count, position) = (0, "");
         while (time.GetElapsedTime(began) < OrderTime)
         {
-            var keys = KeysBehind(position, which);
+            var keys = KeysAfter(position, which);
             count += keys.Count;
             if (keys.Count == 0)
                 return count;
@@ -124,7 +124,7 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
         var missing = new List<string>();
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         var bytes = 0;
-        var keys = KeysBehind(position, which);
+        var keys = KeysAfter(position, which);
         foreach (var name in keys)
         {
             var key = Encoding.UTF8.GetBytes(name);
@@ -151,11 +151,11 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
         return new Page(entries, missing, position, HasMore: keys.Count > 0);
     }
 
-    private CommandOutcome.Refused? Hand(string to, IReadOnlyList<PageEntry> entries)
+    private CommandOutcome.Refused? SendPage(string to, IReadOnlyList<PageEntry> entries)
     {
         using var waiter = new PageWaiter();
         var page = new ExchangeMessage(MessageKind.Binary, EntryPage.Write(entries));
-        exchange.Tell(new ExchangeCommands.Send(to, page, ExchangeUse.Entries, ExchangeOrders.ReplyTimeout, waiter), ActorRefs.NoSender);
+        exchange.Tell(new ExchangeCommands.Send(to, page, ExchangeUse.Entries, ExchangeCommandRunner.ReplyTimeout, waiter), ActorRefs.NoSender);
         var reply = waiter.Wait();
         if (!reply.IsAnswered)
             return new CommandOutcome.Refused(reply.Code!, reply.Reason!);

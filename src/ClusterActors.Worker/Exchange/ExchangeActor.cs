@@ -27,7 +27,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
     private readonly ExchangeSettings _settings;
     private readonly long _start;
     private readonly ExchangeInbox _inbox;
-    private readonly ExchangeOrders _orders;
+    private readonly ExchangeCommandRunner _orders;
     private readonly WorkerRoster _roster;
     private readonly WorkerLinks _links;
     private IActorRef _groups = ActorRefs.Nobody;
@@ -39,7 +39,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
         var taker = new ExchangeInvoker(settings);
         var self = Self;
         _inbox = new ExchangeInbox(settings.MaxThreads, StartThread, (thread, sender, items) => thread.Post(new ExchangeWork(sender, items, taker, thread, self)));
-        _orders = new ExchangeOrders(settings, self, () => StartThread(settings.MaxThreads));
+        _orders = new ExchangeCommandRunner(settings, self, () => StartThread(settings.MaxThreads));
         var options = new LinkOptions
         {
             Node = settings.Node,
@@ -76,7 +76,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case ExchangeLinkEvents.Came received:
+            case ExchangeLinkEvents.RequestReceived received:
                 Receive(received);
                 break;
             case ExchangeCommands.Send send:
@@ -146,7 +146,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
         publish.Delivery.Release();
     }
 
-    private void Receive(ExchangeLinkEvents.Came received)
+    private void Receive(ExchangeLinkEvents.RequestReceived received)
     {
         switch (_streams.Receive(received.Request, TimeProvider.System.GetElapsedTime(_startedAt)))
         {
@@ -166,7 +166,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Deliver(ExchangeLinkEvents.Came received)
+    private void Deliver(ExchangeLinkEvents.RequestReceived received)
     {
         var request = received.Request;
         switch (request.Use)
@@ -191,7 +191,7 @@ internal sealed class ExchangeActor : UntypedActor, IWithTimers
         }
     }
 
-    private async Task PushAsync(ExchangeLinkEvents.Came received) => received.Reply(_settings.Push(received.Request.Content) is { } executing
+    private async Task PushAsync(ExchangeLinkEvents.RequestReceived received) => received.Reply(_settings.Push(received.Request.Content) is { } executing
         ? await executing.ConfigureAwait(false)
         : ExchangeReply.Failed(FailureCode.Unreachable, "This worker is starting. Nothing was done."));
 

@@ -28,7 +28,7 @@ internal sealed class ExchangeInbox(int maxThreads, Func<int, WorkerThread> star
     private int _threads;
 
     /// <summary>Adds a request. A worker of the fleet keeps its order across links; other senders keep it on one link.</summary>
-    public void Add(ExchangeLinkEvents.Came received) => Add(received.Request.Stream != 0 ? received.From : received.Link, received);
+    public void Add(ExchangeLinkEvents.RequestReceived received) => Add(received.Request.Stream != 0 ? received.From : received.Link, received);
 
     /// <summary>Adds a gap notice, in order with the requests of the worker that it names.</summary>
     public void Add(MessageGap gap)
@@ -119,7 +119,7 @@ internal sealed class ExchangeWork(object sender, ImmutableArray<object> items, 
     {
         foreach (var item in items)
         {
-            if (item is ExchangeLinkEvents.Came received)
+            if (item is ExchangeLinkEvents.RequestReceived received)
                 received.Reply(await invoker.AnswerAsync(received).ConfigureAwait(false));
             else
                 await invoker.NotifyAsync((MessageGap)item).ConfigureAwait(false);
@@ -141,7 +141,7 @@ internal sealed class ExchangeInvoker(ExchangeSettings settings)
         new(request.IsText ? MessageKind.Text : MessageKind.Binary, request.Content);
 
     /// <summary>Gets the reply to a request.</summary>
-    public async ValueTask<ExchangeReply> AnswerAsync(ExchangeLinkEvents.Came received)
+    public async ValueTask<ExchangeReply> AnswerAsync(ExchangeLinkEvents.RequestReceived received)
     {
         ClearAmbientState();
         try

@@ -12,7 +12,7 @@ internal sealed class ExchangeSender(IActorRef exchange, SendBudget budget, Deli
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
-    private static readonly ExchangeReply TooMuch = ExchangeReply.Failed(
+    private static readonly ExchangeReply BudgetExceeded = ExchangeReply.Failed(
         FailureCode.NoCapacity, $"{SendBudget.MaxBytes / 1024 / 1024} MiB are already in flight to other workers; wait for replies first");
 
     private static readonly ExchangeReply Stopped = ExchangeReply.Failed(FailureCode.Unreachable, "this server has ended the exchange; it was not sent");
@@ -33,7 +33,7 @@ internal sealed class ExchangeSender(IActorRef exchange, SendBudget budget, Deli
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero, nameof(timeout));
         var weight = SendBudget.WeightOf(message.Payload.Length);
         if (!budget.TryTake(weight))
-            return Task.FromResult(budget.Closed.IsCompleted ? Stopped : TooMuch);
+            return Task.FromResult(budget.Closed.IsCompleted ? Stopped : BudgetExceeded);
 
         // The handler's continuation must not run on the actor's thread.
         var reply = new TaskCompletionSource<ExchangeReply>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -14,7 +14,7 @@ internal sealed class SendBudget
     private const int MessageOverhead = 512;
 
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private TaskCompletionSource? _room;
+    private TaskCompletionSource? _capacityAvailable;
     private long _bytes;
 
     /// <summary>Bytes in use.</summary>
@@ -41,7 +41,7 @@ internal sealed class SendBudget
     /// <summary>Returns bytes.</summary>
     public void Return(int weight)
     {
-        if (Interlocked.Add(ref _bytes, -weight) <= CongestedBytes / 2 && Volatile.Read(ref _room) is not null)
+        if (Interlocked.Add(ref _bytes, -weight) <= CongestedBytes / 2 && Volatile.Read(ref _capacityAvailable) is not null)
             WakeSenders();
     }
 
@@ -62,7 +62,7 @@ internal sealed class SendBudget
         {
             cancellation.ThrowIfCancellationRequested();
             if (IsCongested)
-                await WhenRoom().WaitAsync(cancellation).ConfigureAwait(false);
+                await WhenCapacityAvailable().WaitAsync(cancellation).ConfigureAwait(false);
             if (send())
                 return true;
         }
@@ -70,10 +70,10 @@ internal sealed class SendBudget
         return false;
     }
 
-    private Task WhenRoom()
+    private Task WhenCapacityAvailable()
     {
         var created = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var room = Interlocked.CompareExchange(ref _room, created, null) ?? created;
+        var room = Interlocked.CompareExchange(ref _capacityAvailable, created, null) ?? created;
 
         // The last bytes may have been returned before the task was published.
         if (Bytes <= CongestedBytes / 2 || Closed.IsCompleted)
@@ -81,7 +81,7 @@ internal sealed class SendBudget
         return room.Task;
     }
 
-    private void WakeSenders() => Interlocked.Exchange(ref _room, null)?.TrySetResult();
+    private void WakeSenders() => Interlocked.Exchange(ref _capacityAvailable, null)?.TrySetResult();
 }
 
 /// <summary>

@@ -17,13 +17,13 @@ internal sealed record WorkerDirectory
     public TimeSpan? ListedAt { get; private init; }
 
     // Workers that were unreachable at their listed address and must be looked up again.
-    private ImmutableHashSet<string> Doubtful { get; init; } = [];
+    private ImmutableHashSet<string> StaleWorkers { get; init; } = [];
 
     // Unreachable workers that the leader no longer lists. They are reported as lost, not as unknown.
     private ImmutableHashSet<string> Lost { get; init; } = [];
 
     /// <summary>Returns a worker's address, unless it must be looked up again.</summary>
-    public HostAndPort? Find(string node) => !Doubtful.Contains(node) ? FindAny(node) : null;
+    public HostAndPort? Find(string node) => !StaleWorkers.Contains(node) ? FindAny(node) : null;
 
     /// <summary>Returns a worker's last known address.</summary>
     public HostAndPort? FindAny(string node) => Workers.TryGetValue(node, out var address) ? address : null;
@@ -38,12 +38,12 @@ internal sealed record WorkerDirectory
                 workers = workers.SetItem(worker.Node, address);
         }
 
-        return new WorkerDirectory { Workers = workers, ListedAt = now, Lost = Lost.Union(Doubtful).Except(workers.Keys) };
+        return new WorkerDirectory { Workers = workers, ListedAt = now, Lost = Lost.Union(StaleWorkers).Except(workers.Keys) };
     }
 
     /// <summary>Whether a worker was reached before, and is not in the fleet now.</summary>
     public bool IsLost(string node) => Lost.Contains(node);
 
     /// <summary>Records that a worker is unreachable at its listed address.</summary>
-    public WorkerDirectory Doubt(string node) => Workers.ContainsKey(node) ? this with { Doubtful = Doubtful.Add(node) } : this;
+    public WorkerDirectory MarkStale(string node) => Workers.ContainsKey(node) ? this with { StaleWorkers = StaleWorkers.Add(node) } : this;
 }

@@ -69,7 +69,7 @@ internal sealed class WorkerDiscovery(string node, IActorRef gateway, IActorRef 
     public void LookUp(string worker) => _lookups[Ask(worker)] = worker;
 
     /// <summary>Marks a worker's address as one to look up again.</summary>
-    public void Doubt(string worker) => Directory = Directory.Doubt(worker);
+    public void MarkStale(string worker) => Directory = Directory.MarkStale(worker);
 
     /// <summary>Asks in the background when that is due.</summary>
     public void Tick(TimeSpan now)

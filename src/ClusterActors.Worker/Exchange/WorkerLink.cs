@@ -54,10 +54,10 @@ internal sealed class WorkerLink(string to, QueueOptions options)
     public TimeSpan? UnlistedSince { get; set; }
 
     /// <summary>Whether the worker closed the last connection with "going away".</summary>
-    public bool SaidGoodbye { get; set; }
+    public bool ClosedWithGoingAway { get; set; }
 
     /// <summary>Whether the worker has shut down in order. It has no clients that could miss a message.</summary>
-    public bool HasLeft => SaidGoodbye && Failures > 0;
+    public bool HasLeft => ClosedWithGoingAway && Failures > 0;
 
     /// <summary>Whether the worker is expected to answer: it has not left, and the leader has not stopped listing it.</summary>
     public bool IsExpected => !HasLeft && UnlistedSince is null;

@@ -54,7 +54,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
                 HandleEnded(ended);
                 break;
             case ExchangeEvents.PeerLeft left:
-                roster.Find(left.Node)?.SaidGoodbye = true;
+                roster.Find(left.Node)?.ClosedWithGoingAway = true;
                 break;
             case ExchangeEvents.PeerConnected connected:
                 HandlePeerConnected(connected);
@@ -276,7 +276,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
             return;
         }
 
-        (link.Connection, link.IsDialing, link.Failures, link.SaidGoodbye) = (opened.Link, false, 0, false);
+        (link.Connection, link.IsDialing, link.Failures, link.ClosedWithGoingAway) = (opened.Link, false, 0, false);
         link.Queue.Connected();
         Send(link, Now);
     }
@@ -285,7 +285,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
     {
         if (roster.Contact(connected.Node) is not { } link)
             return;
-        (link.OwnAddress, link.RetryAt, link.SaidGoodbye) = (connected.Address, TimeSpan.Zero, false);
+        (link.OwnAddress, link.RetryAt, link.ClosedWithGoingAway) = (connected.Address, TimeSpan.Zero, false);
         PeerConnected?.Invoke(link);
         Advance(link, Now);
     }
@@ -295,7 +295,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
         if (link is null)
             return;
         var now = Now;
-        Discovery.Doubt(link.To);
+        Discovery.MarkStale(link.To);
         (link.IsDialing, link.RetryAt) = (false, now + RedialInterval);
         link.Failures++;
         link.Queue.Stall();
@@ -307,7 +307,7 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
     {
         if (roster.Find(ended.To) is not { } link || !ended.Link.Equals(link.Connection))
             return;
-        Discovery.Doubt(link.To);
+        Discovery.MarkStale(link.To);
         (link.Connection, link.RetryAt) = (null, Now + TickInterval);
         var unanswered = link.Queue.Disconnected();
         Disconnected?.Invoke(link);

@@ -18,7 +18,7 @@ internal sealed class Census
     /// <returns>The callback that receives this worker's own members.</returns>
     public static Action<GroupRoster> Start(GroupCommands.Count question, GroupFleet fleet, string node)
     {
-        var others = fleet.WhoMayHave(question.Group);
+        var others = fleet.CandidatePeersFor(question.Group);
         var census = new Census(question, fleet, others.Count + 1);
         foreach (var peer in others)
         {

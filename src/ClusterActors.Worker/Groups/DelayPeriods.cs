@@ -13,7 +13,7 @@ internal sealed class DelayPeriods
     /// <summary>Records a delay that lasts until now.</summary>
     public void Add(TimeSpan from, TimeSpan now)
     {
-        while (_periods.Count > 0 && _periods[^1].To + KeptMessages.Overlap >= from)
+        while (_periods.Count > 0 && _periods[^1].To + MessageHistory.Overlap >= from)
         {
             from = _periods[^1].From < from ? _periods[^1].From : from;
             _periods.RemoveAt(_periods.Count - 1);
@@ -31,7 +31,7 @@ internal sealed class DelayPeriods
     {
         foreach (var (from, to) in _periods)
         {
-            if (from <= time && time <= to + KeptMessages.Overlap)
+            if (from <= time && time <= to + MessageHistory.Overlap)
                 return from;
         }
 

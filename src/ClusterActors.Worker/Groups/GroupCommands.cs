@@ -102,7 +102,7 @@ internal sealed record GroupsSettings
     public required int MaxBytes { get; init; }
 
     /// <summary>The history length of each group: <c>worker.groups.keepMessages</c>.</summary>
-    public required int KeptPerGroup { get; init; }
+    public required int HistoryLength { get; init; }
 
     /// <summary>The memory for all histories: <c>worker.groups.keepMemory</c>.</summary>
     public required long KeptBytes { get; init; }

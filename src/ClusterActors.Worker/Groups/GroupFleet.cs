@@ -126,7 +126,7 @@ internal sealed class GroupFleet
             return;
         }
 
-        var concerned = WhoMayHave(message.Group).ConvertAll(peer => peer.Node);
+        var concerned = CandidatePeersFor(message.Group).ConvertAll(peer => peer.Node);
         var known = _peers.Keys.ToHashSet(StringComparer.Ordinal);
         _links.Confirm(IsConcerned, needsList: false, unconfirmed => completed(
         [
@@ -139,7 +139,7 @@ internal sealed class GroupFleet
     }
 
     /// <summary>The workers that may have members or history of a group.</summary>
-    public List<GroupPeer> WhoMayHave(string group)
+    public List<GroupPeer> CandidatePeersFor(string group)
     {
         var (hash, now) = (GroupCodec.Hash(group), _options.Now());
         return [.. _peers.Values.Where(peer => peer.KnowsGroups != false && !peer.Link.HasLeft && (peer.IsSilent || peer.Wants(hash, now)))];

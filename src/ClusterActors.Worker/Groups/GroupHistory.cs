@@ -37,7 +37,7 @@ internal sealed class GroupHistory(string name)
     /// <summary>Their approximate memory use, in bytes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The epoch of <see cref="KeptMessages"/> in which all other workers' histories were merged.</summary>
+    /// <summary>The epoch of <see cref="MessageHistory"/> in which all other workers' histories were merged.</summary>
     public int? CompleteIn { get; private set; }
 
     /// <summary>Whether a message is kept.</summary>
@@ -117,7 +117,7 @@ internal sealed class GroupHistory(string name)
         {
             var (seen, at) = last.Value;
             var unsureFrom = delays.StartOf(at);
-            for (node = last.Previous; node is not null && node.Value.At >= unsureFrom - KeptMessages.Overlap; node = node.Previous)
+            for (node = last.Previous; node is not null && node.Value.At >= unsureFrom - MessageHistory.Overlap; node = node.Previous)
             {
                 if (node.Value.Message.Origin != seen.Origin)
                     missed.Add(node.Value.Message);

@@ -17,7 +17,7 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender)
     private readonly PeerInterest _interest = new();
     private readonly Dictionary<ulong, int> _pinned = [];
     private TimeSpan[]? _withheldAt;
-    private TimeSpan _heardAt;
+    private TimeSpan _lastReceivedAt;
 
     /// <summary>Its node id.</summary>
     public string Node => link.To;
@@ -53,7 +53,7 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender)
     /// <returns>False if an earlier part is missing, so that it has to start again.</returns>
     public bool ApplyInterest(GroupContent.Interest interest, TimeSpan now)
     {
-        _heardAt = now;
+        _lastReceivedAt = now;
         return _interest.Take(interest);
     }
 
@@ -62,7 +62,7 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender)
 
     /// <summary>Whether the messages of a group must go to it.</summary>
     public bool Wants(ulong group, TimeSpan now) =>
-        KnowsGroups == false || now - _heardAt > InterestLifetime || _interest.Wants(group) || _pinned.ContainsKey(group);
+        KnowsGroups == false || now - _lastReceivedAt > InterestLifetime || _interest.Wants(group) || _pinned.ContainsKey(group);
 
     /// <summary>Sends it the messages of a group until <see cref="Unpin"/>, whether or not it has asked for them.</summary>
     public void Pin(ulong group) => _pinned[group] = _pinned.GetValueOrDefault(group) + 1;
@@ -104,5 +104,5 @@ internal sealed record LateJoins(TimeSpan Since, GroupSet Groups)
     public long Version { get; set; }
 
     /// <summary>Whether the worker is being asked about them.</summary>
-    public bool IsAsked { get; set; }
+    public bool IsQueryPending { get; set; }
 }

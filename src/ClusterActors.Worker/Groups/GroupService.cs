@@ -229,7 +229,7 @@ internal static class GroupName
     public static string OfConnection(string connectionId) => ConnectionMark + connectionId;
 
     /// <summary>Whether this is the name of a user's group.</summary>
-    public static bool IsOfUser(string name) => name is [UserMark, ..];
+    public static bool IsUserGroup(string name) => name is [UserMark, ..];
 
     /// <summary>The user whose group has this name; <see langword="null"/> if it is an ordinary group.</summary>
     public static string? ToUser(string name) => name is [UserMark, .. var user] ? user : null;

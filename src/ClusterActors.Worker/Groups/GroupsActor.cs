@@ -25,7 +25,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     private readonly GroupsSettings _settings;
     private readonly long _start;
     private readonly Interest _interest = new();
-    private readonly KeptMessages _kept;
+    private readonly MessageHistory _messageHistory;
     private readonly Dictionary<string, LocalGroup> _groups = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<(GroupCommands.Join Join, LaneMembers Members)>> _fetching = new(StringComparer.Ordinal);
     private WorkerLinks _links = null!;
@@ -38,7 +38,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     {
         _settings = settings;
         _start = settings.Time.GetTimestamp();
-        _kept = new KeptMessages(settings.KeptPerGroup, settings.KeptBytes, _interest);
+        _messageHistory = new MessageHistory(settings.HistoryLength, settings.KeptBytes, _interest);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -64,11 +64,11 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         _links = new WorkerLinks(options, roster, Self);
         _fleet = new GroupFleet(_settings, _interest, options, roster, _links);
         _changes = new RemoteChanges(_fleet);
-        _history = new HistorySync(_settings, _kept, _fleet, options.Now);
+        _history = new HistorySync(_settings, _messageHistory, _fleet, options.Now);
         _publisher = new InterestPublisher(_settings, options, _fleet, roster.Discovery, Timers);
         _publisher.GapFound += HandleGap;
-        _publisher.PeerSilent += _kept.DoubtAll;
-        _links.Disconnected += _ => _kept.DoubtAll();
+        _publisher.PeerSilent += _messageHistory.InvalidateAll;
+        _links.Disconnected += _ => _messageHistory.InvalidateAll();
         _links.PeerConnected += link => _publisher.Retry(_fleet.Find(link.To)!);
         _settings.Exchange.Tell(new ExchangeCommands.ServeGroups(Self));
         Timers.StartPeriodicTimer(nameof(Tick), new Tick(), WorkerLinks.TickInterval);
@@ -91,7 +91,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             case GroupCommands.RunInOrder run:
                 run.Action();
                 break;
-            case ExchangeLinkEvents.Came received:
+            case ExchangeLinkEvents.RequestReceived received:
                 Receive(received);
                 break;
             case GroupCommands.Add add:
@@ -110,7 +110,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             case GroupCommands.Confirm confirm:
                 _fleet.Confirm(confirm.Message, confirm.Completed);
                 break;
-            case GroupLanes.Left left:
+            case GroupLanes.MemberRemoved left:
                 Leave((LocalGroup)left.Members.Group, left.Members);
                 break;
             case GroupCommands.Count count:
@@ -151,7 +151,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
 
     private static ExchangeReply Binary(byte[] answer) => ExchangeReply.Of(new ExchangeMessage(MessageKind.Binary, answer));
 
-    private static FramedActor.CloseRequest Goodbye(GroupMessage close) => GroupLanes.Goodbye(Encoding.UTF8.GetString(close.Payload.Span));
+    private static FramedActor.CloseRequest CreateCloseRequest(GroupMessage close) => GroupLanes.CreateCloseRequest(Encoding.UTF8.GetString(close.Payload.Span));
 
     private ImmutableArray<LaneMembers> LanesOf(string group) => _groups.TryGetValue(group, out var found) ? found.Lanes : [];
 
@@ -165,7 +165,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         }
 
         if (message.Id.Length > 0)
-            _kept.Add(message with { Origin = send.Origin ?? _settings.Node }, now);
+            _messageHistory.Add(message with { Origin = send.Origin ?? _settings.Node }, now);
 
         // The other workers first: it takes them longer.
         if (send.Origin is null)
@@ -176,13 +176,13 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
 
         if (message.Operation == GroupOperation.Send)
         {
-            var group = GroupName.IsOfUser(message.Group) ? null : message.Group;
+            var group = GroupName.IsUserGroup(message.Group) ? null : message.Group;
             _settings.Clients.Send(LanesOf(message.Group), GroupFleet.ToExchange(message), group, Excluded(message), send.Done);
         }
         else
         {
             if (message.Ticket == 0)
-                _settings.Clients.Close(LanesOf(message.Group), Goodbye(message));
+                _settings.Clients.Close(LanesOf(message.Group), CreateCloseRequest(message));
             else if (_groups.GetValueOrDefault(message.Group) is { } group && group.CreatedAt <= now - TimeSpan.FromMilliseconds(message.Ticket))
                 ReportGap(send.Origin ?? _settings.Node, [group], []);
             send.Done();
@@ -207,7 +207,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
 
         if (client is not null)
         {
-            _settings.Clients.Close(client, Goodbye(message));
+            _settings.Clients.Close(client, CreateCloseRequest(message));
         }
         else if (send.Origin is null && !_settings.IsAlone && ConnectionIds.NodeOf(message.Connection) is var node && node != _settings.Node)
         {
@@ -279,7 +279,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             return;
         _groups.Remove(group.Name);
         _interest.Remove(group.Name);
-        _kept.Leave(group.Name);
+        _messageHistory.Leave(group.Name);
         _publisher.Publish();
     }
 
@@ -306,7 +306,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         }
 
         // A client may have seen a message elsewhere that is still on its way here.
-        if (_kept.IsWhole(join.Group) && (join.After is null || _kept.Find(join.Group)!.Contains(join.After)))
+        if (_messageHistory.IsComplete(join.Group) && (join.After is null || _messageHistory.Find(join.Group)!.Contains(join.After)))
         {
             Replay(join, members);
             return;
@@ -331,13 +331,13 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             Replay(join, members);
         _interest.Remove(group);
         if (!_groups.ContainsKey(group))
-            _kept.Leave(group);
+            _messageHistory.Leave(group);
         _publisher.Publish();
     }
 
     private void Replay(GroupCommands.Join join, LaneMembers members)
     {
-        var (missed, isAll) = _kept.After(join.Group, join.After, join.MaxMessages);
+        var (missed, isAll) = _messageHistory.After(join.Group, join.After, join.MaxMessages);
         _settings.Clients.Add(members, join.Client, join.Group, [.. missed.Select(GroupFleet.ToExchange)], isThere => join.Completed(isThere && isAll));
     }
 
@@ -345,7 +345,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         _settings.Clients.Count(LanesOf(count.Group), count.IsCountOnly, Census.Start(count, _fleet, _settings.Node));
 
     /// <summary>Handles a request from another worker.</summary>
-    private void Receive(ExchangeLinkEvents.Came received)
+    private void Receive(ExchangeLinkEvents.RequestReceived received)
     {
         _publisher.TurnOn();
         var (peer, now) = (_fleet.Contact(received.From), Now);
@@ -359,7 +359,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
                 received.Reply(ApplyInterest(peer, interest, now));
                 break;
             case GroupContent.Who who:
-                _settings.Clients.Count(LanesOf(who.Group), isCountOnly: false, here => received.Reply(Binary(GroupCodec.WriteMembers(here.Count, Fitting(here.Users)))));
+                _settings.Clients.Count(LanesOf(who.Group), isCountOnly: false, here => received.Reply(Binary(GroupCodec.WriteMembers(here.Count, TakeWithinLimit(here.Users)))));
                 break;
             case GroupContent.Roster roster:
                 _settings.Clients.Count(LanesOf(roster.Group), roster.IsCountOnly, here => received.Reply(Binary(GroupCodec.WriteRoster(here, _settings.MaxBytes))));
@@ -371,7 +371,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
                 received.Reply(Binary(GroupCodec.Write(peer.FindWithheld(question, now))));
                 break;
             case GroupContent.Delay delay:
-                _kept.Delays.Add(now - TimeSpan.FromMilliseconds(delay.Age), now);
+                _messageHistory.Delays.Add(now - TimeSpan.FromMilliseconds(delay.Age), now);
                 received.Reply("");
                 break;
             default:
@@ -394,7 +394,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         return isTaken ? GroupCodec.KnowsOperations : ExchangeReply.Failed(FailureCode.Conflict, "an earlier part of the group list is missing; restart with number 0");
     }
 
-    private void Deliver(ExchangeLinkEvents.Came received, ImmutableArray<GroupMessage> messages)
+    private void Deliver(ExchangeLinkEvents.RequestReceived received, ImmutableArray<GroupMessage> messages)
     {
         var left = messages.Length;
         if (left == 0)
@@ -424,7 +424,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     private void HandleGap(string from, GroupContent.Gap gap)
     {
         var (hashes, now) = (gap.Groups.ToHashSet(), Now);
-        _kept.MarkGap(from, IsAffected, now);
+        _messageHistory.MarkGap(from, IsAffected, now);
         _history.ReportDelay(TimeSpan.FromMilliseconds(gap.Age), now);
         var affected = _groups.Values.Where(group => IsAffected(group.Name)).ToList();
         var connections = _settings.Connections.All.Where(each => IsAffected(GroupName.OfConnection(each.Key))).ToList();
@@ -446,9 +446,9 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             affected.Count + connections.Count,
             _settings.CloseOnGap ? "are disconnected" : "stay connected (worker.groups.closeOnGap = off)");
         foreach (var group in affected.Where(_ => _settings.CloseOnGap))
-            _settings.Clients.Close(group.Lanes, GroupLanes.GapGoodbye);
+            _settings.Clients.Close(group.Lanes, GroupLanes.GapCloseRequest);
         foreach (var (_, client) in connections.Where(_ => _settings.CloseOnGap))
-            _settings.Clients.Close(client, GroupLanes.GapGoodbye);
+            _settings.Clients.Close(client, GroupLanes.GapCloseRequest);
         var names = affected.Select(group => group.Name).Order(StringComparer.Ordinal).ToList();
         _settings.Exchange.Tell(new ExchangeCommands.NotifyHandler(new MessageGap
         {
@@ -459,7 +459,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         }));
     }
 
-    private IEnumerable<string> Fitting(IEnumerable<string> users)
+    private IEnumerable<string> TakeWithinLimit(IEnumerable<string> users)
     {
         var bytes = _settings.MaxBytes;
         return users.TakeWhile(user => (bytes -= (user.Length * 3) + sizeof(ushort)) > 0);

@@ -12,7 +12,7 @@ namespace ClusterActors.Actors.Groups;
 /// <param name="kept">The histories here.</param>
 /// <param name="fleet">The other workers.</param>
 /// <param name="clock">The actor's clock.</param>
-internal sealed class HistorySync(GroupsSettings settings, KeptMessages kept, GroupFleet fleet, Func<TimeSpan> clock)
+internal sealed class HistorySync(GroupsSettings settings, MessageHistory kept, GroupFleet fleet, Func<TimeSpan> clock)
 {
     // Shorter delays are covered by KeptMessages.Overlap.
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
@@ -27,7 +27,7 @@ internal sealed class HistorySync(GroupsSettings settings, KeptMessages kept, Gr
     /// <param name="done">Called afterwards, possibly during this call.</param>
     public void Fetch(string group, Action done)
     {
-        var peers = fleet.WhoMayHave(group);
+        var peers = fleet.CandidatePeersFor(group);
         var isComplete = fleet.IsKnown;
         List<GroupPeer> missing = [.. peers.Where(peer => peer.IsSilent)];
         List<FetchedHistory> answers = [];
@@ -59,7 +59,7 @@ internal sealed class HistorySync(GroupsSettings settings, KeptMessages kept, Gr
     /// Answers <see cref="GroupContent.Kept"/>. The answer waits until the asking worker has confirmed the messages queued
     /// for it, because its new member would otherwise get them from the history and again from the stream.
     /// </summary>
-    public void Answer(ExchangeLinkEvents.Came received, GroupPeer? peer, string group)
+    public void Answer(ExchangeLinkEvents.RequestReceived received, GroupPeer? peer, string group)
     {
         var askedAt = clock();
         if (peer is null)

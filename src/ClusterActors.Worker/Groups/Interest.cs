@@ -66,7 +66,7 @@ internal sealed class Interest
 internal sealed class InterestSender(Interest own, int maxPerMessage)
 {
     private ulong[]? _all;
-    private int _sentOfAll;
+    private int _fullListOffset;
     private long _version;
     private int _number;
 
@@ -80,10 +80,10 @@ internal sealed class InterestSender(Interest own, int maxPerMessage)
     public bool IsInFlight { get; private set; }
 
     /// <summary>Whether only part of the full list has been sent.</summary>
-    public bool IsTellingAll => _all is not null;
+    public bool IsSendingFullList => _all is not null;
 
     /// <summary>Whether there is something to send.</summary>
-    public bool HasNews => _number == 0 || _all is not null || _version != own.Version;
+    public bool HasUpdates => _number == 0 || _all is not null || _version != own.Version;
 
     /// <summary>Builds the next message. Without changes it serves as a heartbeat.</summary>
     public GroupContent.Interest Next()
@@ -99,10 +99,10 @@ internal sealed class InterestSender(Interest own, int maxPerMessage)
         }
 
         if (_all is null || _number == 0)
-            (_all, _sentOfAll, _version, _number) = (own.All, 0, own.Version, 0);
-        var page = _all.AsSpan(_sentOfAll, Math.Min(maxPerMessage, _all.Length - _sentOfAll)).ToImmutableArray();
-        _sentOfAll += page.Length;
-        var isComplete = _sentOfAll == _all.Length;
+            (_all, _fullListOffset, _version, _number) = (own.All, 0, own.Version, 0);
+        var page = _all.AsSpan(_fullListOffset, Math.Min(maxPerMessage, _all.Length - _fullListOffset)).ToImmutableArray();
+        _fullListOffset += page.Length;
+        var isComplete = _fullListOffset == _all.Length;
         if (isComplete)
             _all = null;
         return new GroupContent.Interest(_number++, isComplete, page, []);

@@ -93,7 +93,7 @@ internal sealed class InterestPublisher
         var before = _requestsInPause;
         foreach (var peer in _fleet.Peers)
         {
-            if (peer.InterestSender.HasNews && Update(peer))
+            if (peer.InterestSender.HasUpdates && Update(peer))
                 _requestsInPause++;
         }
 
@@ -165,7 +165,7 @@ internal sealed class InterestPublisher
         });
     }
 
-    private static bool Lacks(GroupPeer peer, LocalGroup group) => peer.KnowsGroups != false && peer.InterestSender.ConfirmedVersion < group.WantedSince;
+    private static bool HasNotConfirmed(GroupPeer peer, LocalGroup group) => peer.KnowsGroups != false && peer.InterestSender.ConfirmedVersion < group.WantedSince;
 
     private bool IsPublished(LocalGroup? group)
     {
@@ -173,7 +173,7 @@ internal sealed class InterestPublisher
             return _isFleetKnown;
         foreach (var peer in _fleet.Peers)
         {
-            if (!peer.IsSilent && Lacks(peer, group))
+            if (!peer.IsSilent && HasNotConfirmed(peer, group))
                 return false;
         }
 
@@ -190,7 +190,7 @@ internal sealed class InterestPublisher
     {
         foreach (var peer in _fleet.Peers)
         {
-            if (group is null || !Lacks(peer, group))
+            if (group is null || !HasNotConfirmed(peer, group))
                 continue;
             MarkSilent(peer);
             peer.LateJoins ??= new LateJoins(peer.ConfirmedAt, new GroupSet(_settings.MaxBytes));
@@ -231,7 +231,7 @@ internal sealed class InterestPublisher
             _fleet.SetKnowsGroups(peer, true);
             if (reply.IsAnswered)
                 Confirmed(peer, now);
-            if (peer.InterestSender.IsTellingAll || !reply.IsAnswered)
+            if (peer.InterestSender.IsSendingFullList || !reply.IsAnswered)
                 Update(peer);
         }
         else if (reply.Code is FailureCode.BadRequest or FailureCode.UnknownAction)
@@ -256,14 +256,14 @@ internal sealed class InterestPublisher
     private void Confirmed(GroupPeer peer, TimeSpan now)
     {
         peer.ConfirmedAt = now;
-        if (peer.LateJoins is not { IsAsked: false } late || peer.InterestSender.ConfirmedVersion < late.Version)
+        if (peer.LateJoins is not { IsQueryPending: false } late || peer.InterestSender.ConfirmedVersion < late.Version)
             return;
-        late.IsAsked = true;
+        late.IsQueryPending = true;
         var version = late.Version;
         _fleet.Ask(peer, new GroupContent.Withheld(WireAge.Of(now - late.Since), late.Groups.IsAll, late.Groups.Hashes), RequestTimeout, reply =>
         {
             // Version 0.6 rejects the question as out of range. After any other failure it is repeated.
-            late.IsAsked = false;
+            late.IsQueryPending = false;
             if ((reply.IsAnswered || reply.Code == FailureCode.OutOfRange) && late.Version == version)
                 peer.LateJoins = null;
             if (reply.Answer is { } answer && GroupCodec.Read(answer.Payload) is GroupContent.Gap gap && (gap.IsAll || !gap.Groups.IsEmpty))

@@ -56,7 +56,7 @@ internal sealed class CgroupV1(SystemFiles files) : ICgroup
         .Where(quota => quota is not null)
         .MinBy(quota => quota!.Value.Cores);
 
-    public MemoryFigures? ReadMemory() => CgroupPath.Walk(files, MountOf("memory"), "memory")
+    public MemoryReading? ReadMemory() => CgroupPath.Walk(files, MountOf("memory"), "memory")
         .Select(Memory)
         .Where(memory => memory is not null)
         .MinBy(memory => memory!.Value.Total);
@@ -80,7 +80,7 @@ internal sealed class CgroupV1(SystemFiles files) : ICgroup
             ? TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick)
             : null;
 
-    private MemoryFigures? Memory(string group)
+    private MemoryReading? Memory(string group)
     {
         if (files.Number(group + "/memory.limit_in_bytes") is not (> 0 and < NoLimit and var limit))
         {
@@ -88,7 +88,7 @@ internal sealed class CgroupV1(SystemFiles files) : ICgroup
         }
 
         var used = files.Number(group + "/memory.usage_in_bytes") - (files.Number(group + "/memory.stat", "total_inactive_file") ?? 0);
-        return new MemoryFigures(limit, used >= 0 ? used : null);
+        return new MemoryReading(limit, used >= 0 ? used : null);
     }
 }
 
@@ -106,7 +106,7 @@ internal sealed class CgroupV2(SystemFiles files) : ICgroup
         .Where(quota => quota is not null)
         .MinBy(quota => quota!.Value.Cores);
 
-    public MemoryFigures? ReadMemory() => CgroupPath.Walk(files, Mount, NoController)
+    public MemoryReading? ReadMemory() => CgroupPath.Walk(files, Mount, NoController)
         .Select(Memory)
         .Where(memory => memory is not null)
         .MinBy(memory => memory!.Value.Total);
@@ -123,7 +123,7 @@ internal sealed class CgroupV2(SystemFiles files) : ICgroup
     private TimeSpan? Used(string group) =>
         files.Number(group + "/cpu.stat", "usage_usec") is { } microseconds ? TimeSpan.FromMicroseconds(microseconds) : null;
 
-    private MemoryFigures? Memory(string group)
+    private MemoryReading? Memory(string group)
     {
         if (files.Number(group + "/memory.max") is not (> 0 and var limit))
         {
@@ -131,7 +131,7 @@ internal sealed class CgroupV2(SystemFiles files) : ICgroup
         }
 
         var used = files.Number(group + "/memory.current") - (files.Number(group + "/memory.stat", "inactive_file") ?? 0);
-        return new MemoryFigures(limit, used >= 0 ? used : null);
+        return new MemoryReading(limit, used >= 0 ? used : null);
     }
 }
 
@@ -142,5 +142,5 @@ internal interface ICgroup
     CpuQuota? ReadCpuQuota();
 
     /// <summary>The memory limit and what is used of it, <see langword="null"/> when there is none.</summary>
-    MemoryFigures? ReadMemory();
+    MemoryReading? ReadMemory();
 }

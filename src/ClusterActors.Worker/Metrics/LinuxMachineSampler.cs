@@ -78,10 +78,10 @@ internal sealed class LinuxMachineSampler : IMachineSampler
             : new CpuCounters(UnknownScope, Busy: null, Capacity: null, used, _process.CoreCount);
     }
 
-    private MemoryFigures ReadMemory() => IsMemoryLimited(out var limited) ? limited : MemInfo.Read(_files);
+    private MemoryReading ReadMemory() => IsMemoryLimited(out var limited) ? limited : MemInfo.Read(_files);
 
     // In version 1, "no limit" is a number near 2^63. A limit above the machine's memory has no effect.
-    private bool IsMemoryLimited(out MemoryFigures limited)
+    private bool IsMemoryLimited(out MemoryReading limited)
     {
         limited = _cgroup.ReadMemory() ?? default;
         return limited.Total is { } limit && !(limit >= MemInfo.Read(_files).Total);
@@ -95,11 +95,11 @@ internal static class MemInfo
     private const long KiB = 1024;
 
     /// <summary>Returns the total and the unavailable memory in bytes, or null for a missing figure.</summary>
-    public static MemoryFigures Read(SystemFiles files)
+    public static MemoryReading Read(SystemFiles files)
     {
         var total = files.Number(Path, "MemTotal") * KiB;
         var used = total - (files.Number(Path, "MemAvailable") * KiB);
-        return new MemoryFigures(total, used >= 0 ? used : null);
+        return new MemoryReading(total, used >= 0 ? used : null);
     }
 }
 

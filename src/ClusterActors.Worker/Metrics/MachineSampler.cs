@@ -95,7 +95,7 @@ internal sealed class PortableMachineSampler : IMachineSampler
 }
 
 /// <summary>Total and used memory in bytes; <see langword="null"/> if unavailable.</summary>
-internal readonly record struct MemoryFigures(long? Total, long? Used);
+internal readonly record struct MemoryReading(long? Total, long? Used);
 
 /// <summary>The runtime's figures for this process.</summary>
 /// <param name="CpuTime">CPU time used since the process started, on all cores together.</param>

@@ -21,7 +21,7 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly MoveProgress _moves = MoveProgress.Of(Context.System);
-    private readonly ProgramFigures _program = ProgramFigures.Of(Context.System);
+    private readonly ProgramStatistics _program = ProgramStatistics.Of(Context.System);
     private readonly Readiness _readiness = Readiness.Of(Context.System);
     private readonly IActorRef _self = Context.Self;
     private readonly ReporterSettings _settings;
@@ -92,7 +92,7 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
                 // Query the gateway first. The worker's reply, which comes second, completes the report.
                 _gateway.Tell(GatewayCommands.Describe.Instance);
                 break;
-            case WorkerEvents.Happened happened:
+            case WorkerEvents.EventOccurred happened:
                 if (_events.Count == FleetEvent.MaxReported)
                     _ = _events.Dequeue();
                 _events.Enqueue(happened.Event);
@@ -116,7 +116,7 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
     {
         FleetEvent[] events = [.. _events];
         _events.Clear();
-        var report = _program.AddTo(ReportFigures.Of(worker, _links, _sampler.Sample())) with
+        var report = _program.AddTo(ReportStatistics.Of(worker, _links, _sampler.Sample())) with
         {
             Node = _settings.Node,
             Run = _gate.Run,
@@ -134,7 +134,7 @@ internal sealed class MetricsReporterActor : UntypedActor, IWithTimers
 }
 
 /// <summary>The machine, thread and client figures of a report.</summary>
-internal static class ReportFigures
+internal static class ReportStatistics
 {
     /// <summary>Creates a report that has only these figures.</summary>
     public static ServerReport Of(WorkerQueries.Status worker, GatewayCommands.Status links, MachineSample machine) => new()

@@ -15,7 +15,7 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Func<long> _rounds;
     private readonly ProcessorLatency _latency;
-    private Busyness _busyness;
+    private LoopActivity _loopActivity;
     private IDisposable? _demand;
 
     public ProcessorActor(Func<long> rounds, ProcessorLatency latency) => (_rounds, _latency) = (rounds, latency);
@@ -31,8 +31,8 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
         if (!TryDemand())
             return;
         Release();
-        _busyness = _busyness.At(_rounds());
-        Timers.StartPeriodicTimer(nameof(Sample), new Sample(), Busyness.SampleInterval);
+        _loopActivity = _loopActivity.At(_rounds());
+        Timers.StartPeriodicTimer(nameof(Sample), new Sample(), LoopActivity.SampleInterval);
     }
 
     protected override void PostStop() => Release();
@@ -45,8 +45,8 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
             return;
         }
 
-        _busyness = _busyness.At(_rounds());
-        if (!_busyness.IsBusy)
+        _loopActivity = _loopActivity.At(_rounds());
+        if (!_loopActivity.IsBusy)
             Release();
         else if (_demand is null && !TryDemand())
             Timers.Cancel(nameof(Sample));
@@ -77,7 +77,7 @@ internal sealed class ProcessorActor : UntypedActor, IWithTimers
 /// <param name="Rounds">Event loop rounds at the last sample. Each round receives or answers at least one message.</param>
 /// <param name="QuietSamples">The number of consecutive samples with few rounds.</param>
 /// <param name="IsBusy">Whether messages are frequent.</param>
-internal readonly record struct Busyness(long Rounds, int QuietSamples, bool IsBusy)
+internal readonly record struct LoopActivity(long Rounds, int QuietSamples, bool IsBusy)
 {
     private const int BusyRounds = 50;
     private const int QuietSamplesUntilIdle = 10;
@@ -86,11 +86,11 @@ internal readonly record struct Busyness(long Rounds, int QuietSamples, bool IsB
 
     /// <summary>Takes a sample.</summary>
     /// <param name="rounds">The total number of rounds. It decreases when a loop has stopped.</param>
-    public Busyness At(long rounds)
+    public LoopActivity At(long rounds)
     {
         if (rounds - Rounds >= BusyRounds)
-            return new Busyness(rounds, 0, true);
-        return new Busyness(rounds, Math.Min(QuietSamples + 1, QuietSamplesUntilIdle), IsBusy && QuietSamples + 1 < QuietSamplesUntilIdle);
+            return new LoopActivity(rounds, 0, true);
+        return new LoopActivity(rounds, Math.Min(QuietSamples + 1, QuietSamplesUntilIdle), IsBusy && QuietSamples + 1 < QuietSamplesUntilIdle);
     }
 }
 

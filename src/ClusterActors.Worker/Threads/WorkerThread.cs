@@ -38,7 +38,7 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
     /// <summary>Whether the thread accepts no new clients and exits when the last has left.</summary>
     public bool IsRetiring => (Volatile.Read(ref _joined) & Retiring) != 0;
 
-    private bool IsOver => _abandoned || Volatile.Read(ref _joined) == Retiring;
+    private bool ShouldExit => _abandoned || Volatile.Read(ref _joined) == Retiring;
 
     /// <summary>Queues work. Each client has at most one item in flight, which preserves its message order.</summary>
     public void Post(ThreadWork work)
@@ -93,14 +93,14 @@ internal sealed class WorkerThread(int number, string name = "worker-thread")
 
     private void Run(Action ended)
     {
-        Func<bool> isIdle = () => _queue.IsEmpty && !IsOver;
+        Func<bool> isIdle = () => _queue.IsEmpty && !ShouldExit;
         while (true)
         {
             while (_queue.TryDequeue(out var work))
                 work.Run();
 
             // Check IsOver first: work posted before the stop request is in the queue by then.
-            if (IsOver && _queue.IsEmpty)
+            if (ShouldExit && _queue.IsEmpty)
                 break;
 
             _wakeUp.Wait(isIdle);
@@ -176,15 +176,15 @@ internal sealed class WorkerThreadActor : UntypedActor, IWithTimers
 /// <param name="Run">The execution number.</param>
 /// <param name="ReplyTo">The recipient of the reply.</param>
 /// <param name="Done">The reply.</param>
-/// <param name="Left">The actors of the threads that are still running.</param>
-internal sealed record Removal(long Run, IActorRef ReplyTo, CommandOutcome.Done Done, ImmutableHashSet<IActorRef> Left)
+/// <param name="RemainingThreads">The actors of the threads that are still running.</param>
+internal sealed record Removal(long Run, IActorRef ReplyTo, CommandOutcome.Done Done, ImmutableHashSet<IActorRef> RemainingThreads)
 {
     /// <summary>Sends the reply. Threads that still run are counted in <c>finishing</c>.</summary>
     public void Answer()
     {
-        var done = Left.IsEmpty
+        var done = RemainingThreads.IsEmpty
             ? Done
-            : Done with { Values = [.. Done.Values, new Parameter("finishing", Left.Count.ToString(CultureInfo.InvariantCulture))] };
+            : Done with { Values = [.. Done.Values, new Parameter("finishing", RemainingThreads.Count.ToString(CultureInfo.InvariantCulture))] };
         ReplyTo.Tell(new WorkerEvents.Executed(Run, done));
     }
 }

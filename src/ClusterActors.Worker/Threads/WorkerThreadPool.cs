@@ -97,7 +97,7 @@ internal struct ThreadAffinity(WorkerThreads threads)
 internal sealed class WorkerThreads
 {
     // The minimum difference in clients that justifies a move. With less, clients would move back and forth.
-    private const int WorthMoving = 2;
+    private const int MinImbalance = 2;
 
     private ImmutableArray<WorkerThread> _threads = [];
     private int _version;
@@ -118,9 +118,9 @@ internal sealed class WorkerThreads
     /// <returns>The joined thread; <see langword="null"/> if there is none because the node is leaving.</returns>
     public WorkerThread? Join(WorkerThread? present)
     {
-        while (Fewest() is { } best)
+        while (LeastLoaded() is { } best)
         {
-            if (present is { IsRetiring: false } && present.Clients < best.Clients + WorthMoving)
+            if (present is { IsRetiring: false } && present.Clients < best.Clients + MinImbalance)
                 return present;
             if (!best.TryJoin())
                 continue;
@@ -148,7 +148,7 @@ internal sealed class WorkerThreads
         Interlocked.Increment(ref _version);
     }
 
-    private WorkerThread? Fewest()
+    private WorkerThread? LeastLoaded()
     {
         WorkerThread? best = null;
         foreach (var thread in _threads)

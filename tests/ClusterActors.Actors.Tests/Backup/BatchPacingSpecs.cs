@@ -68,8 +68,8 @@ public class BatchPacingSpecs
         for (var i = 0; i < 10; i++)
             far = far.Committed(8, 8, 10 * Sync, Now);
 
-        Assert.True(near.OneByOne);
-        Assert.False(far.OneByOne);
+        Assert.True(near.WaitsForPreviousCommit);
+        Assert.False(far.WaitsForPreviousCommit);
     }
 
     [Fact]

@@ -205,7 +205,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
         group.Put(Put("written", "only"), 0);
         _origin.Write(group.Finish());
 
-        _origin.Disk.KeepUpWith(committed, written: 200_000);
+        _origin.Disk.ApplyIfBacklogged(committed, written: 200_000);
         _origin.Disk.Applier.Wait();
 
         Assert.Equal(("yes", null), (Read("committed"), Read("written")));
@@ -223,7 +223,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
             var committed = group.Put(Put($"key-{written}", value), 0).Sequence;
             _origin.Write(group.Finish());
 
-            _origin.Disk.KeepUpWith(committed, bytes);
+            _origin.Disk.ApplyIfBacklogged(committed, bytes);
 
             Assert.InRange((committed - _origin.Disk.Entries.Applied.Sequence) * bytes, 0, 1_100_000);
         }

@@ -80,7 +80,7 @@ public class ExchangeActorSpecs : TestKit
 
         for (var i = 0; i < 3; i++)
         {
-            exchange.Tell(new ExchangeLinkEvents.Came(TestActor, "w-2", new ExchangeRequest(IsText: true, default)));
+            exchange.Tell(new ExchangeLinkEvents.RequestReceived(TestActor, "w-2", new ExchangeRequest(IsText: true, default)));
             exchange.Tell(new ExchangeCommands.NotifyHandler(new MessageGap { From = "w-2" }));
         }
 
@@ -101,7 +101,7 @@ public class ExchangeActorSpecs : TestKit
         var handler = new Awaiting();
         var exchange = Start(handler);
         var (patient, other) = (CreateTestProbe(), CreateTestProbe());
-        ExchangeLinkEvents.Came Of(Akka.TestKit.TestProbe link, string text) => new(link, "w-2", new ExchangeRequest(IsText: true, Encoding.UTF8.GetBytes(text)));
+        ExchangeLinkEvents.RequestReceived Of(Akka.TestKit.TestProbe link, string text) => new(link, "w-2", new ExchangeRequest(IsText: true, Encoding.UTF8.GetBytes(text)));
 
         exchange.Tell(Of(patient, "wait"));
         exchange.Tell(Of(patient, "behind"));

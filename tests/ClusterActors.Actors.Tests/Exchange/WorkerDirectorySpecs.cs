@@ -12,11 +12,11 @@ public class WorkerDirectorySpecs
     public void A_worker_that_was_lost_is_told_from_a_name_that_nobody_has()
     {
         var known = WorkerDirectory.Empty.With(Answer(true, "a", "b"), default);
-        var without = known.Doubt("a").Doubt("nobody").With(Answer(true, "b"), default);
+        var without = known.MarkStale("a").MarkStale("nobody").With(Answer(true, "b"), default);
         var later = without.With(Answer(true, "b"), default);
         var back = later.With(Answer(true, "a", "b"), default);
 
-        Assert.Equal((null, null), (known.Doubt("a").Find("a"), without.FindAny("a")));
+        Assert.Equal((null, null), (known.MarkStale("a").Find("a"), without.FindAny("a")));
         Assert.Equal((true, true, false), (without.IsLost("a"), later.IsLost("a"), back.IsLost("a")));
         Assert.False(without.IsLost("nobody"));
     }
@@ -24,7 +24,7 @@ public class WorkerDirectorySpecs
     [Fact]
     public void A_new_holder_may_not_know_everybody_yet()
     {
-        var directory = WorkerDirectory.Empty.With(Answer(true, "a", "b"), default).Doubt("a").With(Answer(false, "b"), default);
+        var directory = WorkerDirectory.Empty.With(Answer(true, "a", "b"), default).MarkStale("a").With(Answer(false, "b"), default);
 
         Assert.NotNull(directory.Find("a"));
         Assert.False(directory.IsLost("a"));

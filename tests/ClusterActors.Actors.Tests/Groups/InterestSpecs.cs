@@ -47,7 +47,7 @@ public class InterestSpecs
 
         do
             teller.Answer(peer);
-        while (teller.HasNews);
+        while (teller.HasUpdates);
 
         for (var i = 0; i < 12; i++)
             Assert.Equal(wanted.Contains($"g{i}"), peer.Wants(GroupCodec.Hash($"g{i}")));
@@ -69,7 +69,7 @@ public class InterestSpecs
 
         Assert.False(peer.Wants(GroupCodec.Hash("other")));
         Assert.True(peer.Wants(GroupCodec.Hash("g4")));
-        Assert.False(teller.HasNews);
+        Assert.False(teller.HasUpdates);
     }
 
     [Fact]

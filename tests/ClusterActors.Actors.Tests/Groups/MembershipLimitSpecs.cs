@@ -18,8 +18,8 @@ public class MembershipLimitSpecs
         Assert.Contains("memberships", Assert.Throws<InvalidOperationException>(() => limit.Take(bo, "c")).Message, StringComparison.Ordinal);
         limit.Free(ann, "a");
         limit.Take(ann, "c");
-        Assert.Equal(3, limit.Taken);
+        Assert.Equal(3, limit.InUse);
         limit.FreeAll(ann);
-        Assert.Equal(1, limit.Taken);
+        Assert.Equal(1, limit.InUse);
     }
 }

@@ -39,7 +39,7 @@ public sealed class HeapActorSpecs
         var pace = new HeapActor.Pace(100 * MiB).Sample(committed: 1000 * MiB, filled: 1000 * MiB);
         var taken = 1000 * MiB;
         var collections = 0;
-        for (; pace.Left > 0; collections++)
+        for (; pace.RemainingCollections > 0; collections++)
             pace = pace.Sample(taken = Math.Max(taken - (50 * MiB), 110 * MiB), filled: 100 * MiB);
 
         Assert.Equal(110 * MiB, taken);
@@ -55,7 +55,7 @@ public sealed class HeapActorSpecs
         for (var looks = 0; looks < 5; looks++)
             pace = pace.Sample(committed: 500 * MiB, filled: 490 * MiB);
 
-        Assert.Equal((500 * MiB, 0), (pace.Settled, pace.Left));
+        Assert.Equal((500 * MiB, 0), (pace.Settled, pace.RemainingCollections));
     }
 
     [Fact]
@@ -64,19 +64,19 @@ public sealed class HeapActorSpecs
         var pace = new HeapActor.Pace(100 * MiB);
         for (var looks = 0; looks < 10; looks++)
             pace = pace.Sample(committed: 900 * MiB, filled: 890 * MiB);
-        Assert.Equal(0, pace.Left);
+        Assert.Equal(0, pace.RemainingCollections);
 
         // It is garbage now, which nobody knows before the next collection.
         var (taken, filled) = (900 * MiB, 890 * MiB);
         for (var looks = 0; looks < HeapActor.Pace.SamplesBetweenTrials + 30; looks++)
         {
             pace = pace.Sample(taken, filled);
-            if (pace.Left > 0)
+            if (pace.RemainingCollections > 0)
                 (taken, filled) = (Math.Max(taken - (50 * MiB), 110 * MiB), 100 * MiB);
         }
 
         Assert.Equal(110 * MiB, taken);
-        Assert.Equal(0, pace.Left);
+        Assert.Equal(0, pace.RemainingCollections);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class HeapActorSpecs
         for (var looks = 0; looks < 1000; looks++)
         {
             pace = pace.Sample(committed: 500 * MiB, filled: 490 * MiB);
-            collections += pace.Left > 0 ? 1 : 0;
+            collections += pace.RemainingCollections > 0 ? 1 : 0;
         }
 
         Assert.InRange(collections, 100, 130);
@@ -101,7 +101,7 @@ public sealed class HeapActorSpecs
         for (var looks = 0; looks < 1000; looks++)
         {
             pace = pace.Sample(committed: 500 * MiB, filled: 100 * MiB);
-            collections += pace.Left > 0 ? 1 : 0;
+            collections += pace.RemainingCollections > 0 ? 1 : 0;
         }
 
         Assert.Equal(HeapActor.Pace.MaxInARow, collections);

@@ -37,7 +37,7 @@ public sealed class LeaveActorSpecs : TestKit
         leave.Tell(GatewayEvents.Left.Instance); // nobody asked for that yet
         await _gateway.ExpectNoMsgAsync(TimeSpan.Zero);
 
-        _authority.Reply(new LeadershipEvents.Left());
+        _authority.Reply(new LeadershipEvents.LeaveCompleted());
 
         await _gateway.ExpectMsgAsync<GatewayCommands.Leave>();
     }

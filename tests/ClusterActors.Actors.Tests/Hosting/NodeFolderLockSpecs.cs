@@ -28,7 +28,7 @@ public sealed class NodeFolderLockSpecs : IDisposable
     [InlineData(37, "its file system does not support locks (No locks available), so two processes could use it concurrently; choose a directory on a local disk")]
     [InlineData(95, "its file system does not support locks (Operation not supported)")]
     public void A_lock_that_is_not_given_is_explained(int error, string said) =>
-        Assert.StartsWith(said, NodeFolderLock.WhyNot(error), StringComparison.Ordinal);
+        Assert.StartsWith(said, NodeFolderLock.DescribeLockError(error), StringComparison.Ordinal);
 
     private NodeFolderLock Take(string node) => NodeFolderLock.Acquire(_files.Root, node, NoLogger.Instance);
 }

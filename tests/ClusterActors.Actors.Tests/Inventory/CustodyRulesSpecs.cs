@@ -102,7 +102,7 @@ public class CustodyRulesSpecs
     [Fact]
     public void Only_a_store_that_no_worker_has_open_can_be_retired()
     {
-        static string? Code(FleetFacts fleet) => CustodyRules.WhyNotRetire(fleet, fleet.LocalStores().FirstOrDefault(store => store.Name == "a"), "a")?.Code;
+        static string? Code(FleetFacts fleet) => CustodyRules.GetRetireRefusal(fleet, fleet.LocalStores().FirstOrDefault(store => store.Name == "a"), "a")?.Code;
 
         Assert.Null(Code(Of(Live("b", Custody)).Naming("b", 0)));
         Assert.Null(Code(Of().Naming("a", 0)));

@@ -220,7 +220,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
         var epoch = managers[0].Gate.Epoch!.Value;
         await Eventually.HoldsAsync(() => Successor.Of(managers[0].Gate.Newest!, managers[0].Gate.Now) is not null, "another one votes");
 
-        await managers[0].Authority.Ask<LeadershipEvents.Left>(new LeadershipCommands.Leave(), Eventually.Limit);
+        await managers[0].Authority.Ask<LeadershipEvents.LeaveCompleted>(new LeadershipCommands.Leave(), Eventually.Limit);
 
         Assert.Null(managers[0].Gate.Epoch);
         await Eventually.HoldsAsync(() => managers[1..].Any(manager => manager.Gate.Epoch > epoch), "another one holds it");

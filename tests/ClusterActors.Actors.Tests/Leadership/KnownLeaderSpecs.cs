@@ -61,7 +61,7 @@ public class KnownLeaderSpecs
         node.Advance(1);
         Hear(node, "m2", 8);
 
-        Assert.Equal(new KnownLeader("m2", 8, node.Now, node.Now, IsSecondHand: true), node.State.Leader);
+        Assert.Equal(new KnownLeader("m2", 8, node.Now, node.Now, IsIndirect: true), node.State.Leader);
         Assert.Equal(0, node.State.HighestSeen);
     }
 
@@ -74,7 +74,7 @@ public class KnownLeaderSpecs
         voter.Renew(M1, 3);
         Hear(voter, "nobody", 2);
 
-        Assert.Equal(("m1", 3, false), (voter.State.Leader!.Node, voter.State.Leader.Epoch, voter.State.Leader.IsSecondHand));
+        Assert.Equal(("m1", 3, false), (voter.State.Leader!.Node, voter.State.Leader.Epoch, voter.State.Leader.IsIndirect));
         Assert.Equal(3, voter.State.HighestSeen);
     }
 

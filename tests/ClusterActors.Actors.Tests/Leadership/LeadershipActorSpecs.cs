@@ -150,7 +150,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     {
         var holder = await HolderAsync();
 
-        await holder.Authority.Ask<LeadershipEvents.Left>(new LeadershipCommands.Leave(), Eventually.Limit);
+        await holder.Authority.Ask<LeadershipEvents.LeaveCompleted>(new LeadershipCommands.Leave(), Eventually.Limit);
 
         Assert.NotNull(holder.Gate.Epoch);
     }

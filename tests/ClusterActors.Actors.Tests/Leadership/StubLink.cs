@@ -38,7 +38,7 @@ internal sealed class StubLink : UntypedActor
                 _authority.Tell(new LeadershipEvents.MessageReceived(Self, notify.Message));
                 break;
             case Arrived { Said: PeerNotices.Introduce introduce }:
-                _authority.Tell(new LeadershipEvents.StatusReceived(Self, _accepted, introduce.Standing));
+                _authority.Tell(new LeadershipEvents.StatusReceived(Self, _accepted, introduce.OwnPeerStatus));
                 break;
             case Arrived { Said: PeerNotices.Announce announce }:
                 _authority.Tell(new LeadershipEvents.Moved(announce.Leader, announce.Epoch));

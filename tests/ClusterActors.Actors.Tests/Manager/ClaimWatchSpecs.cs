@@ -172,7 +172,7 @@ public sealed class ClaimWatchSpecs
         });
 
         Assert.Empty(_manager.View().Servers.Single(server => server.Node == "far").Notes);
-        Assert.Equal(sign != "restart", _manager.TakeNotices().OfType<ManagerNotice.ReachedAgain>().Any());
+        Assert.Equal(sign != "restart", _manager.TakeNotices().OfType<ManagerNotice.ReachableByClients>().Any());
         Assert.Equal("far", _manager.Grant().Node);
     }
 
@@ -190,7 +190,7 @@ public sealed class ClaimWatchSpecs
         }
 
         Assert.All(_manager.View().Servers, server => Assert.Empty(server.Notes));
-        Assert.DoesNotContain(_manager.TakeNotices(), notice => notice is ManagerNotice.Unreached);
+        Assert.DoesNotContain(_manager.TakeNotices(), notice => notice is ManagerNotice.UnreachableByClients);
     }
 
     [Fact]
@@ -233,7 +233,7 @@ public sealed class ClaimWatchSpecs
     /// <summary>Clients come until those that were sent to "near" are there and the others are missed.</summary>
     private void BringIntoDoubt()
     {
-        for (var second = 0; !_manager.Entry("far").IsDoubtful; second++)
+        for (var second = 0; !_manager.Entry("far").IsSuspect; second++)
         {
             Assert.InRange(second, 0, 20);
             for (var client = 0; client < 3; client++)
@@ -242,7 +242,7 @@ public sealed class ClaimWatchSpecs
             Pass(1);
         }
 
-        Assert.Single(_manager.TakeNotices().OfType<ManagerNotice.Unreached>());
+        Assert.Single(_manager.TakeNotices().OfType<ManagerNotice.UnreachableByClients>());
         Pass(11);
     }
 

@@ -31,7 +31,7 @@ public class LeaseSpecs
 
             _manager.Report(1, AWorker("a", clients: 1, max: 2) with { Leases = [lease] });
 
-            Assert.Equal(1, _manager.Entry("a").Taken);
+            Assert.Equal(1, _manager.Entry("a").UsedSlots);
             _manager.Grant();
             _manager.Refusal();
         }

@@ -69,22 +69,22 @@ internal sealed class ManagerDriver(ManagerSettings? settings = null, int seed =
     {
         var closed = new LinkClosed(new LinkId(link), left, reason);
         Apply(Departures.Close(State, closed, Now));
-        Apply(CommandAnswers.Lose(State, closed, Now));
+        Apply(CommandCompletion.Lose(State, closed, Now));
     }
 
     /// <summary>Orders a command and gives its ticket.</summary>
     public long Order(string? node, ServerCommand command, string? seq = null, string? by = null, string from = "10.0.0.7")
     {
         var order = new Command(new CommandRequest(command) { Node = node, Seq = seq, By = by, Epoch = 3 }, from);
-        Apply(CommandOrders.Enqueue(State, order, ++_tickets, Now, () => $"made-{++_seqs}"));
+        Apply(CommandDispatch.Enqueue(State, order, ++_tickets, Now, () => $"made-{++_seqs}"));
         return _tickets;
     }
 
     /// <summary>A reply comes on a link.</summary>
-    public void Reply(long link, Reply reply) => Apply(CommandAnswers.HandleAnswer(State, new CommandAnswered(new LinkId(link), reply), Now));
+    public void Reply(long link, Reply reply) => Apply(CommandCompletion.HandleAnswer(State, new CommandAnswered(new LinkId(link), reply), Now));
 
     /// <summary>The time of a command may have come.</summary>
-    public void Expire() => Apply(CommandAnswers.Expire(State, Now));
+    public void Expire() => Apply(CommandCompletion.Expire(State, Now));
 
     /// <summary>Commands sent since the last look, by link.</summary>
     public IReadOnlyList<(long Link, CommandRequest Request)> TakeSent() =>
@@ -98,7 +98,7 @@ internal sealed class ManagerDriver(ManagerSettings? settings = null, int seed =
     public Reply TakeAnswer() => Assert.Single(TakeAnswers()).Reply;
 
     /// <summary>The Akka.Cluster says something of a server.</summary>
-    public void Hear(IMemberEvent news) => Apply(MemberNews.Apply(State, news, Now));
+    public void Hear(IMemberEvent news) => Apply(MemberEventRules.Apply(State, news, Now));
 
     public void Tick() => Apply(Housekeeping.Tick(State, Now));
 

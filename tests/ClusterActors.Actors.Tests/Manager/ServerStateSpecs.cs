@@ -145,7 +145,7 @@ public class ServerStateSpecs
             _manager.Tick();
 
             Assert.Null(_manager.State.Registry.NodeOf(new LinkId(1)));
-            Assert.Equal(0, _manager.State.Registry.CountOf(ClusterActors.Actors.Manager.Standing.Gone));
+            Assert.Equal(0, _manager.State.Registry.CountOf(ClusterActors.Actors.Manager.Eligibility.Gone));
         }
     }
 }

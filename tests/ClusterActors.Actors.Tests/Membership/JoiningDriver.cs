@@ -60,16 +60,16 @@ internal sealed class JoiningDriver(string name = "m")
     /// <summary>The node is a member of a cluster with these.</summary>
     public JoiningDriver BecomesMember(params string[] others)
     {
-        var book = State.Book;
+        var book = State.MemberTable;
         foreach (var member in others.Prepend(name))
             book = book.Put($"{member}#1", AddressOf(member), member, MemberPhase.Up);
         State = State.With(book);
         return this;
     }
 
-    public JoiningDriver Change(Func<MemberBook, MemberBook> change)
+    public JoiningDriver Change(Func<MemberTable, MemberTable> change)
     {
-        State = State.With(change(State.Book));
+        State = State.With(change(State.MemberTable));
         return this;
     }
 

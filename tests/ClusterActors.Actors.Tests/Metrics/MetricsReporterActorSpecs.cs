@@ -104,7 +104,7 @@ public sealed class MetricsReporterActorSpecs : IAsyncLifetime
         var reporter = Start(TimeSpan.FromHours(1));
         await _gateway.NextAsync<GatewayCommands.Subscribe>();
         for (var i = 0; i < 40; i++)
-            reporter.Tell(new WorkerEvents.Happened(new FleetEvent(0, FleetEventKind.Command, "node-9", $"{i}")), _commands.Ref);
+            reporter.Tell(new WorkerEvents.EventOccurred(new FleetEvent(0, FleetEventKind.Command, "node-9", $"{i}")), _commands.Ref);
 
         reporter.Tell(new WorkerQueries.Status(0, 100, 1, 0, [], []), _worker.Ref);
         reporter.Tell(new WorkerQueries.Status(0, 100, 1, 0, [], []), _worker.Ref);

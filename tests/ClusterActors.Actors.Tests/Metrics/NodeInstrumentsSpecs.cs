@@ -166,5 +166,5 @@ public sealed class NodeInstrumentsSpecs
     [InlineData(ConnectionEnd.ClosedHere, CloseCode.GoingAway, true, false, "leaving")]
     [InlineData(null, null, false, false, "leaving")] // the time of a port that was drained is over
     public void The_first_cause_of_an_end_counts(ConnectionEnd? end, int? code, bool hasFarEndClosed, bool isLost, string why) =>
-        Assert.EndsWith(why, $"{ClientEnding.CountOf(end, code, hasFarEndClosed, isLost)}", StringComparison.OrdinalIgnoreCase);
+        Assert.EndsWith(why, $"{ClientCloseReasons.CountOf(end, code, hasFarEndClosed, isLost)}", StringComparison.OrdinalIgnoreCase);
 }

@@ -50,12 +50,12 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
     {
         var operators = fleet.FileOf("operators");
         await Fleet.HoldsAsync(
-            async () => (await CallAsync("command", "worker-1", "add-workers", "1", "--secret-file", operators)).Code == ExitCodes.Left,
+            async () => (await CallAsync("command", "worker-1", "add-workers", "1", "--secret-file", operators)).Code == ExitCodes.Success,
             () => $"the worker obeys\n{fleet.Manager.Output}");
 
         var (code, console) = await CallAsync("status", "--secret-file", operators);
 
-        Assert.True(code == ExitCodes.Left, console.Errors);
+        Assert.True(code == ExitCodes.Success, console.Errors);
         Assert.Contains("worker-1", console.Output, StringComparison.Ordinal);
     }
 
@@ -72,7 +72,7 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
 
         var (code, console) = await CallAsync(["command", "worker-1", "add-workers", "1", .. proof]);
 
-        Assert.NotEqual(ExitCodes.Left, code);
+        Assert.NotEqual(ExitCodes.Success, code);
         Assert.Contains(reason, console.Errors, StringComparison.Ordinal);
     }
 
@@ -92,7 +92,7 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
     [Fact]
     public async Task Only_a_viewer_sees_it()
     {
-        Assert.Equal(ExitCodes.Left, (await CallAsync("status", "--secret-file", fleet.FileOf("viewers"), "--viewer")).Code);
+        Assert.Equal(ExitCodes.Success, (await CallAsync("status", "--secret-file", fleet.FileOf("viewers"), "--viewer")).Code);
         var (code, console) = await CallAsync("status");
         Assert.Equal(ExitCodes.Failed, code);
         Assert.Contains("(--secret-file)", console.Errors, StringComparison.Ordinal);

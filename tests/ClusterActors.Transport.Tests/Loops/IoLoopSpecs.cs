@@ -71,7 +71,7 @@ public abstract class IoLoopSpecs(PollEngine engine) : TransportContract(engine)
         first.Start();
         second.Start();
         first.Take(lane, () => { });
-        first.Give(lane, second, taken.SetResult);
+        first.TransferLane(lane, second, taken.SetResult);
         await taken.Task.WaitAsync(Eventually.Limit);
         first.Stop();
         await ended.Task.WaitAsync(Eventually.Limit);
@@ -92,7 +92,7 @@ public abstract class IoLoopSpecs(PollEngine engine) : TransportContract(engine)
         using var rest = new LoopHold();
         first.Take(lane, () => { });
         first.PostForNextRound(new ActionRunnable(() => first.AtRoundEnd(new RoundEnd(Journal))));
-        first.Give(lane, second, () => Journal.Add("taken"));
+        first.TransferLane(lane, second, () => Journal.Add("taken"));
         first.PostForNextRound(new ActionRunnable(rest.Hold)); // the round does not end by itself
         first.Start();
         second.Start();

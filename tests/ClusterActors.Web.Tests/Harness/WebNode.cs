@@ -79,7 +79,7 @@ internal sealed class WebNode : IAsyncDisposable
         builder.WebHost.UseKestrelCore();
         builder.Services.AddRoutingCore();
         IEndpointRouteBuilder routes = builder.Build();
-        var rules = new AccessRules { Everyone = AccessScope.Operator };
+        var rules = new AccessRules { AnonymousScope = AccessScope.Operator };
         var plan = new WebOptions
         {
             Access = rules,

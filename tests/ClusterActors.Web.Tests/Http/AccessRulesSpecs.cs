@@ -35,7 +35,7 @@ public class AccessRulesSpecs
             },
             onLoopback);
 
-        Assert.Equal(everyone, rules.Everyone);
+        Assert.Equal(everyone, rules.AnonymousScope);
         Assert.Equal(proven, string.Concat(new[] { Servers, Operators, Viewers }.Select(shown => rules.SignIn(shown + "\n", "ann")?.Scope switch
         {
             AccessScope.Operator => 'o',

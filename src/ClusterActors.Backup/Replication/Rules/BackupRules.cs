@@ -75,12 +75,12 @@ internal sealed record BackupRules
     public TimeSpan ForcedAfter => Lease * 2;
 
     /// <summary>How long a forced takeover waits for any store before it starts empty.</summary>
-    public TimeSpan NothingAfter => Lease * 4;
+    public TimeSpan StartEmptyAfter => Lease * 4;
 
     /// <summary>How long a fenced primary waits for the takeover to complete.</summary>
     public TimeSpan TakeoverTimeout => Lease * (IsPlaced ? 2 : 6);
 
-    /// <summary>How long a takeover yields to a later one. It exceeds <see cref="NothingAfter"/>, so that a forced one can finish.</summary>
+    /// <summary>How long a takeover yields to a later one. It exceeds <see cref="StartEmptyAfter"/>, so that a forced one can finish.</summary>
     public TimeSpan YieldTimeout => Lease * 6;
 
     /// <summary>
@@ -104,7 +104,7 @@ internal sealed record BackupRules
     };
 
     /// <summary>Whether this many replicas are enough to accept writes.</summary>
-    public bool Suffice(int replicas) => Degrades || replicas >= (Acks == AckLevel.All ? Replicas : Needed(Replicas));
+    public bool HasEnoughReplicas(int replicas) => Degrades || replicas >= (Acks == AckLevel.All ? Replicas : Needed(Replicas));
 
     /// <summary>Returns the durability that a replica set provides, as reported to clients.</summary>
     public AckLevel LevelOf(ReplicaSet set) => set.Needed switch
@@ -121,7 +121,7 @@ internal static class Placement
     /// <summary>Chooses the best of the known workers. A worker that is briefly away keeps its replica.</summary>
     public static PrimaryState Choose(PrimaryState state, PrimaryInput.WorkersKnown known, TimeSpan now)
     {
-        if (state is { MayLack: true, Set: null })
+        if (state is { MayLackWrites: true, Set: null })
             return state;
         var rules = state.Rules;
         if (rules.IsPlaced)
@@ -139,7 +139,7 @@ internal static class Placement
         var needed = state.Wanted.Concat(NodesOf(state.Set)).Concat(NodesOf(state.Next)).ToHashSet();
         foreach (var node in needed.Where(node => !state.Streams.ContainsKey(node)).Order(StringComparer.Ordinal))
         {
-            state = state.With(new ReplicaStream(node) { AwaySince = now });
+            state = state.With(new ReplicaStream(node) { UnreachableSince = now });
             step = step.Then(new PrimaryEffect.Dial(node));
         }
 
@@ -156,7 +156,7 @@ internal static class Placement
     }
 
     private static bool IsLost(PrimaryState state, string node, TimeSpan now) =>
-        state.Streams.TryGetValue(node, out var stream) && stream.AwayFor(now, state.Rules) >= state.Rules.ReplaceAfter;
+        state.Streams.TryGetValue(node, out var stream) && stream.UnreachableFor(now, state.Rules) >= state.Rules.ReplaceAfter;
 
     private static IEnumerable<string> NodesOf(ReplicaSet? set) => set?.Replicas.Select(replica => replica.Node) ?? [];
 }

@@ -36,18 +36,18 @@ internal sealed record ExpiryClock
     private readonly record struct Offset(long First, long Since, long Ahead);
 
     private readonly LogTerm _term;
-    private readonly ClockReading _begun;
+    private readonly ClockReading _termStart;
     private readonly ImmutableArray<Offset> _offsets;
 
     private ExpiryClock(LogTerm term, ClockReading begun)
     {
-        (_term, _begun) = (term, begun);
+        (_term, _termStart) = (term, begun);
         _offsets = [new Offset(0, begun.Steady, begun.Time - begun.Steady)];
     }
 
     private ExpiryClock(ExpiryClock before, ImmutableArray<Offset> offsets)
     {
-        (_term, _begun) = (before._term, before._begun);
+        (_term, _termStart) = (before._term, before._termStart);
         _offsets = offsets;
     }
 
@@ -83,23 +83,23 @@ internal sealed record ExpiryClock
     /// <param name="expiry">Its wall-clock expiry time; 0 for none.</param>
     /// <param name="now">The current reading.</param>
     public bool IsExpired(EntryVersion version, long expiry, ClockReading now) =>
-        expiry != 0 && (AheadOf(version) is { } ahead ? now.Steady + ahead : now.Time) >= expiry;
+        expiry != 0 && (ClockOffsetOf(version) is { } ahead ? now.Steady + ahead : now.Time) >= expiry;
 
     /// <summary>Whether an entry may be deleted.</summary>
     /// <inheritdoc cref="IsExpired"/>
     public bool IsDeletable(EntryVersion version, long expiry, ClockReading now) =>
         IsExpired(version, expiry, now)
-        && (AheadOf(version) is not null || (now.Steady + LowestSince(now.Steady - DeletionDelay) >= expiry && expiry > HeldThrough(now)));
+        && (ClockOffsetOf(version) is not null || (now.Steady + LowestSince(now.Steady - DeletionDelay) >= expiry && expiry > HeldThrough(now)));
 
     /// <summary>Returns the expiry time on the current wall clock. It differs from the stored time only after a jump.</summary>
     /// <inheritdoc cref="IsExpired"/>
     public long Shown(EntryVersion version, long expiry, ClockReading now) =>
-        expiry != 0 && AheadOf(version) is { } ahead && ahead != _offsets[^1].Ahead ? expiry - ahead + _offsets[^1].Ahead : expiry;
+        expiry != 0 && ClockOffsetOf(version) is { } ahead && ahead != _offsets[^1].Ahead ? expiry - ahead + _offsets[^1].Ahead : expiry;
 
     /// <summary>
     /// Entries that expired by this time are not deleted yet, because this primary found them expired less than an hour ago.
     /// </summary>
-    public long HeldThrough(ClockReading now) => now.Steady - _begun.Steady < DeletionDelay ? _begun.Time : 0;
+    public long HeldThrough(ClockReading now) => now.Steady - _termStart.Steady < DeletionDelay ? _termStart.Time : 0;
 
     /// <summary>
     /// The latest expiry time that an expired entry can have. It is in the future after the clock was set back.
@@ -107,7 +107,7 @@ internal sealed record ExpiryClock
     public long Latest(ClockReading now) => Math.Max(now.Time, now.Steady + _offsets.Max(offset => offset.Ahead));
 
     /// <summary>The clock offset when this primary wrote an entry; <see langword="null"/> if another primary wrote it.</summary>
-    private long? AheadOf(EntryVersion version)
+    private long? ClockOffsetOf(EntryVersion version)
     {
         if (version.Ownership != _term.Ownership || version.Start != _term.Start)
             return null;

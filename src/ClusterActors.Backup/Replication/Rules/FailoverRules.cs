@@ -18,11 +18,11 @@ internal static class FailoverRules
         (FailoverPhase.Finished, _) => FailoverStep.Of(state),
         (_, FailoverInput.RegisterAnswered answered) => HandleRegisterAnswer(state, answered.Answer, now),
         (FailoverPhase.Reading or FailoverPhase.Checking or FailoverPhase.Fencing, FailoverInput.Forced) when !state.IsForced => Force(state, now),
-        (FailoverPhase.Checking or FailoverPhase.Surveying, FailoverInput.Replied replied) => Decide(state.With(replied.Node, replied.Store).Seeing(replied.Store, now), now),
+        (FailoverPhase.Checking or FailoverPhase.Surveying, FailoverInput.Replied replied) => Decide(state.With(replied.Node, replied.Store).WithObservedPromise(replied.Store, now), now),
         (FailoverPhase.Fencing, FailoverInput.Replied replied) when replied.Store is null || replied.Store.Promised == new LogTerm(state.Ownership, 0) =>
             Decide(state.With(replied.Node, replied.Store), now),
         (FailoverPhase.Fencing, FailoverInput.Replied replied) when replied.Store!.Promised.Ownership >= state.Ownership =>
-            Wait(state.Seeing(replied.Store, now), now),
+            Wait(state.WithObservedPromise(replied.Store, now), now),
         (FailoverPhase.Surveying, FailoverInput.WorkersListed listed) when state.Surveyed is null => RestartRules.HandleWorkers(state, listed, now),
         (FailoverPhase.Preparing, FailoverInput.NotFetched failed) when state is { Succession.IsPlanned: true, Own: null } =>
             GiveUp(state, $"the move was abandoned: {failed.Reason}", state.Register.Active),
@@ -56,7 +56,7 @@ internal static class FailoverRules
         {
             Phase = FailoverPhase.Reading,
             Ownership = 0,
-            MayLack = false,
+            MayLackWrites = false,
             IsLeaderless = false,
             WasBehind = state.IsBehind,
             Replies = state.Replies.Clear(),
@@ -111,7 +111,7 @@ internal static class FailoverRules
             (FailoverPhase.Reading, RegisterAnswer.Found found) => Begin(state with { Register = state.Restore(found.Value) }, found, now),
             (FailoverPhase.Reading, _) => RestartRules.CheckWithoutLeader(state, now) ?? Retry(state, now),
             (FailoverPhase.Checking, RegisterAnswer.Found found) when state.IsLeaderless || state.Restore(found.Value) != state.Register => Retry(state, now, TimeSpan.Zero),
-            (FailoverPhase.Leaving, RegisterAnswer.Found) => GiveUp(state, WhyNot(state, state.Register.Active!)!, state.Register.Active),
+            (FailoverPhase.Leaving, RegisterAnswer.Found) => GiveUp(state, GetTakeoverRefusal(state, state.Register.Active!)!, state.Register.Active),
             (FailoverPhase.Issuing, RegisterAnswer.Found found) => Fence(state with { Register = state.Restore(found.Value), Ownership = found.Value.Issued }, now),
             (FailoverPhase.Fencing, RegisterAnswer.Found found) when found.Value.Issued > state.Ownership => Yield(state with { Register = found.Value }, now),
 
@@ -128,7 +128,7 @@ internal static class FailoverRules
 
     private static FailoverStep Issue(FailoverState state, RegisterAnswer.Found found, TimeSpan now)
     {
-        if (state.Register.Active is { } active && WhyNot(state, active) is { } reason)
+        if (state.Register.Active is { } active && GetTakeoverRefusal(state, active) is { } reason)
         {
             // A change that names this store may still be in flight from before a crash. Rewriting the current value makes
             // that change fail.
@@ -160,7 +160,7 @@ internal static class FailoverRules
     {
         if (state.Register.Active is not { } active)
             return BecomePrimary(FailoverStep.Of(state), state.Own is null ? FailoverSource.Nothing : FailoverSource.Kept);
-        var step = Choose(FailoverStep.Of(state with { Phase = FailoverPhase.Fencing, AskingSince = now, DueAt = now + state.Rules.RegisterPollInterval }), now);
+        var step = Choose(FailoverStep.Of(state with { Phase = FailoverPhase.Fencing, FirstRequestAt = now, DueAt = now + state.Rules.RegisterPollInterval }), now);
         var asked = active.Members.Where(member => member.Node != state.Node || member != active.Primary).ToImmutableArray();
         return step.State.Phase == FailoverPhase.Fencing ? step.Then(new FailoverEffect.Fence(state.Ownership, asked, state.IsForced)) : step;
     }
@@ -169,8 +169,8 @@ internal static class FailoverRules
     private static FailoverStep Choose(FailoverStep step, TimeSpan now)
     {
         var (state, witnesses) = (step.State, step.State.Witnesses);
-        var (active, waited) = (witnesses.Active, now - state.AskingSince);
-        if (witnesses.Suffice(waited >= state.Rules.WitnessTimeout))
+        var (active, waited) = (witnesses.Active, now - state.FirstRequestAt);
+        if (witnesses.AreSufficient(waited >= state.Rules.WitnessTimeout))
         {
             // A primary that has served has every committed record, unless the register has forgotten its successor.
             var stores = witnesses.Stores.Concat(state.Accepted.Where(store => store.Last.Term.Ownership > state.ForgottenAfter));
@@ -181,10 +181,10 @@ internal static class FailoverRules
         if (state is { IsSurveyed: true, IsForced: false } && !witnesses.Awaited.Any())
             return Retry(state with { Found = null, Surveyed = null }, now);
         Witness[] all = [.. state.Accepted, .. state.HasPrimaryStore ? [state.Own!.Witness] : Array.Empty<Witness>()];
-        if (!state.IsForced || waited < (all.Length == 0 ? state.Rules.NothingAfter : state.Rules.ForcedAfter))
+        if (!state.IsForced || waited < (all.Length == 0 ? state.Rules.StartEmptyAfter : state.Rules.ForcedAfter))
             return step;
         if (all.Length == 0)
-            return BecomePrimary(step.With(state with { MayLack = true }), FailoverSource.Nothing);
+            return BecomePrimary(step.With(state with { MayLackWrites = true }), FailoverSource.Nothing);
 
         // Stores from an attempt that never became active come last, because they may have started empty.
         var proven = Array.FindAll(all, store => store.Last.Term.Ownership <= active.Number || store.Last.Term.Ownership > state.ForgottenAfter);
@@ -193,18 +193,18 @@ internal static class FailoverRules
 
     private static FailoverStep Use(FailoverStep step, Witness source, bool mayLack)
     {
-        step = step.With(step.State with { Phase = FailoverPhase.Fetching, MayLack = mayLack });
+        step = step.With(step.State with { Phase = FailoverPhase.Fetching, MayLackWrites = mayLack });
         return source.Id == step.State.Own?.Id ? BecomePrimary(step, FailoverSource.Kept) : step.Then(new FailoverEffect.Fetch(source.Id));
     }
 
     private static FailoverStep BecomePrimary(FailoverStep step, FailoverSource source) => step
         .With(step.State with { Phase = FailoverPhase.Finished })
-        .Then(new FailoverEffect.BecomePrimary(step.State.Ownership, source, step.State.MayLack) { KeepsId = step.State is { HasPrimaryStore: true, MayLack: false } });
+        .Then(new FailoverEffect.BecomePrimary(step.State.Ownership, source, step.State.MayLackWrites) { KeepsId = step.State is { HasPrimaryStore: true, MayLackWrites: false } });
 
     private static FailoverStep GiveUp(FailoverState state, string reason, Ownership? owner) =>
         FailoverStep.Of(state with { Phase = FailoverPhase.Finished }).Then(new FailoverEffect.GiveUp(reason, owner));
 
-    private static string? WhyNot(FailoverState state, Ownership active)
+    private static string? GetTakeoverRefusal(FailoverState state, Ownership active)
     {
         if (active.Primary.Node != state.Node && state.Succession is { } order)
         {

@@ -76,7 +76,7 @@ internal sealed record FailoverState
     public bool WasBehind { get; init; }
 
     /// <summary>Whether the source was chosen by force, so that acknowledged writes may be missing.</summary>
-    public bool MayLack { get; init; }
+    public bool MayLackWrites { get; init; }
 
     /// <summary>Whether a register query is in flight.</summary>
     public bool IsQueryInFlight { get; init; }
@@ -90,7 +90,7 @@ internal sealed record FailoverState
     public TimeSpan StartedAt { get; init; }
 
     /// <summary>When the probe or fence was first sent.</summary>
-    public TimeSpan AskingSince { get; init; }
+    public TimeSpan FirstRequestAt { get; init; }
 
     public IEnumerable<Witness> Accepted => Replies.Values.OfType<Witness>();
 
@@ -120,7 +120,7 @@ internal sealed record FailoverState
     public FailoverState With(string node, Witness? store) =>
         store is null && Replies.ContainsKey(node) ? this : this with { Replies = Replies.SetItem(node, store) };
 
-    public FailoverState Seeing(Witness? store, TimeSpan now) => store?.Promised.Ownership > Seen ? this with { Seen = store.Promised.Ownership, SeenAt = now } : this;
+    public FailoverState WithObservedPromise(Witness? store, TimeSpan now) => store?.Promised.Ownership > Seen ? this with { Seen = store.Promised.Ownership, SeenAt = now } : this;
 
     /// <summary>Returns the register with what this worker knows and the voters have lost (rule B14).</summary>
     public OriginRegister Restore(OriginRegister register) => Own is { File.Set: not null } own
@@ -182,8 +182,8 @@ internal abstract record FailoverEffect
     /// <summary>Become the primary, with the existing, the fetched or an empty store.</summary>
     /// <param name="Ownership">The number that was issued.</param>
     /// <param name="Source">Where the data comes from.</param>
-    /// <param name="MayLack">Whether acknowledged writes may be missing. Passed to <see cref="PrimaryRules.Start"/>.</param>
-    public sealed record BecomePrimary(long Ownership, FailoverSource Source, bool MayLack) : FailoverEffect
+    /// <param name="MayLackWrites">Whether acknowledged writes may be missing. Passed to <see cref="PrimaryRules.Start"/>.</param>
+    public sealed record BecomePrimary(long Ownership, FailoverSource Source, bool MayLackWrites) : FailoverEffect
     {
         /// <summary>Whether the result takes the id of the own store, because it has everything that the register expects there.</summary>
         public bool KeepsId { get; init; }

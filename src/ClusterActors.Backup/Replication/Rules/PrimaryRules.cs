@@ -22,10 +22,10 @@ internal static class PrimaryRules
             TermSequence = log.Last.Sequence,
             StartedAt = now,
             TickedAt = now,
-            MayLack = mayLack,
+            MayLackWrites = mayLack,
             Log = log,
             Promised = file.Promised,
-            Set = rules.IsStandalone ? ReplicaSet.Alone(0) : file.Set,
+            Set = rules.IsStandalone ? ReplicaSet.WithoutReplicas(0) : file.Set,
             Next = rules.IsStandalone ? null : file.Next,
             ConfirmedAt = rules.IsStandalone ? now : null,
         };
@@ -87,7 +87,7 @@ internal static class PrimaryRules
     /// </summary>
     private static PrimaryState Commit(PrimaryState state)
     {
-        if (state.Set is not { } set || state.IsFenced || !state.Rules.Suffice(set.Replicas.Length))
+        if (state.Set is not { } set || state.IsFenced || !state.Rules.HasEnoughReplicas(set.Replicas.Length))
             return state;
         var through = Math.Min(state.Log.Durable, Quorum.ThroughOf(set, state.Streams));
         if (state.Next is { } next)

@@ -28,7 +28,7 @@ internal sealed record PrimaryState
     /// <summary>
     /// Whether this primary was forced and may lack acknowledged writes. It contacts no replica until the register names it.
     /// </summary>
-    public bool MayLack { get; init; }
+    public bool MayLackWrites { get; init; }
 
     public required LogIndex Log { get; init; }
 
@@ -127,7 +127,7 @@ internal sealed record PrimaryState
     public bool IsResponding(ReplicaId replica, TimeSpan timeout, TimeSpan now) =>
         Streams.TryGetValue(replica.Node, out var stream)
         && (stream.Store is null || stream.Store == replica.Store)
-        && (stream.AwayFor(now, Rules) is not { } away || away < timeout);
+        && (stream.UnreachableFor(now, Rules) is not { } away || away < timeout);
 }
 
 /// <summary>An action of a primary. Effects are executed in order.</summary>

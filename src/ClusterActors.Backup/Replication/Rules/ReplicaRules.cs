@@ -138,7 +138,7 @@ internal sealed record ReplicaState(string Store, LogTerm Promised, long Committ
     public bool IsConfirmed { get; init; }
 
     /// <summary>The commit point to report to a takeover, for which 0 means that the store is not confirmed.</summary>
-    public long Vouched => IsConfirmed ? Math.Max(1, Committed) : 0;
+    public long ReportedCommit => IsConfirmed ? Math.Max(1, Committed) : 0;
 
     /// <summary>
     /// Creates the state from the stored term and the last applied record. It assumes a full lease, because a primary may

@@ -15,7 +15,7 @@ internal sealed record ReplicaSet(long Version, int Needed, ImmutableArray<Repli
     public const int MaxReplicas = 8;
 
     /// <summary>Creates a set without replicas.</summary>
-    public static ReplicaSet Alone(long version) => new(version, 0, []);
+    public static ReplicaSet WithoutReplicas(long version) => new(version, 0, []);
 
     public bool Has(ReplicaId replica) => Replicas.Contains(replica);
 

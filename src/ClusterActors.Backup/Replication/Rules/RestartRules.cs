@@ -33,7 +33,7 @@ internal static class RestartRules
         var witnesses = state.Witnesses;
         if (state.IsBehind || state.Seen > state.Register.Issued || witnesses.Stores.Any(store => store.Last.Term > own.Last.Term))
             return FailoverRules.Retry(state with { MayResume = false }, now, TimeSpan.Zero);
-        if (!(state.IsLeaderless ? witnesses.Stores.Length > witnesses.Active.Set.Replicas.Length : witnesses.Suffice(now >= state.AskingSince + state.Rules.WitnessTimeout)))
+        if (!(state.IsLeaderless ? witnesses.Stores.Length > witnesses.Active.Set.Replicas.Length : witnesses.AreSufficient(now >= state.FirstRequestAt + state.Rules.WitnessTimeout)))
             return step;
         var newest = Witnesses.Newest(witnesses.Stores, own.Id);
         return newest.Id == own.Id ? Resume(step) : step.With(state with { Phase = FailoverPhase.Extending }).Then(new FailoverEffect.Extend(newest.Id, own.Last));
@@ -53,8 +53,8 @@ internal static class RestartRules
     /// <summary>Probes the listed workers. A manager that has just started is asked again, because workers may still connect.</summary>
     public static FailoverStep HandleWorkers(FailoverState state, FailoverInput.WorkersListed listed, TimeSpan now)
     {
-        if (!listed.IsSettled && now < state.AskingSince + state.Rules.SurveyDelay)
-            return FailoverStep.Of(state with { DueAt = state.AskingSince + state.Rules.SurveyDelay });
+        if (!listed.IsSettled && now < state.FirstRequestAt + state.Rules.SurveyDelay)
+            return FailoverStep.Of(state with { DueAt = state.FirstRequestAt + state.Rules.SurveyDelay });
         return EndSurvey(FailoverStep.Of(state with { Surveyed = listed.Nodes }).Then(new FailoverEffect.Probe(listed.Nodes)), now);
     }
 
@@ -62,7 +62,7 @@ internal static class RestartRules
     public static FailoverStep EndSurvey(FailoverStep step, TimeSpan now)
     {
         var state = step.State;
-        if (state.Surveyed is not { } nodes || (!nodes.All(state.Replies.ContainsKey) && now < state.AskingSince + state.Rules.ForcedAfter))
+        if (state.Surveyed is not { } nodes || (!nodes.All(state.Replies.ContainsKey) && now < state.FirstRequestAt + state.Rules.ForcedAfter))
             return step;
         Witness[] stores = [.. state.Replies.Values.OfType<Witness>().Where(store => store.Last != LogPoint.Beginning).Take(ReplicaSet.MaxReplicas)];
         var found = stores.Length == 0
@@ -72,5 +72,5 @@ internal static class RestartRules
     }
 
     private static FailoverStep Ask(FailoverState state, FailoverPhase phase, TimeSpan now) =>
-        FailoverStep.Of(state with { Phase = phase, AskingSince = now, DueAt = now + state.Rules.RegisterPollInterval });
+        FailoverStep.Of(state with { Phase = phase, FirstRequestAt = now, DueAt = now + state.Rules.RegisterPollInterval });
 }

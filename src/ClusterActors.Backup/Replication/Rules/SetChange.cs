@@ -87,19 +87,19 @@ internal static class SetChange
     /// <summary>Returns the replicas that should be in sync; null if no change is due.</summary>
     private static ImmutableArray<ReplicaId>? Choose(PrimaryState state, TimeSpan now)
     {
-        if (state is { MayLack: true, Set: null })
+        if (state is { MayLackWrites: true, Set: null })
             return [];
         var rules = state.Rules;
         var replicas = Members(state, now).Union(Ready(state, now)).OrderBy(replica => state.Rank(replica.Node)).Take(rules.Replicas).ToImmutableArray();
         if (rules.KeepsReplica && replicas.IsEmpty && state.Set is not { Replicas.IsEmpty: true })
             return null;
         if (state.Set is { } set)
-            return rules.Suffice(replicas.Length) && !set.IsEquivalentTo(new ReplicaSet(0, rules.Needed(replicas.Length), replicas)) ? replicas : null;
+            return rules.HasEnoughReplicas(replicas.Length) && !set.IsEquivalentTo(new ReplicaSet(0, rules.Needed(replicas.Length), replicas)) ? replicas : null;
 
         // The first primary of a local store may not know the other workers yet. Any other waits briefly for its replicas.
         var isFirst = state.Register!.Value.Active is null && !rules.IsPlaced;
         var isEnough = replicas.Length >= Math.Min(rules.Replicas, state.Wanted.Length) && (rules.IsPlaced || !state.Wanted.IsEmpty);
-        return rules.Suffice(replicas.Length) && (isFirst || isEnough || now >= state.StartedAt + rules.CatchUpTimeout) ? replicas : null;
+        return rules.HasEnoughReplicas(replicas.Length) && (isFirst || isEnough || now >= state.StartedAt + rules.CatchUpTimeout) ? replicas : null;
     }
 
     // While a quorum responds, a silent replica gets more time.
@@ -116,7 +116,7 @@ internal static class SetChange
         from stream in state.Streams.Values
         where stream is { Replica: not null, Phase: StreamPhase.Sending, IsLinked: true, AcknowledgedAt: not null }
             && stream.Sent.Sequence >= state.Log.Last.Sequence
-            && stream.AwayFor(now, state.Rules) is null
+            && stream.UnreachableFor(now, state.Rules) is null
             && state.Wanted.Contains(stream.Node)
         select stream.Replica!.Value;
 

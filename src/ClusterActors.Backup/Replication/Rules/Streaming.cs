@@ -12,7 +12,7 @@ internal static class Streaming
 
     /// <summary>The link has closed.</summary>
     public static ReplicaStream Lost(ReplicaStream stream, TimeSpan now) =>
-        stream with { IsLinked = false, AwaySince = stream.AwaySince ?? now, InFlight = [], BytesInFlight = 0 };
+        stream with { IsLinked = false, UnreachableSince = stream.UnreachableSince ?? now, InFlight = [], BytesInFlight = 0 };
 
     /// <summary>Returns what to send now, or null. Call it through <see cref="PrimaryState.NextFor"/>.</summary>
     public static StreamStep? Next(ReplicaStream stream, LogIndex log, BackupRules rules, TimeSpan now)
@@ -81,7 +81,7 @@ internal static class Streaming
 
     /// <summary>The replica cannot write, for example because its disk is full. It counts as away, and is probed until it can.</summary>
     public static ReplicaStream Rejected(ReplicaStream stream, LogIndex log, TimeSpan sentAt, TimeSpan now, BackupRules rules) =>
-        Held(stream, log, sentAt, now + rules.HeartbeatInterval) with { Store = null, AwaySince = stream.AwaySince ?? now };
+        Held(stream, log, sentAt, now + rules.HeartbeatInterval) with { Store = null, UnreachableSince = stream.UnreachableSince ?? now };
 
     /// <summary>A complete snapshot through <paramref name="point"/> was sent.</summary>
     public static ReplicaStream Loaded(ReplicaStream stream, LogPoint point) => stream with { Phase = StreamPhase.Sending, Sent = point };
@@ -119,7 +119,7 @@ internal static class Streaming
             waiting = waiting.Dequeue();
         }
 
-        return stream with { AwaySince = stream.IsLinked ? null : stream.AwaySince, InFlight = waiting, BytesInFlight = bytes };
+        return stream with { UnreachableSince = stream.IsLinked ? null : stream.UnreachableSince, InFlight = waiting, BytesInFlight = bytes };
     }
 }
 
@@ -162,7 +162,7 @@ internal sealed record ReplicaStream(string Node)
     public bool IsLinked { get; init; }
 
     /// <summary>When the replica became unreachable; null while it is reachable.</summary>
-    public TimeSpan? AwaySince { get; init; }
+    public TimeSpan? UnreachableSince { get; init; }
 
     /// <summary>When the primary resumed after it was last blocked. Silence counts from then at the earliest.</summary>
     public TimeSpan ListeningSince { get; init; } = TimeSpan.MinValue;
@@ -199,9 +199,9 @@ internal sealed record ReplicaStream(string Node)
     /// Returns how long the replica has been disconnected, or silent beyond what a slow disk explains; null while it
     /// responds.
     /// </summary>
-    public TimeSpan? AwayFor(TimeSpan now, BackupRules rules)
+    public TimeSpan? UnreachableFor(TimeSpan now, BackupRules rules)
     {
-        if (AwaySince is { } since)
+        if (UnreachableSince is { } since)
             return now - since;
         if (InFlight.IsEmpty)
             return null;

@@ -57,7 +57,7 @@ internal sealed record Witnesses(Ownership Active, ImmutableArray<Witness> Store
     /// Whether to continue with these stores. Unless they are certain, every worker must have replied. After a wait, two stores
     /// are enough, so that one absent worker of three stops nothing. One unconfirmed store never outvotes an absent one.
     /// </summary>
-    public bool Suffice(bool hasWaited) =>
+    public bool AreSufficient(bool hasWaited) =>
         AreCertain || (Cover(Stores) && (!Awaited.Any() || (hasWaited && (Stores.Length > 1 || Active.Set.Needed == 0))));
 
     private bool Cover(ImmutableArray<Witness> stores) =>

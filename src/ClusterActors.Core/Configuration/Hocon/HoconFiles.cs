@@ -13,12 +13,12 @@ internal sealed class HoconFiles
     private const int MaxDepth = 32;
 
     private readonly Stack<string> _open = new();
-    private readonly HashSet<string> _mentioned = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _referencedRoots = new(StringComparer.Ordinal);
     private byte[] _buffer = [];
     private int _bytes;
 
     /// <summary>The first path segment of every substitution.</summary>
-    public IReadOnlySet<string> Mentioned => _mentioned;
+    public IReadOnlySet<string> ReferencedRoots => _referencedRoots;
 
     /// <summary>Reads a file with its includes.</summary>
     /// <param name="file">The path as the operator gave it. Error messages use the same form.</param>
@@ -37,7 +37,7 @@ internal sealed class HoconFiles
         var text = EncodedText.Read(ReadBytes(file, full, origin));
         _open.Push(full);
         var section = HoconParser.Parse(
-            text, file, new HoconContext(within, (name, path, from) => Read(Beside(file, name), path, from), _mentioned));
+            text, file, new HoconContext(within, (name, path, from) => Read(ResolveRelativeTo(file, name), path, from), _referencedRoots));
         _open.Pop();
         return section;
     }
@@ -78,5 +78,5 @@ internal sealed class HoconFiles
         }
     }
 
-    private static string Beside(string file, string name) => Path.Combine(Path.GetDirectoryName(file) ?? string.Empty, name);
+    private static string ResolveRelativeTo(string file, string name) => Path.Combine(Path.GetDirectoryName(file) ?? string.Empty, name);
 }

@@ -7,9 +7,9 @@ namespace ClusterActors.Actors.Configuration.Hocon;
 /// <param name="Within">The path of the section that includes the text; empty for the main file.</param>
 /// <param name="Include">Reads an included file, given its name, its <see cref="Within"/> and the location of the
 /// include.</param>
-/// <param name="Mentioned">Collects the first path segment of every substitution.</param>
+/// <param name="ReferencedRoots">Collects the first path segment of every substitution.</param>
 internal sealed record HoconContext(
-    ImmutableArray<string> Within, Func<string, ImmutableArray<string>, HoconOrigin, HoconSection> Include, ISet<string> Mentioned)
+    ImmutableArray<string> Within, Func<string, ImmutableArray<string>, HoconOrigin, HoconSection> Include, ISet<string> ReferencedRoots)
 {
     /// <summary>An empty context, which rejects includes.</summary>
     public static HoconContext None =>
@@ -284,7 +284,7 @@ internal sealed class HoconParser
         var name = written.ToString().Trim();
         var path = SplitPath(name);
         var within = _context.Within.AddRange(path);
-        _context.Mentioned.UnionWith([path[0], within[0]]);
+        _context.ReferencedRoots.UnionWith([path[0], within[0]]);
         return new HoconReference(name, within.Length == path.Length ? [path] : [within, path], isOptional, origin);
     }
 

@@ -92,7 +92,7 @@ internal static class BallotJson
     private static VoterSet ReadVoters(JsonElement root)
     {
         ImmutableArray<string> voters = [.. root.List(Voters).Select(voter => voter.GetString() ?? "")];
-        return VoterSet.WhyNot(voters) is { } reason
+        return VoterSet.Validate(voters) is { } reason
             ? throw new FormatException(reason)
             : VoterSet.Create(voters, root.Lease(Lease), root.Whole(Version, 0, long.MaxValue));
     }

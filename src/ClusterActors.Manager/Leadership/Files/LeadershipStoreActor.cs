@@ -13,7 +13,7 @@ namespace ClusterActors.Actors.Leadership.Files;
 internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
 {
     /// <summary>Rereads the file after a failed write.</summary>
-    private sealed record RetryRead(StoreCommands.IStoreCommand Command, IActorRef Asker, int Attempts) : INoSerializationVerificationNeeded;
+    private sealed record RetryRead(StoreCommands.IStoreCommand Command, IActorRef Requester, int Attempts) : INoSerializationVerificationNeeded;
 
     /// <summary>Defined in reference-akka.hocon.</summary>
     public const string Dispatcher = "cluster-actors.store-dispatcher";
@@ -102,7 +102,7 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
         var damaged = stored as Stored<T>.Damaged;
         if (stored is Stored<T>.Found found)
         {
-            failed.Asker.Tell(answer(found.Value));
+            failed.Requester.Tell(answer(found.Value));
         }
         else if (failed.Attempts == 0 || (damaged is { IsUnreadable: true } && failed.Attempts < MaxReadAttempts))
         {
@@ -112,7 +112,7 @@ internal sealed class LeadershipStoreActor : UntypedActor, IWithTimers
         {
             if (damaged is not null)
                 _log.Error("{File} cannot be used any more: {Reason}", PathOf(failed.Command), damaged.Reason);
-            failed.Asker.Tell(answer(null));
+            failed.Requester.Tell(answer(null));
         }
     }
 

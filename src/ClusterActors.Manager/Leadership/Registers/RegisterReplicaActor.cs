@@ -121,22 +121,22 @@ internal static class RegisterReplicaRules
             return (replica, null);
         var promised = Math.Max(replica.Promised, ballot.Promised);
         if (request.Epoch < promised)
-            return (replica, Taken(request, self, promised));
+            return (replica, CreateAck(request, self, promised));
         switch (request)
         {
             case RegisterReplicaRequest.Read read:
                 replica = replica.Promised == read.Epoch ? replica : replica with { Promised = read.Epoch };
                 return (replica, Page(replica, read, self));
             case RegisterReplicaRequest.Write write when write.Run == self.Run && replica.Promised == write.Epoch:
-                return (Store(replica, write), Taken(write, self, write.Epoch));
+                return (Store(replica, write), CreateAck(write, self, write.Epoch));
             case RegisterReplicaRequest.Settle settle when settle.Run == self.Run && replica.Promised == settle.Epoch:
-                return (MarkWhole(replica, settle), Taken(settle, self, settle.Epoch));
+                return (MarkWhole(replica, settle), CreateAck(settle, self, settle.Epoch));
             default:
-                return (replica, Taken(request, self, Math.Min(replica.Promised, request.Epoch - 1)));
+                return (replica, CreateAck(request, self, Math.Min(replica.Promised, request.Epoch - 1)));
         }
     }
 
-    private static RegisterReplicaReply.Taken Taken(RegisterReplicaRequest request, ManagerRun self, long promised) =>
+    private static RegisterReplicaReply.Acknowledged CreateAck(RegisterReplicaRequest request, ManagerRun self, long promised) =>
         new(self, request.Set, request.From.Run, request.Seq, request.Epoch, promised);
 
     private static RegisterReplicaReply.Page Page(RegisterReplica replica, RegisterReplicaRequest.Read read, ManagerRun self)
@@ -230,7 +230,7 @@ internal abstract record RegisterReplicaReply(ManagerRun From, VoterSetId Set, s
         : RegisterReplicaReply(From, Set, Run, Seq, Epoch, Epoch);
 
     /// <summary>A reply without registers. <c>Promised</c> shows the result.</summary>
-    public sealed record Taken(ManagerRun From, VoterSetId Set, string Run, long Seq, long Epoch, long Promised)
+    public sealed record Acknowledged(ManagerRun From, VoterSetId Set, string Run, long Seq, long Epoch, long Promised)
         : RegisterReplicaReply(From, Set, Run, Seq, Epoch, Promised);
 }
 
@@ -247,7 +247,7 @@ internal abstract record RegisterReplicaRequest(ManagerRun From, VoterSetId Set,
     public sealed record Read(ManagerRun From, VoterSetId Set, long Seq, long Epoch, string? After) : RegisterReplicaRequest(From, Set, Seq, Epoch);
 
     /// <summary>
-    /// Stores registers. Revision 0 marks one that does not exist. The reply is <see cref="RegisterReplicaReply.Taken"/>.
+    /// Stores registers. Revision 0 marks one that does not exist. The reply is <see cref="RegisterReplicaReply.Acknowledged"/>.
     /// </summary>
     /// <remarks><c>Run</c> is the voter's run that was read, because a later run may have found an empty disk.</remarks>
     public sealed record Write(ManagerRun From, VoterSetId Set, long Seq, long Epoch, string Run, ImmutableArray<Register> Registers)

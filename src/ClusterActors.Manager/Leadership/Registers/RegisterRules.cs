@@ -39,8 +39,8 @@ internal static class RegisterRules
         step = reply switch
         {
             RegisterReplicaReply.Page page when open is RegisterReplicaRequest.Read => Read(step, replica, page),
-            RegisterReplicaReply.Taken when open is RegisterReplicaRequest.Write write => Stored(step, replica, write, now),
-            RegisterReplicaReply.Taken when open is RegisterReplicaRequest.Settle => Settled(step, replica, now),
+            RegisterReplicaReply.Acknowledged when open is RegisterReplicaRequest.Write write => Stored(step, replica, write, now),
+            RegisterReplicaReply.Acknowledged when open is RegisterReplicaRequest.Settle => Settled(step, replica, now),
             _ => step,
         };
         return AskVoters(step, now);

@@ -18,7 +18,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LeadershipOptions _options;
-    private readonly Dictionary<long, (IActorRef Asker, string? Seq)> _askers = [];
+    private readonly Dictionary<long, (IActorRef Asker, string? Seq)> _requesters = [];
     private IActorRef _replica = ActorRefs.Nobody;
     private RegisterLeaderState? _leader;
     private long _newest;
@@ -76,9 +76,9 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
         var epoch = Gate.Epoch;
         if (_leader is not null && _leader.Epoch != epoch)
         {
-            foreach (var (asker, seq) in _askers.Values)
+            foreach (var (asker, seq) in _requesters.Values)
                 asker.Tell(new LeadershipQueries.RegisterAnswer(LeadershipReplies.Interrupted(seq), null));
-            _askers.Clear();
+            _requesters.Clear();
             _leader = null;
             Gate.Registers = null;
             Timers.Cancel(nameof(Tick));
@@ -101,7 +101,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
             return;
         }
 
-        _askers[++_tickets] = (Sender, request.Seq);
+        _requesters[++_tickets] = (Sender, request.Seq);
         Apply(RegisterRequests.HandleRequest(_leader, new PendingRegister(_tickets, request, Gate.Now), Gate.Now));
     }
 
@@ -131,7 +131,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
             case RegisterEffect.Send send:
                 Context.Parent.Tell(new RegisterCommands.Post(send.Voter, send.Request));
                 break;
-            case RegisterEffect.Answer answer when _askers.Remove(answer.Ticket, out var caller):
+            case RegisterEffect.Answer answer when _requesters.Remove(answer.Ticket, out var caller):
                 caller.Asker.Tell(new LeadershipQueries.RegisterAnswer(answer.Reply with { Seq = caller.Seq }, _leader!.Epoch));
                 break;
             case RegisterEffect.Outbid outbid:

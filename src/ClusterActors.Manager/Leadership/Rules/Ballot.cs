@@ -39,7 +39,7 @@ internal sealed record Ballot
     /// Whether this node is the only voter, so that no other voter can have made a conflicting promise. That does not hold if
     /// the others were removed while they ran.
     /// </summary>
-    public bool IsOfOneVoter => Voters is { Voters.Length: 1, IsFromChange: false };
+    public bool IsSoleVoter => Voters is { Voters.Length: 1, IsFromChange: false };
 
     /// <summary>
     /// Moves the ballot to another voter set. A restart may do this only to a single voter's ballot, because then no
@@ -171,7 +171,7 @@ internal sealed record VoterSet
     public static VoterSet Create(IEnumerable<string> voters, TimeSpan lease, long version = 0)
     {
         ImmutableArray<string> ordered = [.. voters.Order(StringComparer.Ordinal)];
-        if (WhyNot(ordered) is { } reason)
+        if (Validate(ordered) is { } reason)
             throw new ArgumentException(reason, nameof(voters));
         _ = LeadershipSettings.Of(lease);
         lease = new TimeSpan(lease.Ticks - (lease.Ticks % TimeSpan.TicksPerMillisecond));
@@ -179,7 +179,7 @@ internal sealed record VoterSet
     }
 
     /// <summary>Validates a list of voters. Returns the error message, or null if the list is valid.</summary>
-    public static string? WhyNot(ImmutableArray<string> voters)
+    public static string? Validate(ImmutableArray<string> voters)
     {
         var listed = string.Join(", ", voters);
         if (voters.Length is < 1 or > LeadershipLimits.MaxVoters)

@@ -66,7 +66,7 @@ internal static class ChangeOfVoters
             Release = null,
         };
         if (state.Fencing is { } fencing)
-            state = state with { Fencing = fencing with { Replies = [], AskedSince = state.Seq + 1 } };
+            state = state with { Fencing = fencing with { Replies = [], FirstValidSeq = state.Seq + 1 } };
         if (state.Voter is { } voter)
             state = state with { Voter = voter with { ConfirmedBy = [], Readmission = null, NeedsReadmission = voter.NeedsReadmission && !voters.IsFromChange } };
 

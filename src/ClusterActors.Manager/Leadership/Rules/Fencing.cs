@@ -24,7 +24,7 @@ internal static class Fencing
         var state = step.State;
         if (state.Fencing is not { Fence: null } fencing
             || !reply.Granted
-            || reply.Seq < fencing.AskedSince
+            || reply.Seq < fencing.FirstValidSeq
             || !state.Voters.Voters.Contains(reply.From.Node)
             || !state.Rules.Counts(state.Known, reply.From.Node, reply.Incarnation)
             || fencing.Replies.Any(reported => reported.From.Node == reply.From.Node))
@@ -62,7 +62,7 @@ internal static class Fencing
     {
         if (step.State.Fencing is not { Pending: { } pending } fencing || pending.Ticket != failed.Ticket)
             return step;
-        fencing = fencing with { Fence = failed.OnDisk, Pending = null, Replies = [], NextAskAt = now, AskedSince = step.State.Seq + 1 };
+        fencing = fencing with { Fence = failed.OnDisk, Pending = null, Replies = [], NextAskAt = now, FirstValidSeq = step.State.Seq + 1 };
         return DrainQueue(step.With(step.State with { Fencing = fencing }).Log(new LeadershipNotice.FenceNotWritten(failed.OnDisk is not null)), now);
     }
 

@@ -12,7 +12,7 @@ internal static class LeadershipDecisions
     /// <summary>Creates the initial state. The node is not the leader and remembers no lease that it granted.</summary>
     public static LeadershipStep Start(LeadershipStart start, TimeSpan now)
     {
-        var voters = start.Ballot is { } kept && !kept.IsOfOneVoter && kept.Voters.Id.Version >= start.Voters.Id.Version ? kept.Voters : start.Voters;
+        var voters = start.Ballot is { } kept && !kept.IsSoleVoter && kept.Voters.Id.Version >= start.Voters.Id.Version ? kept.Voters : start.Voters;
         var ballot = start.Ballot is { } old && old.Voters.Id != voters.Id ? old.MovedTo(start.Self.Node, voters) : start.Ballot;
         var state = new LeadershipState
         {
@@ -24,7 +24,7 @@ internal static class LeadershipDecisions
             Settings = start.Rules.Settings(voters.Lease),
             Random = start.Random,
             GaveUpAt = now,
-            Fencing = start.IsWorker ? new FencingState { Fence = start.Fence, NextAskAt = now, AskedSince = 1 } : null,
+            Fencing = start.IsWorker ? new FencingState { Fence = start.Fence, NextAskAt = now, FirstValidSeq = 1 } : null,
         };
         var step = LeadershipStep.Of(state.DrawDelay().ObserveEpoch(start.Fence?.Epoch ?? 0));
         if (ballot is not null || voters.Voters.Contains(start.Self.Node))
@@ -39,7 +39,7 @@ internal static class LeadershipDecisions
     /// </summary>
     public static LeadershipStep Step(LeadershipState state, LeadershipInput input, TimeSpan now)
     {
-        var step = Commanding.Expire(LeadershipStep.Of(state), now);
+        var step = LeaderRules.Expire(LeadershipStep.Of(state), now);
         step = input switch
         {
             Received received => Inbox.HandleMessage(step, received, now),
@@ -47,13 +47,13 @@ internal static class LeadershipDecisions
             BallotFailed failed => VoterRequestHandler.Failed(step, failed, now),
             FenceWritten written => Fencing.Written(step, written, now),
             FenceFailed failed => Fencing.Failed(step, failed, now),
-            WorkerConnected connected => Commanding.AddWorker(step, connected, now),
-            WorkerLeft left => Commanding.RemoveWorker(step, left),
-            Order order => Commanding.Send(step, order, now),
-            HandOver handOver => Commanding.HandOver(step, handOver, now),
+            WorkerConnected connected => LeaderRules.AddWorker(step, connected, now),
+            WorkerLeft left => LeaderRules.RemoveWorker(step, left),
+            Order order => LeaderRules.Send(step, order, now),
+            HandOver handOver => LeaderRules.HandOver(step, handOver, now),
             TakeOver => Election.TakeOver(step, now),
             LeadershipInput.Leave => step.With(step.State with { Leaving = true }),
-            Outbid outbid => Commanding.HandleOutbid(step, outbid, now),
+            Outbid outbid => LeaderRules.HandleOutbid(step, outbid, now),
             LeaderReported reported => step.With(step.State.ObserveLeader(reported.Leader, reported.Epoch, now, secondHand: true)),
             Readmit or Force => VoterRequestHandler.Receive(step, input, now),
             _ => step,
@@ -79,7 +79,7 @@ internal static class LeadershipDecisions
     private static LeadershipStep RunDue(LeadershipStep step, TimeSpan now)
     {
         step = Election.RunDue(step, now);
-        step = Commanding.Renew(step, now);
+        step = LeaderRules.Renew(step, now);
         step = Admission.RunDue(step, now);
         return Fencing.RunDue(step, now);
     }

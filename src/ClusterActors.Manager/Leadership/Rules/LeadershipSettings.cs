@@ -95,7 +95,7 @@ internal class LeadershipRules
     /// Whether a voter grants a pre-vote despite its lease. Without this a leader could not raise its own epoch.
     /// </summary>
     /// <param name="exempt">Whether the voter would ignore its lease in a real vote.</param>
-    public virtual bool PreVoteInSpiteOfLease(bool exempt) => exempt;
+    public virtual bool GrantsPreVoteDespiteLease(bool exempt) => exempt;
 
     /// <summary>Whether a voter acknowledges a renewal. Its own vote is irrelevant, because only the winner renews.</summary>
     public virtual bool AcceptsRenewal(Ballot ballot, VoterRequest.Renew renewal) => renewal.Epoch >= ballot.Promised;

@@ -105,10 +105,10 @@ internal sealed record LeadershipState
     {
         if (epoch <= 0)
             return this;
-        if (Leader is { } known && (secondHand || !known.IsSecondHand) && (epoch < known.Epoch || (epoch == known.Epoch && leader != known.Node)))
+        if (Leader is { } known && (secondHand || !known.IsIndirect) && (epoch < known.Epoch || (epoch == known.Epoch && leader != known.Node)))
             return this;
         var observed = Leader?.Epoch == epoch && Leader.Node == leader
-            ? Leader with { LastSeenAt = now, IsSecondHand = secondHand && Leader.IsSecondHand }
+            ? Leader with { LastSeenAt = now, IsIndirect = secondHand && Leader.IsIndirect }
             : new KnownLeader(leader, epoch, now, now, secondHand);
         return this with { Leader = observed, Release = Release is { } release && release.Epoch >= epoch ? release : null };
     }
@@ -183,7 +183,7 @@ internal sealed record FencingState
     public TimeSpan NextAskAt { get; init; }
 
     /// <summary>The first sequence number used since the fence was lost. Replies to earlier ones do not count.</summary>
-    public long AskedSince { get; init; }
+    public long FirstValidSeq { get; init; }
 
     /// <summary>The replies, one per voter.</summary>
     public ImmutableArray<VoterReply> Replies { get; init; } = [];
@@ -259,8 +259,8 @@ internal sealed record Release(long Epoch, string Target, TimeSpan ElectionAt);
 /// <param name="Epoch">The leader's epoch.</param>
 /// <param name="Since">When it was first seen at that epoch.</param>
 /// <param name="LastSeenAt">When it was last seen.</param>
-/// <param name="IsSecondHand">Known only from other nodes, not from this node's voter, fence or own leadership.</param>
-internal sealed record KnownLeader(string Node, long Epoch, TimeSpan Since, TimeSpan LastSeenAt, bool IsSecondHand = false);
+/// <param name="IsIndirect">Known only from other nodes, not from this node's voter, fence or own leadership.</param>
+internal sealed record KnownLeader(string Node, long Epoch, TimeSpan Since, TimeSpan LastSeenAt, bool IsIndirect = false);
 
 /// <summary>A file write in flight. The effects in <c>After</c> run when it is durable and are dropped if it fails.</summary>
 internal sealed record PendingWrite(long Ticket, ImmutableArray<LeadershipEffect> After);

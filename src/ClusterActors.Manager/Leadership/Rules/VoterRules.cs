@@ -26,7 +26,7 @@ internal static class VoterRules
         state.Self, state.Voters.Id, request.From.Run, request.Seq, request.Epoch, refusal, voter.Ballot.Promised, voter.Ballot.Incarnation, voter.Ballot.Table);
 
     private static VoterRefusal JudgePreVote(LeadershipState state, VoterState voter, VoterRequest.PreVote ask, TimeSpan now) =>
-        Judge(state, voter, ask, state.Rules.PreVoteInSpiteOfLease(IsExempt(state, voter, ask, ask.Released)), now);
+        Judge(state, voter, ask, state.Rules.GrantsPreVoteDespiteLease(IsExempt(state, voter, ask, ask.Released)), now);
 
     private static LeadershipStep Vote(LeadershipStep step, VoterState voter, VoterRequest.Vote ask, TimeSpan now)
     {
@@ -103,7 +103,7 @@ internal static class VoterRequestHandler
         var longest = used.LongestLease > state.Voters.Lease ? used.LongestLease : state.Voters.Lease;
 
         // A single voter needs no silent period: it can only have voted for an earlier run of itself, which has ended.
-        var silence = used.IsOfOneVoter ? TimeSpan.Zero : longest;
+        var silence = used.IsSoleVoter ? TimeSpan.Zero : longest;
         state = state.ObserveEpoch(used.Promised) with
         {
             Voter = new VoterState { Ballot = used, LeaseUntil = now, SilentUntil = now + silence, NextAskAt = now },
@@ -205,7 +205,7 @@ internal static class Inbox
             case WorkerRequest request:
                 return Fencing.Receive(step, request, now);
             case WorkerReply reply:
-                return Commanding.HandleWorkerReply(step, reply, now);
+                return LeaderRules.HandleWorkerReply(step, reply, now);
             default:
                 return step;
         }
@@ -216,7 +216,7 @@ internal static class Inbox
         if (reply.Run != step.State.Self.Run)
             return step;
         step = VoteCount.Learn(step.With(step.State.ObserveEpoch(reply.Promised)), reply.Table, now);
-        return reply.Epoch == 0 ? Fencing.HandleVoterReply(step, reply) : Election.HandleVote(Commanding.HandleRenewalReply(step, reply, now), reply, now);
+        return reply.Epoch == 0 ? Fencing.HandleVoterReply(step, reply) : Election.HandleVote(LeaderRules.HandleRenewalReply(step, reply, now), reply, now);
     }
 
     // A worker checks only the epoch. It needs the voters only if its fence is lost.

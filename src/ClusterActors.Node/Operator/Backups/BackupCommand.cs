@@ -47,7 +47,7 @@ internal static class BackupStatusCommand
             {
                 await new StatusWatch(reader, console, seen => new BackupReport(seen, name).Render(console), seen => new BackupReport(seen, name).ToJson())
                     .RunAsync(json, cancellation);
-                return ExitCodes.Left;
+                return ExitCodes.Success;
             }
 
             var status = await reader.ReadAsync(0, cancellation);
@@ -62,7 +62,7 @@ internal static class BackupStatusCommand
                 console.WriteLine(report.ToJson());
             else
                 console.Out.Write(report.Render(console));
-            return report.IsHealthy ? ExitCodes.Left : ExitCodes.Failed;
+            return report.IsHealthy ? ExitCodes.Success : ExitCodes.Failed;
         });
         return command;
     }

@@ -83,7 +83,7 @@ internal static class BackupTable
 
         foreach (var row in rows)
         {
-            var state = PlainText.Show(row.State, new Style(row.Trouble switch { 0 => Color.Green, 1 => PlainText.Warning, _ => Color.Red }));
+            var state = PlainText.Show(row.State, new Style(row.Severity switch { 0 => Color.Green, 1 => PlainText.Warning, _ => Color.Red }));
             _ = table.AddRow(
                 PlainText.Cell(StatusTable.Shortened(row.Name, nameLimit, unicode)),
                 PlainText.Cell(StatusTable.Shortened(row.At, nameLimit, unicode)),
@@ -104,7 +104,7 @@ internal static class BackupNotes
     /// <summary>Returns a store's problems, running operations and suggested actions.</summary>
     public static IEnumerable<string> Of(OriginView origin, DataView? data, bool unicode)
     {
-        if ((origin.Why ?? DefaultWhy(origin)) is { } why)
+        if ((origin.Why ?? DefaultReason(origin)) is { } why)
             yield return why;
         if (Progress(origin, unicode) is { } progress)
             yield return progress;
@@ -132,7 +132,7 @@ internal static class BackupNotes
     public static string DescribeRepairs(int copies) =>
         copies == 1 ? "repaired 1 damaged replica" : $"repaired {HumanUnits.Count(copies)} damaged replicas";
 
-    private static string? DefaultWhy(OriginView origin) => origin.State switch
+    private static string? DefaultReason(OriginView origin) => origin.State switch
     {
         OriginState.Degraded => $"{origin.Copies.Count(copy => copy is { Counts: true, IsThere: true })} of {origin.Wanted} replicas in sync",
         OriginState.Waiting => "writes are rejected",
@@ -149,8 +149,8 @@ internal static class BackupNotes
 /// <param name="Sequence">Sequence number of the last record.</param>
 /// <param name="Behind">The replica's lag, in records and in time.</param>
 /// <param name="Scrubbed">Time since the last scrub ended.</param>
-/// <param name="Trouble">0 healthy, 1 degraded, 2 not served.</param>
-internal sealed record BackupRow(string Name, string At, string State, string Acks, string Sequence, string Behind, string Scrubbed, int Trouble)
+/// <param name="Severity">0 healthy, 1 degraded, 2 not served.</param>
+internal sealed record BackupRow(string Name, string At, string State, string Acks, string Sequence, string Behind, string Scrubbed, int Severity)
 {
     public static IEnumerable<BackupRow> Of(OriginView origin) => origin.Copies.Select(Of).Prepend(new BackupRow(
         PlainText.Of(origin.Origin),

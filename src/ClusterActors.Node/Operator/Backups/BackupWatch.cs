@@ -23,7 +23,7 @@ internal sealed class BackupWatch(ManagerClient client, OperatorConsole console,
                 : await LoopAsync(started, ShowChanges, cancellation);
             foreach (var order in ended.Where(order => !order.IsDone))
                 console.WriteError($"{order.Target.Node}  {order.Target.Title} failed: {order.Failure!.TrimEnd('.')}.");
-            return ended.All(order => order.IsDone) ? ExitCodes.Left : ExitCodes.Failed;
+            return ended.All(order => order.IsDone) ? ExitCodes.Success : ExitCodes.Failed;
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -102,11 +102,11 @@ internal sealed class BackupRun(ManagerClient client, OperatorConsole console, b
         foreach (var target in targets)
         {
             var sentAt = BackupWatch.Now(console);
-            if (await SendAsync(target, cancellation) == ExitCodes.Left)
+            if (await SendAsync(target, cancellation) == ExitCodes.Success)
                 started.Add(new BackupProgress(target, sentAt, BackupWatch.Now(console)));
         }
 
-        var code = started.Count == targets.Count ? ExitCodes.Left : ExitCodes.Failed;
+        var code = started.Count == targets.Count ? ExitCodes.Success : ExitCodes.Failed;
         return wait && started.Count > 0 ? Math.Max(code, await new BackupWatch(client, console, json).RunAsync(started, cancellation)) : code;
     }
 

@@ -21,7 +21,7 @@ internal static class CanStopCommand
             var verdict = await StopVerdict.ReadAsync(client, parsed.GetValue(node)!, cancellation);
             foreach (var line in parsed.GetValue(options.Json) ? [verdict.ToJson()] : verdict.Lines)
                 console.WriteLine(line);
-            return verdict.IsSafe ? ExitCodes.Left : ExitCodes.Failed;
+            return verdict.IsSafe ? ExitCodes.Success : ExitCodes.Failed;
         });
         return command;
     }

@@ -22,7 +22,7 @@ internal static class DecommissionCommand
             await using var client = options.Client(parsed, console);
             var (name, json, on) = (parsed.GetValue(node)!, parsed.GetValue(options.Json), !parsed.GetValue(undo));
             var code = await CommandCommand.RunOneAsync(client, console, name, new ServerCommand.Decommission(on), null, json, cancellation);
-            if (code != ExitCodes.Left || !on || parsed.GetValue(noWait))
+            if (code != ExitCodes.Success || !on || parsed.GetValue(noWait))
                 return code;
             try
             {
@@ -56,7 +56,7 @@ internal static class DecommissionCommand
                 if (progress.IsUndone)
                     console.WriteError($"{node} is no longer being decommissioned. Keep its disk.");
                 if (progress.IsDone || progress.IsUndone)
-                    return progress.IsDone ? ExitCodes.Left : ExitCodes.Failed;
+                    return progress.IsDone ? ExitCodes.Success : ExitCodes.Failed;
             }
             catch (FleetException failure) when (failure is not RequestRefusedException { Code: FailureCode.UnknownAction or FailureCode.NotAuthorized })
             {

@@ -36,7 +36,7 @@ internal static class LocateCommand
             var number = FleetPartitions.Of(Encoding.UTF8.GetBytes(text), data.PartitionCount);
             foreach (var line in parsed.GetValue(options.Json) ? [Json(text, number, data)] : Lines(data.Partitions[number], data))
                 console.WriteLine(line);
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         });
         return command;
     }

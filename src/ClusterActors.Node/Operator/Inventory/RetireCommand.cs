@@ -30,7 +30,7 @@ internal static class RetireCommand
             await using var client = options.Client(parsed, console);
             await client.RetireAsync(name, console.By, cancellation);
             console.WriteLine(parsed.GetValue(options.Json) ? Json(name) : $"The local store {name} is retired.");
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         });
         return command;
     }

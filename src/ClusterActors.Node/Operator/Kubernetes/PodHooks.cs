@@ -17,7 +17,7 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
     // A restarted worker keeps its volume, so a fleet that never becomes safe must not hold up an upgrade for long.
     private static readonly TimeSpan SafetyTimeout = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan LongestMove = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxMoveDuration = TimeSpan.FromMinutes(1);
 
     // A worker with its own data can serve it without a leader, but its pod has no DNS name until the hook has ended.
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(10);
@@ -32,7 +32,7 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
 
         // No other worker stays that could take data or clients.
         if (replicas == 0 || (replicas == 1 && pod.Ordinal == 0))
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         if (pod.Ordinal >= replicas)
         {
             // The clients go first, because their handler may need the local store.
@@ -44,7 +44,7 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
 
         var isSafe = await WaitUntilSafeAsync(cancellation);
         await MoveClientsAsync(cancellation);
-        return isSafe && replicas is not null ? ExitCodes.Left : ExitCodes.Failed;
+        return isSafe && replicas is not null ? ExitCodes.Success : ExitCodes.Failed;
     }
 
     /// <summary>Waits until the other voters are a majority without this manager, and returns the exit code.</summary>
@@ -52,7 +52,7 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
     {
         string? shown = null;
         await RetryAsync(MayStopAsync, cancellation);
-        return ExitCodes.Left;
+        return ExitCodes.Success;
 
         async Task<bool> MayStopAsync(CancellationToken token)
         {
@@ -85,13 +85,13 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
         catch (OperationCanceledException) when (expiry.IsCancellationRequested)
         {
             console.WriteError($"Could not check where the local store of {pod.Name} is. If another worker serves it, run 'backup restore {pod.Name}'.");
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         }
 
         File.Delete(marker);
         if (!File.Exists(CheckedMarker))
             await File.WriteAllTextAsync(CheckedMarker, "", cancellation);
-        return ExitCodes.Left;
+        return ExitCodes.Success;
     }
 
     /// <summary>A worker accepts no clients while another one serves its local store. Returns false if it is too early to tell.</summary>
@@ -160,12 +160,12 @@ internal sealed class PodHooks(ManagerClient client, OperatorConsole console, St
     /// <summary>A failure is only reported, because the shutdown closes the remaining clients.</summary>
     private async Task MoveClientsAsync(CancellationToken cancellation)
     {
-        using var expiry = new CancellationTokenSource(LongestMove * 2, console.Time);
+        using var expiry = new CancellationTokenSource(MaxMoveDuration * 2, console.Time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, expiry.Token);
         try
         {
             var clients = (await client.CommandAsync(pod.Name, new ServerCommand.Drain(true) { IsPaced = true }, by: console.By, cancellation: limit.Token)).Clients ?? 0;
-            var pace = new MovePace(clients > MovePace.DefaultRate * LongestMove.TotalSeconds ? LongestMove : null);
+            var pace = new MovePace(clients > MovePace.DefaultRate * MaxMoveDuration.TotalSeconds ? MaxMoveDuration : null);
             if (clients > 0)
                 await new WorkerMoves(client, console, WorkerMoves.Printer(console, json)).EmptyAsync(pod.Name, clients, pace, limit.Token);
         }

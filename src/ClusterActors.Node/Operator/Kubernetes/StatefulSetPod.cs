@@ -37,7 +37,7 @@ internal sealed partial record StatefulSetPod(string Name, string Set, int Ordin
         {
             var space = (await File.ReadAllTextAsync(Path.Combine(account, "namespace"), cancellation)).Trim();
             var token = (await File.ReadAllTextAsync(Path.Combine(account, "token"), cancellation)).Trim();
-            using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, SslOptions = Trusting(Path.Combine(account, "ca.crt")) };
+            using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, SslOptions = CreateTlsOptions(Path.Combine(account, "ca.crt")) };
             using var client = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = MaxReplyBytes };
             client.DefaultRequestHeaders.Authorization = new("Bearer", token);
             using var reply = await client.GetAsync(new Uri(server, $"apis/apps/v1/namespaces/{Uri.EscapeDataString(space)}/statefulsets/{Set}/scale"), cancellation);
@@ -55,7 +55,7 @@ internal sealed partial record StatefulSetPod(string Name, string Set, int Ordin
         }
     }
 
-    private static SslClientAuthenticationOptions Trusting(string authorities)
+    private static SslClientAuthenticationOptions CreateTlsOptions(string authorities)
     {
         var policy = new X509ChainPolicy
         {

@@ -44,14 +44,14 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
         _stores = RolloutRules.HealthyStores(first, data);
         for (var count = pending.Count; pending.Count > 0;)
         {
-            view = await WaitUntilWholeAsync(cancellation);
+            view = await WaitUntilHealthyAsync(cancellation);
             var node = RolloutRules.InOrder(pending, view).First();
             pending.Remove(node);
             Show(node.Name, "next", $"node {count - pending.Count} of {count}");
             await RestartAsync(node, cancellation);
         }
 
-        await BalanceAsync(await WaitUntilWholeAsync(cancellation), cancellation);
+        await BalanceAsync(await WaitUntilHealthyAsync(cancellation), cancellation);
         Show("", "done", "The rollout is complete.");
     }
 
@@ -115,7 +115,7 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
 
     private async Task MoveClientsAsync(RolloutNode node, CancellationToken cancellation)
     {
-        var noRoom = WorkerMoves.WhyNoRoom(await client.ViewAsync(cancellation), node.Name);
+        var noRoom = WorkerMoves.ExplainMissingCapacity(await client.ViewAsync(cancellation), node.Name);
         var drained = await client.CommandAsync(node.Name, new ServerCommand.Drain(true) { IsPaced = true }, by: console.By, cancellation: cancellation);
         if (noRoom is not null)
         {
@@ -165,11 +165,11 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
     {
         var (view, data) = await ReadAsync(cancellation);
         var reasons = data is null ? StopVerdict.Quorum(node.Name, view.Voters) : StopVerdict.Of(node.Name, view, data).Reasons;
-        return reasons.Append(WorkerMoves.WhyNoRoom(view, node.Name)).FirstOrDefault(reason => reason is not null) is { } first ? $"it cannot stop safely: {first}" : null;
+        return reasons.Append(WorkerMoves.ExplainMissingCapacity(view, node.Name)).FirstOrDefault(reason => reason is not null) is { } first ? $"it cannot stop safely: {first}" : null;
     }
 
     /// <summary>The leader learns of a change with the next reports, so the fleet must look whole twice in a row.</summary>
-    private async Task<ViewReply> WaitUntilWholeAsync(CancellationToken cancellation)
+    private async Task<ViewReply> WaitUntilHealthyAsync(CancellationToken cancellation)
     {
         ViewReply? whole = null;
         await WaitAsync(

@@ -63,7 +63,7 @@ internal static class RolloutCommand
             try
             {
                 await rollout.RunAsync(view, parsed.GetValue(dryRun), cancellation);
-                return ExitCodes.Left;
+                return ExitCodes.Success;
             }
             catch (Exception failure) when (failure is RolloutException or FleetException or OperationCanceledException)
             {

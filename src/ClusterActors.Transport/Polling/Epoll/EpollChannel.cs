@@ -12,10 +12,10 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
     private EpollPoller? _poller;
 
     // Unconsumed read-ahead, whether it drained the socket, and any error, which the kernel reports only once.
-    private ReadOnlyMemory<byte> _ahead;
-    private bool _aheadIsAll;
+    private ReadOnlyMemory<byte> _readAhead;
+    private bool _readAheadDrainedSocket;
     private SocketError _receiveError;
-    private bool _receivesMuch;
+    private bool _lastReadWasLarge;
 
     public int Descriptor { get; } = (int)socket.SafeHandle.DangerousGetHandle();
 
@@ -30,7 +30,7 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
     public bool IsWatched => _poller is not null;
 
     /// <summary>Whether output is waiting for buffer space. Epoll reports writability with every event of a socket.</summary>
-    public bool AwaitsRoom { get; set; }
+    public bool AwaitsWritable { get; set; }
 
     public void WatchedBy(EpollPoller? poller, ulong token)
     {
@@ -38,30 +38,30 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
         Token = token;
     }
 
-    /// <summary>Reads ahead before the handler is called. Call <see cref="EndAhead"/> after the handler.</summary>
+    /// <summary>Reads ahead before the handler is called. Call <see cref="ReleaseReadAhead"/> after the handler.</summary>
     /// <param name="room">A buffer of the poller, <see cref="MaxReadAhead"/> bytes.</param>
     /// <returns>The number of bytes used.</returns>
     public int ReceiveAhead(Memory<byte> room)
     {
-        if (_receivesMuch || !_ahead.IsEmpty || !Handler.WantsInput)
+        if (_lastReadWasLarge || !_readAhead.IsEmpty || !Handler.WantsInput)
             return 0;
         var count = ReceiveNow(room.Span).Count;
-        _ahead = room[..count];
-        _aheadIsAll = count < room.Length;
+        _readAhead = room[..count];
+        _readAheadDrainedSocket = count < room.Length;
         return count;
     }
 
     /// <summary>Releases the poller's buffer, copying any bytes that a paused handler did not read.</summary>
-    public void EndAhead()
+    public void ReleaseReadAhead()
     {
-        _aheadIsAll = false;
-        _ahead = _ahead.IsEmpty ? default : _ahead.ToArray();
+        _readAheadDrainedSocket = false;
+        _readAhead = _readAhead.IsEmpty ? default : _readAhead.ToArray();
     }
 
     public IoResult Receive(Span<byte> buffer)
     {
-        var result = _ahead.IsEmpty ? ReceiveNow(buffer) : TakeAhead(buffer);
-        _receivesMuch = result.Count >= MaxReadAhead;
+        var result = _readAhead.IsEmpty ? ReceiveNow(buffer) : ConsumeReadAhead(buffer);
+        _lastReadWasLarge = result.Count >= MaxReadAhead;
         return result;
     }
 
@@ -86,7 +86,7 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
     }
 
     // As above: the kernel reports the moment at which a full send buffer has room again.
-    public void AwaitWritable(ReadOnlySpan<byte> pending) => AwaitsRoom = true;
+    public void AwaitWritable(ReadOnlySpan<byte> pending) => AwaitsWritable = true;
 
     public void ShutdownSend()
     {
@@ -111,14 +111,14 @@ internal sealed unsafe class EpollChannel(Socket socket, IChannelHandler handler
         socket.Dispose();
     }
 
-    private IoResult TakeAhead(Span<byte> buffer)
+    private IoResult ConsumeReadAhead(Span<byte> buffer)
     {
-        var count = Math.Min(buffer.Length, _ahead.Length);
-        _ahead.Span[..count].CopyTo(buffer);
-        _ahead = _ahead[count..];
+        var count = Math.Min(buffer.Length, _readAhead.Length);
+        _readAhead.Span[..count].CopyTo(buffer);
+        _readAhead = _readAhead[count..];
 
         // A short result means that the socket is empty. The next call reports an end of stream or error again.
-        if (count < buffer.Length && !_aheadIsAll)
+        if (count < buffer.Length && !_readAheadDrainedSocket)
             count += ReceiveNow(buffer[count..]).Count;
         return new IoResult(count, SocketError.Success);
     }

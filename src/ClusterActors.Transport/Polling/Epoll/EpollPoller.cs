@@ -24,7 +24,7 @@ internal sealed unsafe class EpollPoller : IPoller
     private readonly SafeFileHandle _epoll;
     private readonly SafeFileHandle _wake;
     private readonly Stack<int> _free = new();
-    private readonly byte[] _ahead = GC.AllocateUninitializedArray<byte>(BatchSize * EpollChannel.MaxReadAhead, pinned: true);
+    private readonly byte[] _readAheadBuffer = GC.AllocateUninitializedArray<byte>(BatchSize * EpollChannel.MaxReadAhead, pinned: true);
     private EpollChannel?[] _channels = new EpollChannel?[64];
     private uint _generation;
     private int _ready;
@@ -167,12 +167,12 @@ internal sealed unsafe class EpollPoller : IPoller
         if ((flags & (NativeMethods.In | Ending)) != 0)
         {
             channel.Handler.OnReadable((flags & Ending) != 0);
-            channel.EndAhead();
+            channel.ReleaseReadAhead();
         }
 
-        if ((flags & NativeMethods.Out) == 0 || !channel.AwaitsRoom || !channel.IsWatched)
+        if ((flags & NativeMethods.Out) == 0 || !channel.AwaitsWritable || !channel.IsWatched)
             return;
-        channel.AwaitsRoom = false;
+        channel.AwaitsWritable = false;
         channel.Handler.OnWritable(0);
     }
 
@@ -181,7 +181,7 @@ internal sealed unsafe class EpollPoller : IPoller
         for (int i = _next, used = 0; i < end; i++)
         {
             if ((FlagsOf(i) & (NativeMethods.In | Ending)) == NativeMethods.In && ChannelOf(i) is { } channel)
-                used += channel.ReceiveAhead(_ahead.AsMemory(used, EpollChannel.MaxReadAhead));
+                used += channel.ReceiveAhead(_readAheadBuffer.AsMemory(used, EpollChannel.MaxReadAhead));
         }
     }
 

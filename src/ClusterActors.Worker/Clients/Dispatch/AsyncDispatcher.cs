@@ -36,7 +36,7 @@ internal abstract class AsyncDispatcher : ClientDispatcher
     public override bool IsBusy => !IsIdle || base.IsBusy;
 
     /// <inheritdoc/>
-    public override bool WantsInput => HasRoom && base.WantsInput;
+    public override bool WantsInput => HasCapacity && base.WantsInput;
 
     /// <inheritdoc/>
     public override bool CanCancel => true;
@@ -49,7 +49,7 @@ internal abstract class AsyncDispatcher : ClientDispatcher
 
     protected int WaitingCount => _waiting?.Count ?? 0;
 
-    private bool HasRoom => Volatile.Read(ref _waitingBytes) < ReadAheadBytes;
+    private bool HasCapacity => Volatile.Read(ref _waitingBytes) < ReadAheadBytes;
 
     /// <inheritdoc/>
     public override void Connect()
@@ -62,7 +62,7 @@ internal abstract class AsyncDispatcher : ClientDispatcher
     public override bool Receive(MessageKind kind, ReadOnlySpan<byte> payload)
     {
         Enqueue(new AsyncCall(new ReceivedMessage(kind, payload.ToArray())), payload.Length + MessageOverhead);
-        return HasRoom;
+        return HasCapacity;
     }
 
     /// <inheritdoc/>

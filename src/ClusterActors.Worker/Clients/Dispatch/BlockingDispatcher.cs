@@ -27,7 +27,7 @@ internal class BlockingDispatcher(ClientHandle client) : ClientDispatcher(client
     public override bool IsBusy => _stage != Stage.Idle;
 
     /// <inheritdoc/>
-    public override bool WantsInput => _next is not { HasRoom: false };
+    public override bool WantsInput => _next is not { HasCapacity: false };
 
     /// <summary>The batch that is handled next, or is being handled.</summary>
     protected ClientBatch Current => _current ??= CreateBatch();
@@ -40,7 +40,7 @@ internal class BlockingDispatcher(ClientHandle client) : ClientDispatcher(client
     {
         var batch = IsBusy ? _next ??= CreateBatch() : Current;
         batch.Add(kind, payload);
-        return batch.HasRoom;
+        return batch.HasCapacity;
     }
 
     /// <inheritdoc/>

@@ -50,7 +50,7 @@ internal sealed class ClientBatch(ClientHandle client, ClientDispatcher dispatch
     public bool IsInPlace { get; private set; }
 
     /// <summary>Whether more messages may be added.</summary>
-    public bool HasRoom => _input.Length + (_entries.Count * ClientDispatcher.MessageOverhead) < ClientDispatcher.ReadAheadBytes;
+    public bool HasCapacity => _input.Length + (_entries.Count * ClientDispatcher.MessageOverhead) < ClientDispatcher.ReadAheadBytes;
 
     /// <summary>The number of messages that the handler has not seen.</summary>
     public int Remaining => _entries.Count - _next;

@@ -25,7 +25,7 @@ internal sealed class WorkerOutbox : IRoundEnd
     [ThreadStatic]
     private static WorkerOutbox? _ofThisThread;
 
-    private readonly List<Parcel> _open = [];
+    private readonly List<ThreadBatch> _open = [];
 
     /// <summary>The outbox of the event loop that runs on the calling thread.</summary>
     public static WorkerOutbox OfThisThread => _ofThisThread ??= new WorkerOutbox();
@@ -43,7 +43,7 @@ internal sealed class WorkerOutbox : IRoundEnd
 
         if (_open.Count == 0)
             connection.AtRoundEnd(this);
-        var first = new Parcel(thread, connection.Loop);
+        var first = new ThreadBatch(thread, connection.Loop);
         first.Add(work);
         _open.Add(first);
     }
@@ -61,7 +61,7 @@ internal sealed class WorkerOutbox : IRoundEnd
     /// is woken only at the end, or after about the time that a hop costs. If a later call blocks for ever, the loop still finds
     /// the earlier results in its next round.
     /// </summary>
-    private sealed class Parcel(WorkerThread thread, IoLoop loop) : ThreadWork
+    private sealed class ThreadBatch(WorkerThread thread, IoLoop loop) : ThreadWork
     {
         private static readonly long MaxWakeDelay = Stopwatch.Frequency / 10_000;
 

@@ -55,7 +55,7 @@ public sealed class DepartureActorSpecs : IAsyncLifetime, IDisposable
     {
         HandOver(Eventually.Limit);
         await ReplyAsync(new LastCopiesReply(["a"], CanHandOver: true, ["b"]).ToReply());
-        Assert.Equal(["b"], (await _backup.NextAsync<BackupCommands.Hurry>()).Message.Leaving);
+        Assert.Equal(["b"], (await _backup.NextAsync<BackupCommands.PrepareToStop>()).Message.Leaving);
         await ReplyAsync(Reply.Failed(FailureCode.Unreachable, "no leader"));
         Assert.False(_done.Task.IsCompleted);
 

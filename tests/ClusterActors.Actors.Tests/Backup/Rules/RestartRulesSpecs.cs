@@ -57,14 +57,14 @@ public class RestartRulesSpecs
         Assert.Equal(new FailoverEffect.Fetch(Replica("a")), Assert.Single(step.Effects));
 
         Assert.Equal(
-            new FailoverEffect.BecomePrimary(4, FailoverSource.Fetched, MayLack: false) { KeepsId = true },
+            new FailoverEffect.BecomePrimary(4, FailoverSource.Fetched, MayLackWrites: false) { KeepsId = true },
             Assert.Single(FailoverRules.Step(step.State, FailoverInput.Fetched.Instance, Now).Effects));
     }
 
     [Fact]
     public void An_only_copy_that_the_register_proves_too_old_needs_force()
     {
-        var register = new OriginRegister(3, new Ownership(3, Own, ReplicaSet.Alone(5)));
+        var register = new OriginRegister(3, new Ownership(3, Own, ReplicaSet.WithoutReplicas(5)));
 
         var step = Answer(Start(Set(1, "a"), register), register);
 
@@ -100,10 +100,10 @@ public class RestartRulesSpecs
         var rules = State(Set(1, "a")).Rules;
         var log = new LogIndex { Base = default, Terms = [new LogPoint(Term, 1)], Last = new LogPoint(Term, 9), Durable = 9 };
         var stream = Streaming.Rejected(Streaming.Linked(new ReplicaStream("a"), log), log, Now, Now, rules);
-        Assert.NotNull(stream.AwayFor(Now, rules));
+        Assert.NotNull(stream.UnreachableFor(Now, rules));
 
         Assert.Equal(StreamStep.Nothing, Streaming.Next(stream, log, rules, Now + rules.HeartbeatInterval));
-        Assert.Null(Streaming.Acknowledged(stream, "store-a", 9, Now + rules.HeartbeatInterval).AwayFor(Now + Lease, rules));
+        Assert.Null(Streaming.Acknowledged(stream, "store-a", 9, Now + rules.HeartbeatInterval).UnreachableFor(Now + Lease, rules));
     }
 
     private static ReplicaId Replica(string node) => new(node, $"store-{node}");

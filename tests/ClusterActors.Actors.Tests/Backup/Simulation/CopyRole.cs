@@ -65,7 +65,7 @@ internal sealed class CopyRole(Simulation world, SimulatedWorker worker)
         var (verdict, next) = ReplicaRules.Fence(state, ownership, Now, by);
         if (verdict == ReplicaVerdict.Waits || !TryPromise(store, next))
             return;
-        answer(new Witness(new ReplicaId(worker.Name, store.Id), next.Promised, store.Log.Index.Last, _state!.Vouched));
+        answer(new Witness(new ReplicaId(worker.Name, store.Id), next.Promised, store.Log.Index.Last, _state!.ReportedCommit));
     }
 
     /// <summary>The owner does not need the copy any more.</summary>

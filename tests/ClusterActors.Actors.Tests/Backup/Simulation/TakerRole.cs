@@ -281,12 +281,12 @@ internal sealed class TakerRole(Simulation world, SimulatedWorker worker, bool i
             FailoverSource.Fetched => own.KeepsId ? new SimulatedStore(worker.Owned!.Id, _fetched!) : world.NewStore(_fetched!),
             _ => world.NewStore(new SimulatedLog()),
         };
-        if (own.MayLack)
+        if (own.MayLackWrites)
             world.Register.Forced = own.Ownership;
         store.File = new StoreMetadata(store.Id, new LogTerm(own.Ownership, 0), own.Ownership, null, null);
         worker.Owned = store;
         if (!world.Dies(worker))
-            new OwnerRole(world, worker, store).Start(own.MayLack);
+            new OwnerRole(world, worker, store).Start(own.MayLackWrites);
     }
 
     private void Tick()

@@ -19,7 +19,7 @@ public class ClientMoveSpecs
         var move = Move(clients: 100, count: 40, seconds: 1);
 
         Assert.Equal([5, 5, 5, 5, 5, 5, 5, 5, 0], Enumerable.Range(0, 9).Select(_ => move.Advance(Step).Count).ToList());
-        Assert.Equal(0, move.Left);
+        Assert.Equal(0, move.Remaining);
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public class ClientMoveSpecs
         _gone.Add(4);
 
         Assert.Equal([3, 5, 2], Enumerable.Range(0, 3).SelectMany(_ => move.Advance(Step)).ToList());
-        Assert.Equal(0, move.Left);
+        Assert.Equal(0, move.Remaining);
     }
 
     [Fact]

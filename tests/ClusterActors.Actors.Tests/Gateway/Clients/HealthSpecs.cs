@@ -45,12 +45,12 @@ public class HealthSpecs
     {
         using var system = ActorSystem.Create("leaving", "akka { loglevel = OFF, stdout-loglevel = OFF }");
         var readiness = Readiness.Of(system);
-        Assert.Null(readiness.WhyNot);
+        Assert.Null(readiness.NotReadyReason);
         var seen = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "look", () =>
         {
-            seen.SetResult(readiness.WhyNot);
+            seen.SetResult(readiness.NotReadyReason);
             return Task.FromResult(Akka.Done.Instance);
         });
 

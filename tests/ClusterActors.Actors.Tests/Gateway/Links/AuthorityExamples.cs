@@ -46,7 +46,7 @@ internal static class AuthorityExamples
         (new RegisterReplicaRequest.Settle(Self, Voters.Id, 5, 9, "r2"), 49, $"{Head}&kind=settle&n=5&to=r2&epoch=9"),
         (new RegisterReplicaReply.Page(Self, Voters.Id, "r2", 5, 9, 8, true, Some, false), 49, $"{Head}&kind=page&n=5&to=r2&epoch=9&whole=8&complete=1&more=0&registers={SomeText}"),
         (new RegisterReplicaReply.Page(Self, Voters.Id, "r2", 5, 9, 0, false, [], true), 49, $"{Head}&kind=page&n=5&to=r2&epoch=9&whole=0&complete=0&more=1&registers="),
-        (new RegisterReplicaReply.Taken(Self, Voters.Id, "r2", 5, 9, 10), 49, $"{Head}&kind=taken&n=5&to=r2&epoch=9&promised=10"),
+        (new RegisterReplicaReply.Acknowledged(Self, Voters.Id, "r2", 5, 9, 10), 49, $"{Head}&kind=taken&n=5&to=r2&epoch=9&promised=10"),
     ];
 
     public static readonly (PeerStatus Standing, string Values)[] Standings =
@@ -91,7 +91,7 @@ internal static class AuthorityExamples
             14 => new RegisterReplicaRequest.Write(from, set.Id, Number(random), Number(random), Name(random), AnyRegisters(random)),
             15 => random.Next(2) == 0
                 ? new RegisterReplicaRequest.Settle(from, set.Id, Number(random), Number(random), Name(random))
-                : new RegisterReplicaReply.Taken(from, set.Id, Name(random), Number(random), Number(random), Number(random)),
+                : new RegisterReplicaReply.Acknowledged(from, set.Id, Name(random), Number(random), Number(random), Number(random)),
             16 => new RegisterReplicaReply.Page(
                 from, set.Id, Name(random), Number(random), Number(random), Number(random), random.Next(2) == 0, AnyRegisters(random), random.Next(2) == 0),
             _ => random.Next(3) == 0 ? new VoterSetMessage.Ask(from, set.Id) : new VoterSetMessage.Announcement(from, set),

@@ -10,20 +10,20 @@ public class DialProtocolSpecs
     [Fact]
     public void Without_an_answer_both_names_take_turns()
     {
-        var second = DialProtocol.First.After(HandshakeEnd.Unanswered);
-        var third = second.After(HandshakeEnd.Unanswered);
+        var second = DialProtocol.First.After(HandshakeOutcome.Unanswered);
+        var third = second.After(HandshakeOutcome.Unanswered);
 
         Assert.Equal(("Protocol", "Clusters"), (second.Name, third.Name));
     }
 
     [Fact]
     public void A_refusal_in_words_changes_nothing() =>
-        Assert.Equal(DialProtocol.First, DialProtocol.First.After(HandshakeEnd.Understood));
+        Assert.Equal(DialProtocol.First, DialProtocol.First.After(HandshakeOutcome.Understood));
 
     [Fact]
     public void A_manager_that_was_only_slow_is_asked_as_Clusters_again()
     {
-        var next = DialProtocol.First.After(HandshakeEnd.Unanswered).After(HandshakeEnd.NotCshBBrain);
+        var next = DialProtocol.First.After(HandshakeOutcome.Unanswered).After(HandshakeOutcome.NotCshBBrain);
 
         Assert.Equal("Clusters", next.Name);
     }
@@ -32,7 +32,7 @@ public class DialProtocolSpecs
     public void One_that_answers_only_to_the_old_name_is_taken_at_the_second_try()
     {
         var next = DialProtocol.First
-            .After(HandshakeEnd.Unanswered).After(HandshakeEnd.NotCshBBrain).After(HandshakeEnd.Unanswered);
+            .After(HandshakeOutcome.Unanswered).After(HandshakeOutcome.NotCshBBrain).After(HandshakeOutcome.Unanswered);
 
         Assert.Equal(("Protocol", true), (next.Name, next.TakesAnyEcho));
     }

@@ -23,7 +23,7 @@ internal static class BentRules
 
     public sealed class PreVoteWithoutExemptions : LeadershipRules
     {
-        public override bool PreVoteInSpiteOfLease(bool exempt) => false;
+        public override bool GrantsPreVoteDespiteLease(bool exempt) => false;
     }
 
     public sealed class VoteShortensLease : LeadershipRules

@@ -255,10 +255,10 @@ public class CommandAnswerSpecs
         [Fact]
         public void Is_looked_for_when_it_is_due()
         {
-            Assert.Null(CommandAnswers.NextDue(_manager.State));
+            Assert.Null(CommandCompletion.NextDue(_manager.State));
             _manager.Advance(1);
             _manager.Order("w-1", AddTwo, "a");
-            Assert.Equal(6, CommandAnswers.NextDue(_manager.State)?.TotalSeconds);
+            Assert.Equal(6, CommandCompletion.NextDue(_manager.State)?.TotalSeconds);
             _manager.Advance(1);
             _manager.Order("w-1", AddTwo, "b");
             _manager.Advance(1);
@@ -266,7 +266,7 @@ public class CommandAnswerSpecs
             _manager.Reply(1, Reply.Done() with { Seq = "a" });
 
             // b was sent at 3 and has until 8, but so has c its turn until 8 as well.
-            Assert.Equal(8, CommandAnswers.NextDue(_manager.State)?.TotalSeconds);
+            Assert.Equal(8, CommandCompletion.NextDue(_manager.State)?.TotalSeconds);
         }
     }
 

@@ -64,7 +64,7 @@ public class LeaseStateSpecs
     public void A_host_that_joins_must_confirm_and_one_that_leaves_need_not()
     {
         Reply("leader", 10, LeaseReplyKind.Granted);
-        _state = _state.HostJoined("c").Left("b");
+        _state = _state.HostJoined("c").WithoutMember("b");
         Reply("a", 12);
         Assert.Equal(14, Until);
 

@@ -52,7 +52,7 @@ public sealed class CommandActorSpecs : IAsyncLifetime, IDisposable
 
     private async Task<Reply> ReplyAsync() => (await _link.NextAsync<CommandEvents.Answered>()).Message.Reply;
 
-    private async Task<FleetEvent> EventAsync() => (await _reporter.NextAsync<WorkerEvents.Happened>()).Message.Event;
+    private async Task<FleetEvent> EventAsync() => (await _reporter.NextAsync<WorkerEvents.EventOccurred>()).Message.Event;
 
     private static CommandOutcome.Done Done(int threads) => new("2", $"{threads}") { Change = new WorkerChanges(Threads: threads) };
 

@@ -62,10 +62,10 @@ public sealed class PortTableSpecs : IAsyncLifetime
     [InlineData(7001, "port-in-use: port 7001 of this server is open already")]
     [InlineData(7003, "out-of-range: this server has 2 client ports, and worker.maxPorts allows 2; close one first")]
     public void A_port_that_cannot_be_opened_is_refused_in_words(int port, string why) =>
-        Assert.Equal(why, Why(Open(7001, 7002).WhyNotOpen(port, 9292, 2)));
+        Assert.Equal(why, Why(Open(7001, 7002).ValidateOpen(port, 9292, 2)));
 
     [Fact]
-    public void A_port_that_is_free_may_be_opened() => Assert.Null(Open(7001, 7002).WhyNotOpen(65535, null, 3));
+    public void A_port_that_is_free_may_be_opened() => Assert.Null(Open(7001, 7002).ValidateOpen(65535, null, 3));
 
     [Fact]
     public void A_port_may_be_opened_again_once_it_is_closed_although_its_clients_are_still_leaving()
@@ -74,25 +74,25 @@ public sealed class PortTableSpecs : IAsyncLifetime
         var opening = PortTable.Empty.Opening(acceptor, 7001);
         var closing = opening.Opened(acceptor, 7001).Closing(acceptor);
 
-        Assert.Equal("port-in-use: port 7001 of this server is being opened already", Why(opening.WhyNotOpen(7001, null, 9)));
-        Assert.Equal("port-in-use: port 7001 of this server is just being closed; try again", Why(closing.WhyNotOpen(7001, null, 9)));
-        Assert.Null(closing.Closed(acceptor).WhyNotOpen(7001, null, 1));
+        Assert.Equal("port-in-use: port 7001 of this server is being opened already", Why(opening.ValidateOpen(7001, null, 9)));
+        Assert.Equal("port-in-use: port 7001 of this server is just being closed; try again", Why(closing.ValidateOpen(7001, null, 9)));
+        Assert.Null(closing.Closed(acceptor).ValidateOpen(7001, null, 1));
     }
 
     [Theory]
     [InlineData(7003, null, "out-of-range: port 7003 is not an open client port of this server; open: 7001,7002")]
     [InlineData(7001, 86_401, "out-of-range: a drain of 86401 s is not possible; use 0 to 86400 s")]
     public void A_port_that_cannot_be_closed_is_refused_in_words(int port, int? drain, string why) =>
-        Assert.Equal(why, Why(Open(7001, 7002).WhyNotClose(port, drain, false)));
+        Assert.Equal(why, Why(Open(7001, 7002).ValidateClose(port, drain, false)));
 
     [Fact]
     public void Of_two_ports_one_may_be_closed_and_the_last_one_only_while_the_server_drains()
     {
-        Assert.Null(Open(7001, 7002).WhyNotClose(7001, 86_400, false));
+        Assert.Null(Open(7001, 7002).ValidateClose(7001, 86_400, false));
         Assert.Equal(
             "out-of-range: port 7001 is the last client port; drain the server (action 10), then it can be closed",
-            Why(Open(7001).WhyNotClose(7001, null, false)));
-        Assert.Null(Open(7001).WhyNotClose(7001, 0, true));
-        Assert.Equal("out-of-range: port 7001 is not an open client port of this server; none is open", Why(PortTable.Empty.WhyNotClose(7001, null, true)));
+            Why(Open(7001).ValidateClose(7001, null, false)));
+        Assert.Null(Open(7001).ValidateClose(7001, 0, true));
+        Assert.Equal("out-of-range: port 7001 is not an open client port of this server; none is open", Why(PortTable.Empty.ValidateClose(7001, null, true)));
     }
 }

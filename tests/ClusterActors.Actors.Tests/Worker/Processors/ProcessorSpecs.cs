@@ -17,7 +17,7 @@ public sealed class ProcessorSpecs : TestKit
         _files.Dispose();
     }
 
-    private static Busyness Follow(Busyness busyness, params int[] rounds) => rounds.Aggregate(busyness, (now, more) => now.At(now.Rounds + more));
+    private static LoopActivity Follow(LoopActivity busyness, params int[] rounds) => rounds.Aggregate(busyness, (now, more) => now.At(now.Rounds + more));
 
     [Fact]
     public void They_are_awake_from_the_first_busy_moment_until_a_second_after_the_last()
@@ -33,7 +33,7 @@ public sealed class ProcessorSpecs : TestKit
     }
 
     [Fact]
-    public void A_loop_that_ends_makes_nobody_busy() => Assert.False(Follow(new Busyness(10_000, 0, false), -9_000, 10).IsBusy);
+    public void A_loop_that_ends_makes_nobody_busy() => Assert.False(Follow(new LoopActivity(10_000, 0, false), -9_000, 10).IsBusy);
 
     [Fact]
     public async Task The_system_is_asked_for_no_delay_as_long_as_there_is_much_to_do()

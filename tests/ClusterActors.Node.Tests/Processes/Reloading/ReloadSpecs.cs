@@ -209,7 +209,7 @@ public sealed class ReloadSpecs(ReloadSpecs.Nodes nodes) : IClassFixture<ReloadS
     {
         var console = new CapturedConsole();
         var code = await console.RunAsync(["reload", .. arguments, "--manager", nodes.Manager.Manager.ToString()]);
-        Assert.True(code == ExitCodes.Left, console.Errors);
+        Assert.True(code == ExitCodes.Success, console.Errors);
         return console;
     }
 }

@@ -40,7 +40,7 @@ internal static class ExportCommand
             else if (result.GetResult(skip) is { Implicit: false } || result.GetResult(wait) is { Implicit: false })
                 result.AddError("--skip and --wait apply to a backup of the whole fleet. Omit them or --origin.");
         });
-        command.SetAction((parsed, cancellation) => FileWork.RunAsync(console, async () =>
+        command.SetAction((parsed, cancellation) => TransferErrors.RunAsync(console, async () =>
         {
             var (path, json) = (parsed.GetRequiredValue(file), parsed.GetValue(options.Json));
             EntryFileWriter.CheckFree(path);
@@ -68,7 +68,7 @@ internal static class ExportCommand
             return new FileTransfer(path, name, primary.Node, file.Count) { Point = header.Point };
         });
         console.WriteLine(json ? JsonLines.Of(done) : CommandLines.Line(done.Node, $"export of {name}: done, {CommandLines.Entries(done.Count)} in {path}", 0));
-        return ExitCodes.Left;
+        return ExitCodes.Success;
     }
 
     private static ServerView PrimaryOf(ViewReply view, string name)
@@ -90,7 +90,7 @@ internal static class ExportCommand
             console.WriteLine(line);
         if (warning is not null)
             console.WriteError(warning);
-        return ExitCodes.Left;
+        return ExitCodes.Success;
     }
 
     /// <summary>Records a complete backup at the leader. Returns a warning if the backup was not recorded.</summary>

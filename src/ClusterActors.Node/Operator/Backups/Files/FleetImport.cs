@@ -32,7 +32,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
             console.WriteError(isRefused
                 ? "Nothing was written. Use --missing-only to keep the existing values, or --overwrite to replace them."
                 : "Nothing was written, because this is a dry run.");
-            return isRefused ? ExitCodes.Failed : ExitCodes.Left;
+            return isRefused ? ExitCodes.Failed : ExitCodes.Success;
         }
 
         if (await PassAsync("import", (import, _, target, progress) => import.WriteAsync(target, overwrite == true, progress, cancellation), cancellation) is { } failure)
@@ -45,7 +45,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
                 $"Clients wrote {CommandLines.Counted(late, "key")} of the file during the import, and their values were kept. Run the import again to list them.");
         }
 
-        return ExitCodes.Left;
+        return ExitCodes.Success;
     }
 
     /// <summary>Runs one pass over all steps. Returns the failure that ended it, or null.</summary>

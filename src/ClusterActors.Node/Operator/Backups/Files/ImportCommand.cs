@@ -88,7 +88,7 @@ internal sealed class ImportCommand
             });
             var done = new FileTransfer(file.Path, name, target.Node, counts.New) { Expired = counts.Expired, Present = counts.Identical + counts.Different };
             console.WriteLine(json ? JsonLines.Of(done) : Line(done));
-            return ExitCodes.Left;
+            return ExitCodes.Success;
         }
         catch (Exception failure) when (failure is FleetException or TransferException)
         {
@@ -114,7 +114,7 @@ internal sealed class ImportCommand
         };
         _options.AddTo(command);
         command.Validators.Add(Validate);
-        command.SetAction((parsed, cancellation) => FileWork.RunAsync(console, () => RunAsync(parsed, console, cancellation)));
+        command.SetAction((parsed, cancellation) => TransferErrors.RunAsync(console, () => RunAsync(parsed, console, cancellation)));
         return command;
     }
 
@@ -135,7 +135,7 @@ internal sealed class ImportCommand
         // Verify the whole file before writing anything.
         var file = await ExportFile.VerifyAsync(parsed.GetRequiredValue(_file), cancellation);
         var (origin, json, isDryRun) = (parsed.GetValue(_origin), parsed.GetValue(_options.Json), parsed.GetValue(_dryRun));
-        var choices = new ImportChoices(parsed.GetValue(_into) is not null, parsed.GetValue(_map) ?? [], parsed.GetValue(_skip) ?? []);
+        var choices = new ImportOptions(parsed.GetValue(_into) is not null, parsed.GetValue(_map) ?? [], parsed.GetValue(_skip) ?? []);
         bool? overwrite = parsed.GetValue(_overwrite) ? true : parsed.GetValue(_missing) ? false : null;
         if (file.Fleet is not null && origin is not null)
             throw new TransferException($"{file.Path} is the backup of a whole fleet. Use --map OLD={origin} instead of --origin.");

@@ -15,7 +15,7 @@ internal sealed record ImportPlan(IReadOnlyList<ImportStep> Steps, IReadOnlyList
     /// <param name="choices">The operator's choices.</param>
     /// <param name="existing">The local stores of the fleet.</param>
     /// <exception cref="TransferException">A local store has no target, or a choice names an unknown store.</exception>
-    public static ImportPlan Of(ExportFile file, ImportChoices choices, IReadOnlyCollection<string> existing)
+    public static ImportPlan Of(ExportFile file, ImportOptions choices, IReadOnlyCollection<string> existing)
     {
         Validate(file, choices, existing);
         var notes = file.Skipped.Select(name => (name, "not in the file, because the export skipped it")).ToList();
@@ -39,13 +39,13 @@ internal sealed record ImportPlan(IReadOnlyList<ImportStep> Steps, IReadOnlyList
         }
 
         if (homeless.Count > 0)
-            throw Homeless(homeless, existing);
+            throw NoTargetError(homeless, existing);
         if (choices.Skip.Contains(Fleet))
             notes.Add((Fleet, $"skipped, {CommandLines.Entries(file.Stores.Where(store => store.IsPartition).Sum(store => store.Count))}"));
         return new([.. routes.GroupBy(route => route.Target, route => route.Store).Select(group => new ImportStep(group.Key, [.. group]))], notes);
     }
 
-    private static void Validate(ExportFile file, ImportChoices choices, IReadOnlyCollection<string> existing)
+    private static void Validate(ExportFile file, ImportOptions choices, IReadOnlyCollection<string> existing)
     {
         string[] local = [.. file.Stores.Where(store => !store.IsPartition).Select(store => store.Name)];
         if (choices.Skip.Except([Fleet, .. file.Skipped, .. file.Stores.Select(store => store.Name)]).FirstOrDefault() is { } unknown)
@@ -61,7 +61,7 @@ internal sealed record ImportPlan(IReadOnlyList<ImportStep> Steps, IReadOnlyList
         }
     }
 
-    private static TransferException Homeless(List<ExportedStore> stores, IReadOnlyCollection<string> existing)
+    private static TransferException NoTargetError(List<ExportedStore> stores, IReadOnlyCollection<string> existing)
     {
         var name = stores[0].Name;
         return new TransferException(
@@ -85,4 +85,4 @@ internal sealed record ImportStep(string? Target, IReadOnlyList<ExportedStore> S
 /// <param name="IntoFleet">Whether local stores go to the fleet store by default.</param>
 /// <param name="Map">The target of a local store, by its name in the file.</param>
 /// <param name="Skip">The stores to leave out.</param>
-internal sealed record ImportChoices(bool IntoFleet, IReadOnlyDictionary<string, string> Map, IReadOnlyCollection<string> Skip);
+internal sealed record ImportOptions(bool IntoFleet, IReadOnlyDictionary<string, string> Map, IReadOnlyCollection<string> Skip);

@@ -200,7 +200,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         Assert.True(kept!.Say("later"));
 
         Assert.Equal(0, batch.Replies.Length);
-        await _actor!.NextAsync<ClientHandle.PushesWait>();
+        await _actor!.NextAsync<ClientHandle.PushesPending>();
         _loops.RunOnLane(_connection!.LaneNumber, _ => ((ClientHandle)kept!).WritePushes());
         Assert.Equal(Wire.Text("later"), await _far!.ReadExactlyAsync(Wire.Text("later").Length));
     }
@@ -219,7 +219,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         Assert.False(kept!.Say("one more"));
         Assert.False(kept!.Say("and another"));
 
-        await _actor!.NextAsync<ClientHandle.PushesWait>();
+        await _actor!.NextAsync<ClientHandle.PushesPending>();
         await _actor.NextAsync<ClientHandle.Overrun>();
         Assert.Equal(0, _actor.Waiting);
     }

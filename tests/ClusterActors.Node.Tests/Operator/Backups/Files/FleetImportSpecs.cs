@@ -179,7 +179,7 @@ public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
     {
         (string, string, long)[] one = [("a", "1", 0)];
         await WriteFleetAsync(FilePath, ("fleet/0", one), ("same", one), ("renamed", one), ("migrated", one), ("unwanted", one), ("empty", []), ("lost", null));
-        var choices = new ImportChoices(IntoFleet: false, new Dictionary<string, string> { ["renamed"] = "same", ["migrated"] = "fleet" }, ["unwanted", "fleet"]);
+        var choices = new ImportOptions(IntoFleet: false, new Dictionary<string, string> { ["renamed"] = "same", ["migrated"] = "fleet" }, ["unwanted", "fleet"]);
 
         var plan = ImportPlan.Of(await ExportFile.VerifyAsync(FilePath, default), choices, ["same"]);
 

@@ -5,7 +5,7 @@ using ClusterActors.Actors.Worker.Commands;
 namespace ClusterActors.Actors.Hosting;
 
 /// <summary>Applies the changes that commands made before a restart, if <c>worker.keepChanges</c> is on.</summary>
-internal static class KeptChanges
+internal static class PersistedChanges
 {
     /// <summary>The file of a node; <see langword="null"/> where changes are not kept.</summary>
     public static WorkerChangesFile? FileOf(NodeSettings settings) =>

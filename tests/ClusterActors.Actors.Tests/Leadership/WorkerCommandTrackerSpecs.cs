@@ -10,13 +10,13 @@ using Microsoft.Extensions.Time.Testing;
 namespace ClusterActors.Actors.Tests.Leadership;
 
 /// <summary>Commands that wait until the worker has acknowledged a new holder.</summary>
-public sealed class WorkerOrdersSpecs : TestKit
+public sealed class WorkerCommandTrackerSpecs : TestKit
 {
     private readonly FakeTimeProvider _clock = new();
     private readonly LeadershipGate _gate;
-    private readonly WorkerOrders _orders = new();
+    private readonly WorkerCommandTracker _orders = new();
 
-    public WorkerOrdersSpecs() => _gate = new LeadershipGate(_clock);
+    public WorkerCommandTrackerSpecs() => _gate = new LeadershipGate(_clock);
 
     [Fact]
     public void One_for_a_worker_that_has_not_acknowledged_yet_is_decided_again_and_sent()

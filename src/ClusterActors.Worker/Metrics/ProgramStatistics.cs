@@ -8,13 +8,13 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Metrics;
 
 /// <summary>The part of a worker's report that is about its program and its handler. Thread-safe.</summary>
-internal sealed class ProgramFigures
+internal sealed class ProgramStatistics
 {
     private sealed record Handler(string? Version, HandlerFailures Failures, HandlerTimer Timer);
 
     private volatile Handler? _handler;
 
-    public static ProgramFigures Of(ActorSystem system) => NodeParts.GetOrAdd(system, static _ => new ProgramFigures());
+    public static ProgramStatistics Of(ActorSystem system) => NodeParts.GetOrAdd(system, static _ => new ProgramStatistics());
 
     /// <summary>Names the handler of a starting worker.</summary>
     public void Watch(IBusinessHandler handler, HandlerFailures failures, HandlerTimer timer) =>

@@ -15,7 +15,7 @@ namespace ClusterActors.Actors.Leadership;
 /// worker waits briefly for that worker to acknowledge the claim. Used by one actor only. The manager sends a worker one
 /// command at a time.
 /// </summary>
-internal sealed class WorkerOrders
+internal sealed class WorkerCommandTracker
 {
     // An acknowledgement takes one round trip and one disk write on the worker. The manager's default command timeout is 5 s.
     private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(3);

@@ -3,9 +3,9 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 
-public class OwedRepliesSpecs
+public class PendingReplyQueueSpecs
 {
-    private readonly OwedReplies _owed = new();
+    private readonly PendingReplyQueue _owed = new();
 
     private CommandRequest Add(string? seq = null)
     {

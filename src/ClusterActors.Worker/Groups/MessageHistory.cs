@@ -10,7 +10,7 @@ namespace ClusterActors.Actors.Groups;
 /// <param name="perGroup">How many messages are kept of one group.</param>
 /// <param name="maxBytes">The memory for all groups together.</param>
 /// <param name="own">The groups that are wanted here.</param>
-internal sealed class KeptMessages(int perGroup, long maxBytes, Interest own)
+internal sealed class MessageHistory(int perGroup, long maxBytes, Interest own)
 {
     /// <summary>
     /// Workers receive the messages of different origins in different orders. A replay therefore includes the messages of
@@ -33,10 +33,10 @@ internal sealed class KeptMessages(int perGroup, long maxBytes, Interest own)
     public GroupHistory? Find(string group) => _byName.GetValueOrDefault(group)?.Value;
 
     /// <summary>Whether the history here includes what the other workers keep of a group.</summary>
-    public bool IsWhole(string group) => Find(group)?.CompleteIn == _epoch;
+    public bool IsComplete(string group) => Find(group)?.CompleteIn == _epoch;
 
     /// <summary>Makes the next join of each group fetch again. A worker that has failed may have reached only the others.</summary>
-    public void DoubtAll() => _epoch++;
+    public void InvalidateAll() => _epoch++;
 
     /// <summary>Keeps a message, unless one with its id is kept.</summary>
     public void Add(GroupMessage message, TimeSpan at)
@@ -75,7 +75,7 @@ internal sealed class KeptMessages(int perGroup, long maxBytes, Interest own)
     public (ImmutableArray<GroupMessage> Messages, bool IsAll) After(string group, string? after, int max)
     {
         var (messages, isAll) = Find(group)?.After(after, max, Delays) ?? ([], false);
-        return (messages, after is null || (isAll && IsWhole(group)));
+        return (messages, after is null || (isAll && IsComplete(group)));
     }
 
     /// <summary>A group has no members here any more. It is forgotten if nothing is kept of it.</summary>

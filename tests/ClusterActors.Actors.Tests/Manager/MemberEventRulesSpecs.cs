@@ -6,7 +6,7 @@ using static ClusterActors.Actors.Tests.Manager.ManagerDriver;
 namespace ClusterActors.Actors.Tests.Manager;
 
 /// <summary>What the Akka.Cluster says of a server, beside what its link says.</summary>
-public class MemberNewsSpecs
+public class MemberEventRulesSpecs
 {
     private readonly ManagerDriver _manager = new();
 

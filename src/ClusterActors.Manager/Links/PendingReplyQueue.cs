@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Gateway.Links;
 /// The pending replies of a link. Replies to requests without <c>seq</c> are sent in request order, and the others as
 /// they complete (PROTOCOL.md section 3).
 /// </summary>
-internal sealed class OwedReplies
+internal sealed class PendingReplyQueue
 {
     private sealed class Entry(Message request)
     {

@@ -4,7 +4,7 @@ using ClusterActors.TestSupport;
 namespace ClusterActors.Actors.Tests.Commands;
 
 /// <summary>What commands changed, after a restart of the node.</summary>
-public sealed class KeptChangesSpecs : IDisposable
+public sealed class PersistedChangesSpecs : IDisposable
 {
     private readonly TemporaryFiles _files = new();
 

@@ -1,7 +1,7 @@
 namespace ClusterActors.Actors.Leadership.Rules;
 
 /// <summary>The leader's rules: renewal, claiming workers, sending commands, handover and expiry.</summary>
-internal static class Commanding
+internal static class LeaderRules
 {
     /// <summary>Drops an expired epoch permanently and starts one election for a higher epoch (A10).</summary>
     public static LeadershipStep Expire(LeadershipStep step, TimeSpan now)

@@ -18,7 +18,7 @@ using Microsoft.Extensions.Hosting;
 namespace ClusterActors.Node.Run;
 
 /// <summary>Runs a node's host and actor system once, from start to termination.</summary>
-internal static class NodeLife
+internal static class NodeLifecycle
 {
     private const int NoticesPerWarning = 3;
 
@@ -28,7 +28,7 @@ internal static class NodeLife
     /// <param name="configuration">The node's configuration.</param>
     /// <param name="isFirst">Whether to print the banner. A restarted node only logs that it is ready.</param>
     /// <param name="stop">Requests a graceful shutdown.</param>
-    public static async Task<NodeEnd> RunAsync(LoadedConfiguration configuration, bool isFirst, CancellationToken stop)
+    public static async Task<NodeExit> RunAsync(LoadedConfiguration configuration, bool isFirst, CancellationToken stop)
     {
         var settings = configuration.Settings;
         var startup = new Startup(settings.ClustersSwitch, settings.Ports.Count);
@@ -53,17 +53,17 @@ internal static class NodeLife
         catch (StoreBrokenException failure)
         {
             await host.StopAsync(CancellationToken.None).ConfigureAwait(false);
-            return new NodeEnd.StoreBroken(failure.Message);
+            return new NodeExit.StoreBroken(failure.Message);
         }
         catch (StartupException failure)
         {
             await host.StopAsync(CancellationToken.None).ConfigureAwait(false);
-            return new NodeEnd.NotStarted(failure.Message);
+            return new NodeExit.NotStarted(failure.Message);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             await host.StopAsync(CancellationToken.None).ConfigureAwait(false);
-            return new NodeEnd.Left();
+            return new NodeExit.Graceful();
         }
     }
 
@@ -95,12 +95,12 @@ internal static class NodeLife
         return builder.Build();
     }
 
-    private static NodeEnd WhyEnded(ActorSystem system, CancellationToken stop) => CoordinatedShutdown.Get(system).ShutdownReason switch
+    private static NodeExit WhyEnded(ActorSystem system, CancellationToken stop) => CoordinatedShutdown.Get(system).ShutdownReason switch
     {
-        StoreBrokenReason broken => new NodeEnd.StoreBroken(broken.Why),
-        _ when stop.IsCancellationRequested => new NodeEnd.Left(),
-        HandlerStoppedReason => new NodeEnd.Ended("a background service of its handler has failed or has stopped the application"),
-        var reason => new NodeEnd.Ended($"its actor system ended ({reason?.GetType().Name ?? "for no known reason"})"),
+        StoreBrokenReason broken => new NodeExit.StoreBroken(broken.Why),
+        _ when stop.IsCancellationRequested => new NodeExit.Graceful(),
+        HandlerStoppedReason => new NodeExit.Ended("a background service of its handler has failed or has stopped the application"),
+        var reason => new NodeExit.Ended($"its actor system ended ({reason?.GetType().Name ?? "for no known reason"})"),
     };
 
     private static void Announce(NodeSettings settings, OpenPorts ports, Uri? dashboard, ActorSystem system, bool isFirst)
@@ -121,23 +121,23 @@ internal static class NodeLife
 }
 
 /// <summary>Why one run of a node ended.</summary>
-internal abstract record NodeEnd
+internal abstract record NodeExit
 {
-    private NodeEnd()
+    private NodeExit()
     {
     }
 
     /// <summary>The node was asked to stop and left gracefully.</summary>
-    public sealed record Left : NodeEnd;
+    public sealed record Graceful : NodeExit;
 
     /// <summary>The node could not start.</summary>
-    public sealed record NotStarted(string Reason) : NodeEnd;
+    public sealed record NotStarted(string Reason) : NodeExit;
 
     /// <summary>The store is broken. The node must not restart until an operator has checked it.</summary>
-    public sealed record StoreBroken(string Reason) : NodeEnd;
+    public sealed record StoreBroken(string Reason) : NodeExit;
 
     /// <summary>The actor system terminated without a stop request.</summary>
-    public sealed record Ended(string Reason) : NodeEnd;
+    public sealed record Ended(string Reason) : NodeExit;
 }
 
 /// <summary>The exponential backoff before a node whose actor system has terminated is restarted. Immutable.</summary>

@@ -10,12 +10,12 @@ using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Hosting;
 
-public sealed class KeptChangesSpecs : IAsyncLifetime
+public sealed class PersistedChangesSpecs : IAsyncLifetime
 {
     private readonly ActorSystem _system = ActorSystem.Create("kept", "akka { loglevel = INFO, stdout-loglevel = OFF, loggers = [] }");
     private readonly ConcurrentQueue<string> _log = new();
 
-    public KeptChangesSpecs() => _system.EventStream.Subscribe(_system.ActorOf(LogKeeper.Props(_log)), typeof(LogEvent));
+    public PersistedChangesSpecs() => _system.EventStream.Subscribe(_system.ActorOf(LogKeeper.Props(_log)), typeof(LogEvent));
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -28,9 +28,9 @@ public sealed class KeptChangesSpecs : IAsyncLifetime
     public async Task They_lie_over_the_configuration_and_each_that_differs_is_named()
     {
         var settings = Read("node = w, port = [7070], worker { threads = 4, readerWriters = 2, keepChanges = on }");
-        var file = KeptChanges.FileOf(settings)!;
+        var file = PersistedChanges.FileOf(settings)!;
 
-        var over = KeptChanges.Apply(settings, new WorkerChanges(4, 3, [7070, 7071]), file, _system.Log);
+        var over = PersistedChanges.Apply(settings, new WorkerChanges(4, 3, [7070, 7071]), file, _system.Log);
 
         Assert.Equal((4, 3), (over.Worker.Threads, over.Worker.ReaderWriters));
         Assert.Equal([7070, 7071], over.Ports);
@@ -42,5 +42,5 @@ public sealed class KeptChangesSpecs : IAsyncLifetime
     [Theory]
     [InlineData("worker.keepChanges = off")]
     [InlineData("worker.keepChanges = on, clustersRole = 2")] // no worker, so nothing to keep
-    public void Without_the_setting_or_a_worker_there_is_no_file(string hocon) => Assert.Null(KeptChanges.FileOf(Read(hocon)));
+    public void Without_the_setting_or_a_worker_there_is_no_file(string hocon) => Assert.Null(PersistedChanges.FileOf(Read(hocon)));
 }

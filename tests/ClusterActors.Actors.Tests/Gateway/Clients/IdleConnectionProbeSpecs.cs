@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace ClusterActors.Actors.Tests.Gateway.Clients;
 
 /// <summary>A full server and clients that have gone without a word.</summary>
-public sealed class RollCallSpecs : IAsyncLifetime
+public sealed class IdleConnectionProbeSpecs : IAsyncLifetime
 {
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
 
@@ -29,7 +29,7 @@ public sealed class RollCallSpecs : IAsyncLifetime
 
         await AnswerPingAsync(lives);
         Assert.Equal(1001, (await _time.UntilAsync(CloseOfAsync(lost), Step)).CloseCode);
-        Assert.InRange(_time.GetUtcNow() - began, RollCall.ProbeTimeout, TimeSpan.FromSeconds(60));
+        Assert.InRange(_time.GetUtcNow() - began, IdleConnectionProbe.ProbeTimeout, TimeSpan.FromSeconds(60));
         using var next = await FramePeer.OpenAsync(Port);
         await RefusedAsync();
 
@@ -48,7 +48,7 @@ public sealed class RollCallSpecs : IAsyncLifetime
             await RefusedAsync();
 
         // Long enough for another ping, had there been a reason for one.
-        _time.Advance(RollCall.ProbeAfter + RollCall.ProbeAfter);
+        _time.Advance(IdleConnectionProbe.ProbeAfter + IdleConnectionProbe.ProbeAfter);
         Assert.Equal("first", await EchoAsync(clients[0], "first"));
         foreach (var client in clients)
             client.Dispose();
@@ -112,7 +112,7 @@ public sealed class RollCallSpecs : IAsyncLifetime
     private async Task AnswerPingAsync(FramePeer client)
     {
         // Slowly from here on: the answer must be there before its time is over.
-        _time.Advance(RollCall.ProbeAfter);
+        _time.Advance(IdleConnectionProbe.ProbeAfter);
         Assert.Equal(Wire.PingOpcode, (await _time.UntilAsync(client.ReadAsync(), TimeSpan.FromMilliseconds(10))).Opcode);
         await client.SendAsync(Wire.Frame(Wire.PongOpcode, []));
 

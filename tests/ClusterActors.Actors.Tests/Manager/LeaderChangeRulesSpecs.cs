@@ -4,7 +4,7 @@ using ClusterActors.Actors.Manager;
 
 namespace ClusterActors.Actors.Tests.Manager;
 
-public class LeaderNewsSpecs
+public class LeaderChangeRulesSpecs
 {
     private static readonly LeadershipEvents.LeaderChanged Other = new("10.0.0.2:9292", 4, IsSelf: false);
 
@@ -18,7 +18,7 @@ public class LeaderNewsSpecs
     }
 
     private static IEnumerable<ManagerNotice.CannotFollow> News(ManagerDriver manager, LeadershipEvents.LeaderChanged changed) =>
-        LeaderNews.Of(manager.State, changed).Cast<ManagerNotice.CannotFollow>();
+        LeaderChangeRules.Of(manager.State, changed).Cast<ManagerNotice.CannotFollow>();
 
     [Fact]
     public void Existing_CshBBrain_servers_cannot_follow_another_holder_and_are_named() =>

@@ -4,7 +4,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Tests.Groups;
 
 /// <summary>What is kept of groups for those who come back.</summary>
-public class KeptMessagesSpecs
+public class MessageHistorySpecs
 {
     private readonly Interest _interest = new();
     private TimeSpan _now = TimeSpan.FromHours(1);
@@ -14,31 +14,31 @@ public class KeptMessagesSpecs
 
     private static string Ids(IEnumerable<GroupMessage> messages) => string.Join(' ', messages.Select(message => message.Id));
 
-    private void Add(KeptMessages kept, GroupMessage message) => kept.Add(message, _now += TimeSpan.FromMilliseconds(100));
+    private void Add(MessageHistory kept, GroupMessage message) => kept.Add(message, _now += TimeSpan.FromMilliseconds(100));
 
-    private static (string, bool) After(KeptMessages kept, string after) => kept.After("g", after, 100) is var (messages, isAll) ? (Ids(messages), isAll) : default;
+    private static (string, bool) After(MessageHistory kept, string after) => kept.After("g", after, 100) is var (messages, isAll) ? (Ids(messages), isAll) : default;
 
-    private KeptMessages Whole(int perGroup = 100)
+    private MessageHistory Whole(int perGroup = 100)
     {
-        var kept = new KeptMessages(perGroup, 1 << 30, _interest);
+        var kept = new MessageHistory(perGroup, 1 << 30, _interest);
         kept.Merge("g", [], isComplete: true, _now);
         return kept;
     }
 
-    private void Fetch(KeptMessages kept, string node, params GroupMessage[] messages) =>
+    private void Fetch(MessageHistory kept, string node, params GroupMessage[] messages) =>
         kept.Merge("g", [new FetchedHistory(node, [.. messages], _now += TimeSpan.FromMilliseconds(1))], isComplete: true, _now);
 
     [Fact]
     public void A_replay_is_incomplete_until_every_worker_has_answered()
     {
-        var kept = new KeptMessages(100, 1 << 20, _interest);
+        var kept = new MessageHistory(100, 1 << 20, _interest);
         Add(kept, Message("1"));
 
         kept.Merge("g", [], isComplete: false, _now);
         Assert.Equal(("", false), After(kept, "1"));
         kept.Merge("g", [], isComplete: true, _now);
         Assert.Equal(("", true), After(kept, "1"));
-        kept.DoubtAll();
+        kept.InvalidateAll();
         Assert.Equal(("", false), After(kept, "1"));
     }
 
@@ -98,7 +98,7 @@ public class KeptMessagesSpecs
         var sender = Whole();
         foreach (var id in new[] { "1", "2", "3" })
             Add(sender, Message(id));
-        var kept = new KeptMessages(100, 1 << 20, new Interest());
+        var kept = new MessageHistory(100, 1 << 20, new Interest());
         kept.Add(Message("old", origin: "w-2"), _now - TimeSpan.FromSeconds(1));
 
         Fetch(kept, "w-1", [.. sender.Find("g")!.Export("w-1", 700, _now, _now)]);
@@ -142,7 +142,7 @@ public class KeptMessagesSpecs
     [Fact]
     public void What_another_worker_sent_shortly_before_comes_again_since_it_may_not_have_been_seen()
     {
-        var kept = new KeptMessages(100, 1 << 20, _interest);
+        var kept = new MessageHistory(100, 1 << 20, _interest);
         Add(kept, Message("long ago", origin: "w-2"));
         _now += TimeSpan.FromSeconds(5);
         Add(kept, Message("other", origin: "w-2"));
@@ -155,13 +155,13 @@ public class KeptMessagesSpecs
     [Fact]
     public void What_others_keep_is_put_where_it_belongs()
     {
-        var kept = new KeptMessages(100, 1 << 20, _interest);
+        var kept = new MessageHistory(100, 1 << 20, _interest);
         Add(kept, Message("3"));
-        Assert.False(kept.IsWhole("g"));
+        Assert.False(kept.IsComplete("g"));
 
         Fetch(kept, "w-1", Message("1") with { Age = 2000 }, Message("2") with { Age = 1000 }, Message("3") with { Age = 20 }, Message("x", "another group"));
 
-        Assert.True(kept.IsWhole("g"));
+        Assert.True(kept.IsComplete("g"));
         Assert.Equal("1 2 3", Ids(kept.After("g", null, 9).Messages));
         Assert.Equal([2000, 1000, 1], kept.Find("g")!.Export("w-2", 10_000, _now, _now).Select(message => message.Age));
         Assert.Equal("3", Ids(kept.Find("g")!.Export("w-2", 400, _now, _now)));
@@ -170,7 +170,7 @@ public class KeptMessagesSpecs
     [Fact]
     public void Quiet_groups_make_room_and_are_wanted_no_more()
     {
-        var kept = new KeptMessages(100, 10_000, _interest);
+        var kept = new MessageHistory(100, 10_000, _interest);
         Add(kept, Message("1", "quiet", bytes: 3000));
         Add(kept, Message("2", "loud", bytes: 3000));
         Assert.Equal(2, _interest.All.Length);
@@ -185,13 +185,13 @@ public class KeptMessagesSpecs
     [Fact]
     public void Of_a_group_without_members_and_messages_nothing_is_left()
     {
-        var kept = new KeptMessages(100, 10_000, _interest);
+        var kept = new MessageHistory(100, 10_000, _interest);
         kept.Merge("g", [], isComplete: true, _now);
         Assert.Single(_interest.All);
 
         kept.Leave("g");
 
         Assert.Empty(_interest.All);
-        Assert.False(kept.IsWhole("g"));
+        Assert.False(kept.IsComplete("g"));
     }
 }

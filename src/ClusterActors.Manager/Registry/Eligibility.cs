@@ -5,13 +5,13 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Actors.Manager;
 
 /// <summary>Whether a server can be allocated to and, if not, the first reason against it.</summary>
-internal enum Standing
+internal enum Eligibility
 {
     /// <summary>Up, with an open client port and room for at least one more client.</summary>
     Eligible,
 
     /// <summary>Like <see cref="Eligible"/>, but clients do not seem to reach it. It gets only a few, as probes.</summary>
-    Doubtful,
+    Suspect,
 
     /// <summary>Up; its clients and outstanding leases reach its limit.</summary>
     Full,
@@ -35,61 +35,61 @@ internal enum Standing
     Gone,
 }
 
-/// <summary>Converts a <see cref="Standing"/> to its wire state and to text.</summary>
-internal static class StandingExtensions
+/// <summary>Converts a <see cref="Eligibility"/> to its wire state and to text.</summary>
+internal static class EligibilityExtensions
 {
     /// <summary>The state that views show (PROTOCOL.md section 4, action 9).</summary>
-    public static ServerState ToState(this Standing standing) => standing switch
+    public static ServerState ToState(this Eligibility standing) => standing switch
     {
-        Standing.Gone => ServerState.Gone,
-        Standing.Unreachable => ServerState.Unreachable,
-        Standing.Late => ServerState.Late,
-        Standing.Draining => ServerState.Draining,
+        Eligibility.Gone => ServerState.Gone,
+        Eligibility.Unreachable => ServerState.Unreachable,
+        Eligibility.Late => ServerState.Late,
+        Eligibility.Draining => ServerState.Draining,
         _ => ServerState.Up,
     };
 
     /// <summary>Completes "two of them are ...".</summary>
-    public static string ToWords(this Standing standing) => standing switch
+    public static string ToWords(this Eligibility standing) => standing switch
     {
-        Standing.Eligible => "free",
-        Standing.Doubtful => "not reached by clients",
-        Standing.Full => "full",
-        Standing.NoPort => "without an open port",
-        Standing.ManagerOnly => "managers only",
-        Standing.Draining => "draining",
-        Standing.Late => "late",
-        Standing.Unreachable => "unreachable",
-        Standing.Gone => "gone",
+        Eligibility.Eligible => "free",
+        Eligibility.Suspect => "not reached by clients",
+        Eligibility.Full => "full",
+        Eligibility.NoPort => "without an open port",
+        Eligibility.ManagerOnly => "managers only",
+        Eligibility.Draining => "draining",
+        Eligibility.Late => "late",
+        Eligibility.Unreachable => "unreachable",
+        Eligibility.Gone => "gone",
         _ => throw new ArgumentOutOfRangeException(nameof(standing), standing, "not a standing"),
     };
 }
 
 /// <summary>Explains a server's standing, for the log and for allocation explanations.</summary>
-internal static class StandingReason
+internal static class EligibilityReason
 {
     /// <summary>Returns the reason at <paramref name="now"/>, with the relevant numbers.</summary>
     public static string Of(ServerEntry server, ManagerSettings settings, TimeSpan now) =>
         server.Judge(settings, now) switch
         {
-            Standing.Eligible => "reports on time and has room",
-            Standing.Doubtful => OfDoubt(server),
-            Standing.Full => string.Create(CultureInfo.InvariantCulture, $"full ({server.Taken} of {server.Capacity(settings)})"),
-            Standing.NoPort => "no client port is open",
-            Standing.ManagerOnly => "dedicated manager: accepts no clients",
-            Standing.Draining when server.Report.LastResort => "not ready: starting or stopping, so it gets clients only if no other worker can take them",
-            Standing.Draining when server.Report.NotReady => "not ready: cannot write, so it accepts no new clients",
-            Standing.Draining => "draining: accepts no new clients",
-            Standing.Late => $"late: last report {Seconds(server.Silence(now))} ago",
-            Standing.Unreachable when server.Presence == Presence.Linked =>
+            Eligibility.Eligible => "reports on time and has room",
+            Eligibility.Suspect => OfSuspect(server),
+            Eligibility.Full => string.Create(CultureInfo.InvariantCulture, $"full ({server.UsedSlots} of {server.Capacity(settings)})"),
+            Eligibility.NoPort => "no client port is open",
+            Eligibility.ManagerOnly => "dedicated manager: accepts no clients",
+            Eligibility.Draining when server.Report.LastResort => "not ready: starting or stopping, so it gets clients only if no other worker can take them",
+            Eligibility.Draining when server.Report.NotReady => "not ready: cannot write, so it accepts no new clients",
+            Eligibility.Draining => "draining: accepts no new clients",
+            Eligibility.Late => $"late: last report {Seconds(server.Silence(now))} ago",
+            Eligibility.Unreachable when server.Presence == Presence.Linked =>
                 $"unreachable for {Seconds(now - server.Membership.Since)}: {OfAbsence(server)}",
-            Standing.Unreachable => $"unreachable for {Seconds(now - server.AwaySince)}: {server.AwayReason}",
-            _ => $"gone, link closed {Seconds(now - server.AwaySince)} ago: {server.AwayReason}",
+            Eligibility.Unreachable => $"unreachable for {Seconds(now - server.DisconnectedSince)}: {server.DisconnectReason}",
+            _ => $"gone, link closed {Seconds(now - server.DisconnectedSince)} ago: {server.DisconnectReason}",
         };
 
     public static string OfAbsence(ServerEntry server) =>
-        server.Presence == Presence.Linked ? "the other members of the Akka.Cluster cannot reach it" : server.AwayReason;
+        server.Presence == Presence.Linked ? "the other members of the Akka.Cluster cannot reach it" : server.DisconnectReason;
 
-    public static string OfDoubt(ServerEntry server) => string.Create(
+    public static string OfSuspect(ServerEntry server) => string.Create(
         CultureInfo.InvariantCulture,
         $"none of its last {server.Unclaimed} leases was claimed, so it gets only a few clients: can they reach {Address(server)}?");
 

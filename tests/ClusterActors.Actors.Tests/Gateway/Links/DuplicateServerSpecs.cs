@@ -4,7 +4,7 @@ using ClusterActors.Actors.Tests.Harness;
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 
 /// <summary>Two machines called "ubuntu" at one manager, over the wire.</summary>
-public sealed class NamesakeSpecs : IAsyncLifetime
+public sealed class DuplicateServerSpecs : IAsyncLifetime
 {
     private TestNode? _manager;
 

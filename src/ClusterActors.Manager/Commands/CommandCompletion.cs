@@ -10,7 +10,7 @@ using static ClusterActors.Actors.Manager.ManagerEvents;
 namespace ClusterActors.Actors.Manager.Commands;
 
 /// <summary>Completes commands when the worker replies, its link closes, or the timeout expires.</summary>
-internal static class CommandAnswers
+internal static class CommandCompletion
 {
     // A message has at most 64 parameters (PROTOCOL.md section 3), and node is added.
     private const int MaxValues = 58;
@@ -109,7 +109,7 @@ internal static class CommandAnswers
 }
 
 /// <summary>Refuses, sends or queues an operator's command (PROTOCOL.md section 4.4).</summary>
-internal static class CommandOrders
+internal static class CommandDispatch
 {
     /// <summary>The operator name of a command that has none.</summary>
     public const string Anonymous = LinkAuthenticator.Anonymous;
@@ -175,7 +175,7 @@ internal static class CommandLog
         }
         else
         {
-            var reason = ended.IsOfWorker ? Wording.Quote(reply.Msg ?? "", Wording.SentenceCharacters) : Wording.WithoutControls(reply.Msg ?? "");
+            var reason = ended.IsWorkerReply ? Wording.Quote(reply.Msg ?? "", Wording.SentenceCharacters) : Wording.WithoutControls(reply.Msg ?? "");
             throttle.Log(log, LogLevel.InfoLevel, $"order {command.From} {command.Request.Command.GetType().Name} {reply.Code}",
                 "audit: {Command} for {Node} by {By} from {From}, seq {Seq}: not done, {Code}: {Reason} ({Elapsed} ms)",
                 (object[])[.. who, Wording.Name(reply.Code!), reason, elapsed]);

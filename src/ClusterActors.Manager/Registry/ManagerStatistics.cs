@@ -6,7 +6,7 @@ using static ClusterActors.Actors.Manager.ManagerQueries;
 namespace ClusterActors.Actors.Manager;
 
 /// <summary>The manager's counters and latest state, for metrics. Only the manager writes them; any thread can read.</summary>
-internal sealed class ManagerFigures
+internal sealed class ManagerStatistics
 {
     private ManagerState? _state;
     private long _granted;
@@ -15,7 +15,7 @@ internal sealed class ManagerFigures
     private long _withoutAuthority;
 
     /// <summary>The figures of the node in an actor system.</summary>
-    public static ManagerFigures Of(ActorSystem system) => NodeParts.GetOrAdd(system, static _ => new ManagerFigures());
+    public static ManagerStatistics Of(ActorSystem system) => NodeParts.GetOrAdd(system, static _ => new ManagerStatistics());
 
     /// <summary>Whether this node is a manager.</summary>
     public bool IsManager => Volatile.Read(ref _state) is not null;
@@ -24,7 +24,7 @@ internal sealed class ManagerFigures
     public IEnumerable<ServerEntry> Servers => Volatile.Read(ref _state)?.Registry.Servers ?? [];
 
     /// <summary>Listed servers that stopped reporting without leaving gracefully. Null unless this node is a manager.</summary>
-    public long? LostServers => Sum(server => server.Standing >= Standing.Late && server.Presence != Presence.Left, (_, _) => 1);
+    public long? LostServers => Sum(server => server.Eligibility >= Eligibility.Late && server.Presence != Presence.Left, (_, _) => 1);
 
     /// <summary>Allocation requests that were granted.</summary>
     public long Granted => Volatile.Read(ref _granted);
@@ -42,11 +42,11 @@ internal sealed class ManagerFigures
     public long? UnclaimedLeases => Volatile.Read(ref _state)?.Claims.UnclaimedCount;
 
     /// <summary>Total clients of the servers that are not unreachable or gone. Null unless this node is a manager.</summary>
-    public long? ClientCount => Sum(server => server.Standing < Standing.Unreachable, (server, _) => Math.Max(0, server.Report.ClientCount));
+    public long? ClientCount => Sum(server => server.Eligibility < Eligibility.Unreachable, (server, _) => Math.Max(0, server.Report.ClientCount));
 
     /// <summary>Total capacity of the workers that are up. Null unless this node is a manager.</summary>
     public long? ClientLimit => Sum(
-        server => server.Standing is Standing.Eligible or Standing.Doubtful or Standing.Full, (server, settings) => server.Capacity(settings));
+        server => server.Eligibility is Eligibility.Eligible or Eligibility.Suspect or Eligibility.Full, (server, settings) => server.Capacity(settings));
 
     public void Publish(ManagerState state) => Volatile.Write(ref _state, state);
 
@@ -70,7 +70,7 @@ internal sealed class ManagerFigures
     }
 
     public int ServersIn(ServerState state) => Volatile.Read(ref _state) is { } newest
-        ? Enum.GetValues<Standing>().Where(standing => standing.ToState() == state).Sum(newest.Registry.CountOf)
+        ? Enum.GetValues<Eligibility>().Where(standing => standing.ToState() == state).Sum(newest.Registry.CountOf)
         : 0;
 
     private long? Sum(Func<ServerEntry, bool> counts, Func<ServerEntry, ManagerSettings, long> of) => Volatile.Read(ref _state) is { } state

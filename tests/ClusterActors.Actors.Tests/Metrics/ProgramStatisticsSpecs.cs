@@ -3,7 +3,7 @@ using ClusterActors.Actors.Telemetry;
 
 namespace ClusterActors.Actors.Tests.Metrics;
 
-public class ProgramFiguresSpecs
+public class ProgramStatisticsSpecs
 {
     [Theory]
     [InlineData("1.2.0+4f2a9c1d5e6f708192a3b4c5d6e7f8091a2b3c4d", "1.2.0+4f2a9c1")]
@@ -15,7 +15,7 @@ public class ProgramFiguresSpecs
     [Fact]
     public void A_hundred_calls_are_timed_per_report_even_if_they_end_after_it()
     {
-        using var meter = new Meter(nameof(ProgramFiguresSpecs));
+        using var meter = new Meter(nameof(ProgramStatisticsSpecs));
         var timer = new HandlerTimer(meter.CreateHistogram<double>("test"));
 
         var starts = Enumerable.Range(0, 300).Select(_ => timer.Begin()).ToList();

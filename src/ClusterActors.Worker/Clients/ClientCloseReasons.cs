@@ -5,7 +5,7 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Actors.Gateway.Clients;
 
 /// <summary>Why the connection of a client ended.</summary>
-internal static class ClientEnding
+internal static class ClientCloseReasons
 {
     /// <summary>Returns the counter for a closed connection.</summary>
     /// <param name="end">The reason from the transport; null if the actor stopped by itself.</param>

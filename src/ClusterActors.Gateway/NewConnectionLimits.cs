@@ -10,7 +10,7 @@ namespace ClusterActors.Actors.Gateway;
 /// <param name="perAddress">Concurrent connections from one address; 0 for no limit.</param>
 /// <param name="perSecond">New connections per second, which is also the burst size; 0 for no limit.</param>
 /// <param name="time">The clock.</param>
-internal sealed class NewcomerLimits(int perAddress, int perSecond, TimeProvider time)
+internal sealed class NewConnectionLimits(int perAddress, int perSecond, TimeProvider time)
 {
     private sealed record Limits(int PerAddress, int PerSecond, TimeProvider Time)
     {
@@ -22,7 +22,7 @@ internal sealed class NewcomerLimits(int perAddress, int perSecond, TimeProvider
     private long _fullAt;
 
     /// <summary>Finds dead connections of an address that has reached its limit; null disables the check.</summary>
-    public RollCall? RollCall { get; init; }
+    public IdleConnectionProbe? IdleProbe { get; init; }
 
     /// <summary>Addresses that have connections.</summary>
     public int AddressCount => _open.Count;
@@ -38,7 +38,7 @@ internal sealed class NewcomerLimits(int perAddress, int perSecond, TimeProvider
         if (!TryCount(from, limits.PerAddress))
         {
             reason = $"this server allows {limits.PerAddress} connections from one address, and yours has reached that limit; close one or try again later";
-            RollCall?.Start(from, RollCall.Interval);
+            IdleProbe?.Start(from, IdleConnectionProbe.Interval);
         }
         else if (limits.Rate is { } rate && !TryTakeToken(rate))
         {

@@ -1,7 +1,7 @@
 namespace ClusterActors.Protocol.Data;
 
 /// <summary>Wire names used by the <c>data</c> handler (PROTOCOL.md section 8).</summary>
-internal static class DataWords
+internal static class DataWireNames
 {
     /// <summary>All operations, for error messages.</summary>
     public const string Operations = "put, get, remove, list, watch, unwatch";

@@ -5,11 +5,11 @@ using static ClusterActors.Actors.Tests.Manager.ManagerDriver;
 namespace ClusterActors.Actors.Tests.Manager;
 
 /// <summary>Two machines called "ubuntu": link 1 was there first.</summary>
-public sealed class NamesakesSpecs
+public sealed class DuplicateServersSpecs
 {
     private readonly ManagerDriver _manager = new(Settings with { Run = "manager" });
 
-    public NamesakesSpecs() => First();
+    public DuplicateServersSpecs() => First();
 
     [Fact]
     public void The_second_gets_no_place_and_both_are_told_once_both_are_known_to_live()

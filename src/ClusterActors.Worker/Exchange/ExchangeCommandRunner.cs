@@ -12,7 +12,7 @@ namespace ClusterActors.Actors.Exchange;
 /// <param name="settings">The exchange options.</param>
 /// <param name="exchange">The actor.</param>
 /// <param name="start">Starts the thread that reads entries, on first use.</param>
-internal sealed class ExchangeOrders(ExchangeSettings settings, IActorRef exchange, Func<WorkerThread> start)
+internal sealed class ExchangeCommandRunner(ExchangeSettings settings, IActorRef exchange, Func<WorkerThread> start)
 {
     private sealed class Answer(IActorRef replyTo, long run) : IExchangeWaiter
     {

@@ -113,7 +113,7 @@ internal sealed record TransferFleet(ManagerClient Managers, ClientSettings Sett
 }
 
 /// <summary>Handles the errors of export and import.</summary>
-internal static class FileWork
+internal static class TransferErrors
 {
     /// <summary>Runs the work, prints any error, and returns the exit code.</summary>
     public static async Task<int> RunAsync(OperatorConsole console, Func<Task<int>> work)

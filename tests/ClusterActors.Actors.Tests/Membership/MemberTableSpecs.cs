@@ -3,17 +3,17 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Tests.Membership;
 
-public class MemberBookSpecs
+public class MemberTableSpecs
 {
-    private static readonly MemberBook Two = MemberBook.Empty
+    private static readonly MemberTable Two = MemberTable.Empty
         .Put("a#1", "a", "node-a", MemberPhase.Joining)
         .Put("b#1", "b", "node-b", MemberPhase.Up);
 
     [Fact]
     public void Members_that_are_up_stand_first_then_in_the_order_they_came()
     {
-        Assert.Equal(["b", "a"], Two.Living);
-        Assert.Equal(["a", "b"], Two.Put("a#1", "a", "node-a", MemberPhase.Up).Living);
+        Assert.Equal(["b", "a"], Two.SeedAddresses);
+        Assert.Equal(["a", "b"], Two.Put("a#1", "a", "node-a", MemberPhase.Up).SeedAddresses);
     }
 
     [Theory]
@@ -32,9 +32,9 @@ public class MemberBookSpecs
     {
         var cut = Two.Mark("b#1", isReachable: false);
 
-        Assert.Equal(["a"], cut.Living);
+        Assert.Equal(["a"], cut.SeedAddresses);
         Assert.Equal(MemberState.Unreachable, cut.StateOf("node-b"));
-        Assert.Equal(["b", "a"], cut.Mark("b#1", isReachable: true).Living);
+        Assert.Equal(["b", "a"], cut.Mark("b#1", isReachable: true).SeedAddresses);
     }
 
     [Fact]
@@ -44,8 +44,8 @@ public class MemberBookSpecs
     [Fact]
     public void One_that_leaves_or_was_put_out_is_not_living()
     {
-        Assert.Equal(["a"], Two.Put("b#1", "b", "node-b", MemberPhase.Leaving).Living);
-        Assert.Equal(["a"], Two.Put("b#1", "b", "node-b", MemberPhase.Down).Living);
+        Assert.Equal(["a"], Two.Put("b#1", "b", "node-b", MemberPhase.Leaving).SeedAddresses);
+        Assert.Equal(["a"], Two.Put("b#1", "b", "node-b", MemberPhase.Down).SeedAddresses);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public class MemberBookSpecs
     [Fact]
     public void An_unknown_member_is_neither_marked_nor_removed()
     {
-        Assert.Equal(Two.Living, Two.Mark("x#1", isReachable: false).Remove("x#1").Living);
+        Assert.Equal(Two.SeedAddresses, Two.Mark("x#1", isReachable: false).Remove("x#1").SeedAddresses);
         Assert.Equal(2, Two.Count);
     }
 }

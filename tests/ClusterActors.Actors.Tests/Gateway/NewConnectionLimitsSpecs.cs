@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Actors.Tests.Gateway;
 
-public class NewcomerLimitsSpecs
+public class NewConnectionLimitsSpecs
 {
     private readonly FakeTimeProvider _time = new();
 
@@ -21,7 +21,7 @@ public class NewcomerLimitsSpecs
     [Fact]
     public void One_address_has_so_many_connections_and_others_have_theirs()
     {
-        var limits = new NewcomerLimits(2, 0, _time);
+        var limits = new NewConnectionLimits(2, 0, _time);
 
         Assert.Equal([true, true, false, true], [In(limits, "10.0.0.1"), In(limits, "10.0.0.1"), In(limits, "10.0.0.1"), In(limits, "10.0.0.2")]);
         limits.Leave(Of("10.0.0.1"));
@@ -31,7 +31,7 @@ public class NewcomerLimitsSpecs
     [Fact]
     public void Who_is_turned_away_or_finds_no_place_takes_nothing_from_those_who_come_next()
     {
-        var limits = new NewcomerLimits(5, 2, _time);
+        var limits = new NewConnectionLimits(5, 2, _time);
         Assert.True(In(limits, "10.0.0.1"));
         for (var i = 0; i < 10; i++)
         {
@@ -50,7 +50,7 @@ public class NewcomerLimitsSpecs
     [Fact]
     public void Threads_never_exceed_a_limit_and_leave_nothing_behind()
     {
-        var limits = new NewcomerLimits(3, 0, _time);
+        var limits = new NewConnectionLimits(3, 0, _time);
         var (inside, tooMany) = (0, false);
         Parallel.For(0, 4, _ =>
         {
@@ -70,5 +70,5 @@ public class NewcomerLimitsSpecs
 
     private static ClientNetwork Of(string address) => ClientNetwork.Of(IPAddress.Parse(address));
 
-    private static bool In(NewcomerLimits limits, string address) => limits.TryAdmit(Of(address), out _);
+    private static bool In(NewConnectionLimits limits, string address) => limits.TryAdmit(Of(address), out _);
 }
