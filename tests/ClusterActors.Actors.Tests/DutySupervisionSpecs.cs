@@ -28,7 +28,7 @@ public sealed class DutySupervisionSpecs
         "duties", $"akka {{ loglevel = OFF, actor.guardian-supervisor-strategy = \"{typeof(DutySupervision).AssemblyQualifiedName}\" }}");
 
     [Fact]
-    public async Task A_duty_that_fails_at_a_message_goes_on_with_the_state_it_had()
+    public async Task A_duty_that_throws_on_a_message_resumes_with_its_state()
     {
         using var system = Create();
         var duty = system.ActorOf(Props.Create<Counter>());

@@ -34,7 +34,7 @@ public sealed class EmbeddedNodeSpecs : IDisposable
     }
 
     [Fact]
-    public async Task The_host_has_started_once_clients_are_served_and_the_handler_hears_of_the_end()
+    public async Task A_started_host_serves_clients_and_stopping_it_cancels_the_Stopping_token()
     {
         var port = FreePort.Next();
         var handler = new ScriptedHandler(neverBlocks: false) { UsesData = true };
@@ -56,7 +56,7 @@ public sealed class EmbeddedNodeSpecs : IDisposable
     }
 
     [Fact]
-    public async Task It_logs_to_the_host_under_the_type_that_logs()
+    public async Task An_embedded_node_logs_to_the_host_with_the_logging_type_as_category()
     {
         using var log = new HostLog();
         using var host = Build(new ScriptedHandler(neverBlocks: false), services => services.AddLogging(logging => logging.AddProvider(log)), "port=[0]", "akka.loglevel=INFO");
@@ -69,7 +69,7 @@ public sealed class EmbeddedNodeSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_fails_the_start_of_the_host()
+    public async Task A_client_port_in_use_fails_the_start_of_the_host()
     {
         using var taken = TcpPort.Open();
         using var host = Build(new ScriptedHandler(neverBlocks: false), $"port=[{taken.Port}]");
@@ -81,7 +81,7 @@ public sealed class EmbeddedNodeSpecs : IDisposable
     }
 
     [Fact]
-    public async Task So_does_a_port_of_the_membership_that_is_taken()
+    public async Task A_membership_port_in_use_fails_the_start_of_the_host()
     {
         using var taken = TcpPort.Open();
         using var host = Build(new ScriptedHandler(neverBlocks: false), "port=[0]", "clustersSwitch=1", "clustersPort=0", $"akkaPort={taken.Port}");
@@ -93,7 +93,7 @@ public sealed class EmbeddedNodeSpecs : IDisposable
     }
 
     [Fact]
-    public async Task It_is_a_member_of_the_fleet_whatever_its_actor_system_is_called_and_logs_in_one_place()
+    public async Task A_node_with_any_actor_system_name_joins_the_cluster_and_logs_membership_to_the_same_log()
     {
         await using var node = await TestNode.StartAsync("akkaMember = on");
         Assert.NotEqual(NodeRegistration.SystemName, node.System.Name);
@@ -105,7 +105,7 @@ public sealed class EmbeddedNodeSpecs : IDisposable
     }
 
     [Fact]
-    public void A_handler_that_keeps_no_entries_is_told_how_to()
+    public void Accessing_Data_without_UsesData_throws_an_error_that_names_the_property()
     {
         var loops = new LoopGroup(new Transport.Connections.ConnectionSettings());
         var host = new BusinessHost(new ConnectionLimit(1), new DeliveryOrder(loops, new Broadcaster(loops)));

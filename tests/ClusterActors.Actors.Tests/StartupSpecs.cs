@@ -8,7 +8,7 @@ namespace ClusterActors.Actors.Tests;
 public sealed class StartupSpecs
 {
     [Fact]
-    public async Task It_is_ready_when_every_port_is_open()
+    public async Task Startup_is_ready_when_every_port_is_open()
     {
         var startup = new Startup(clusterPort: true, businessPorts: 2);
         startup.BusinessPortOpened(1, 7071);
@@ -33,7 +33,7 @@ public sealed class StartupSpecs
     }
 
     [Fact]
-    public async Task A_server_without_business_ports_waits_for_its_cluster_port_alone()
+    public async Task A_server_without_client_ports_waits_only_for_its_cluster_port()
     {
         var startup = new Startup(clusterPort: true, businessPorts: 0);
         Assert.False(startup.Ready.IsCompleted);
@@ -44,7 +44,7 @@ public sealed class StartupSpecs
     }
 
     [Fact]
-    public async Task The_first_failure_counts_and_no_port_after_it()
+    public async Task Startup_reports_the_first_failure_and_ignores_later_failures_and_opened_ports()
     {
         var startup = new Startup(clusterPort: true, businessPorts: 0);
 
@@ -59,7 +59,7 @@ public sealed class StartupSpecs
     [InlineData("clustersSwitch = 0, port = [{0}]")] // a business port of a worker
     [InlineData("clustersRole = 2, port = [{0}]")] // a business port of a manager
     [InlineData("clustersPort = {0}")]
-    public async Task A_port_that_another_program_has_is_named(string hocon)
+    public async Task A_port_in_use_fails_startup_with_an_error_that_names_the_port(string hocon)
     {
         using var other = TcpPort.Open();
 
@@ -69,7 +69,7 @@ public sealed class StartupSpecs
     }
 
     [Fact]
-    public async Task A_server_of_both_families_takes_both()
+    public async Task A_server_on_a_non_loopback_host_accepts_IPv4_and_IPv6_clients()
     {
         if (!Socket.OSSupportsIPv6)
             return;

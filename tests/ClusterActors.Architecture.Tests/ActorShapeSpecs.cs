@@ -13,7 +13,7 @@ public class ActorShapeSpecs
 
     [Theory]
     [InlineData("PublicUnsealedActor", new[] { "is public", "is not sealed", "has no static Props" })]
-    public void The_rule_bites(string sample, string[] violations)
+    public void The_rule_reports_a_public_unsealed_actor_without_Props(string sample, string[] violations)
     {
         var type = Assemblies.Sample(sample);
 
@@ -24,6 +24,6 @@ public class ActorShapeSpecs
     [InlineData("WellShapedActor")]
     [InlineData("AbstractSampleActor")]
     [InlineData("MetricsMessage")]
-    public void The_rule_leaves_alone_what_is_right(string sample) =>
+    public void The_rule_accepts_valid_actors_and_other_types(string sample) =>
         Assert.Empty(ActorShapeRule.Violations([Assemblies.Sample(sample)]));
 }

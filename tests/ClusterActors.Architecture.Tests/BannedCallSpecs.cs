@@ -44,13 +44,13 @@ public class BannedCallSpecs
     [InlineData("Result", "System.Threading.Tasks.Task`1::get_Result")]
     [InlineData("Wait", "System.Threading.Tasks.Task::Wait")]
     [InlineData("GetResult", "System.Runtime.CompilerServices.TaskAwaiter`1::GetResult")]
-    public void The_rule_bites(string method, string call) =>
+    public void The_rule_reports_each_banned_call(string method, string call) =>
         Assert.Contains(
             $"{SampleName} calls {call} (in {method})",
             BannedCallRule.Violations([Assemblies.Sample("CallerOfBannedThings")], []));
 
     [Fact]
-    public void The_rule_leaves_alone_what_is_right() =>
+    public void The_rule_accepts_a_type_without_banned_calls() =>
         Assert.Empty(BannedCallRule.Violations([Assemblies.Sample("CallerOfNothingBanned")], []));
 
     [Fact]

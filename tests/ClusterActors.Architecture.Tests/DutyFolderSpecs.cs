@@ -7,7 +7,7 @@ public class DutyFolderSpecs
     private const string SampleRoot = "ClusterActors.Architecture.Tests.Samples";
 
     [Fact]
-    public void The_duties_see_typed_messages_and_no_actor_of_another_duty()
+    public void Duty_folders_use_no_wire_types_and_no_actors_of_other_duties()
     {
         Assert.Contains(Assemblies.Product, type => type.FullName == "ClusterActors.Actors.Manager.ManagerActor");
         Assert.Empty(DutyFolderRule.Violations(Assemblies.Product, "ClusterActors.Actors"));
@@ -18,7 +18,7 @@ public class DutyFolderSpecs
     [InlineData("ClusterActors.Protocol.Frames.SampleFrame")] // an argument of a generic return type
     [InlineData("ClusterActors.Protocol.Handshake.SampleHandshake")] // a parameter
     [InlineData("ClusterActors.Transport.SampleTransport")] // a call in a lambda
-    public void The_rule_bites_when_a_duty_uses_the_wire(string used)
+    public void The_rule_reports_a_duty_that_uses_wire_types(string used)
     {
         var violations = DutyFolderRule.Violations([Assemblies.Sample("ManagerThatSendsBytes")], SampleRoot);
 
@@ -26,7 +26,7 @@ public class DutyFolderSpecs
     }
 
     [Fact]
-    public void The_rule_bites_when_a_duty_uses_the_actor_of_another() =>
+    public void The_rule_reports_a_duty_that_uses_an_actor_of_another_duty() =>
         Assert.Equal(
             [$"{SampleRoot}.Manager.ManagerThatKnowsAnotherDuty uses the actor {SampleRoot}.Metrics.WellShapedActor of another duty"],
             DutyFolderRule.Violations([Assemblies.Sample("ManagerThatKnowsAnotherDuty")], SampleRoot));
@@ -36,6 +36,6 @@ public class DutyFolderSpecs
     [InlineData("GatewayThatSendsBytes")]
     [InlineData("CompositionAtTheRoot")]
     [InlineData("WellShapedActor")]
-    public void The_rule_leaves_alone_what_is_right(string sample) =>
+    public void The_rule_accepts_allowed_dependencies(string sample) =>
         Assert.Empty(DutyFolderRule.Violations([Assemblies.Sample(sample)], SampleRoot));
 }

@@ -5,14 +5,14 @@ namespace ClusterActors.Architecture.Tests;
 public class OfflineTlsSpecs
 {
     [Fact]
-    public void No_certificate_makes_the_product_fetch_something()
+    public void TLS_code_in_the_product_disables_certificate_downloads()
     {
         Assert.Contains(Assemblies.Product, type => type.Uses().Any(used => used.FullName == "System.Net.Security.SslStream"));
         Assert.Empty(OfflineTlsRule.Violations(Assemblies.Product));
     }
 
     [Fact]
-    public void The_rule_bites()
+    public void The_rule_reports_TLS_code_that_could_download_certificates()
     {
         var sample = Assemblies.Sample("CallerOfTls");
 

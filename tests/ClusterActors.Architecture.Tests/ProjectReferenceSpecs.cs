@@ -25,7 +25,7 @@ public class ProjectReferenceSpecs
 
     [Theory]
     [MemberData(nameof(Wrong))]
-    public void The_rule_bites(string name, string[] projects, string[] packages, string violation)
+    public void The_rule_reports_forbidden_references_and_unlisted_projects(string name, string[] projects, string[] packages, string violation)
     {
         ArgumentNullException.ThrowIfNull(projects);
         var project = new Project($"ClusterActors.{name}", [.. projects.Select(other => $"ClusterActors.{other}")], packages, []);
@@ -41,7 +41,7 @@ public class ProjectReferenceSpecs
     }
 
     [Fact]
-    public void A_pinned_package_that_nobody_references_is_found()
+    public void The_rule_reports_a_pinned_package_that_is_not_referenced()
     {
         var store = new Project("Store", [], ["RocksDB", "Zstd"], []);
 

@@ -25,7 +25,7 @@ public class SourceFileSpecs
 
     [Theory]
     [MemberData(nameof(Wrong))]
-    public void The_rule_bites(string path, string text, string violation) =>
+    public void The_rule_reports_misnamed_or_oversized_files_regions_and_missing_namespaces(string path, string text, string violation) =>
         Assert.Equal([violation], SourceFileRule.Violations([new(path, text)]));
 
     [Theory]
@@ -33,6 +33,6 @@ public class SourceFileSpecs
     [InlineData("Lease.cs", "namespace A;\n\npublic enum Use\n{\n}\n\npublic class Lease;\n\nfile static class Helper;\n")]
     [InlineData("Lease.Parts.cs", "namespace A;\n\npublic ref partial struct Lease;\n")]
     [InlineData("Program.cs", "return 0;\n")]
-    public void The_rule_leaves_alone_what_is_right(string path, string text) =>
+    public void The_rule_accepts_valid_source_files(string path, string text) =>
         Assert.Empty(SourceFileRule.Violations([new(path, text)]));
 }

@@ -20,7 +20,7 @@ public class VisibleApiSpecs
     private static IEnumerable<string> Visible => ByFeature[""];
 
     [Fact]
-    public void Few_types_are_visible() => Assert.All(ByFeature, types => Assert.True(
+    public void The_number_of_visible_types_stays_within_its_limit() => Assert.All(ByFeature, types => Assert.True(
         types.Count() <= Features.GetValueOrDefault(types.Key, 60),
         $"Make new types internal, or mark them [EditorBrowsable(Never)]. Visible: {string.Join(", ", types)}"));
 
@@ -30,7 +30,7 @@ public class VisibleApiSpecs
     [InlineData("IDataStore")]
     [InlineData("EntryCondition")]
     [InlineData("TestWorker")]
-    public void What_a_handler_needs_is_visible(string type) => Assert.Contains(type, Visible);
+    public void The_types_that_a_handler_needs_are_visible(string type) => Assert.Contains(type, Visible);
 
     private static IEnumerable<TypeDefinition> VisibleIn(TypeDefinition type) =>
         (type.IsPublic || type.IsNestedPublic) && !type.CustomAttributes.Any(IsHiding) ? type.NestedTypes.SelectMany(VisibleIn).Prepend(type) : [];

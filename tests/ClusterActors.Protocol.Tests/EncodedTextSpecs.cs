@@ -23,7 +23,7 @@ public class EncodedTextSpecs
 
     [Theory]
     [MemberData(nameof(Forms))]
-    public void Is_the_same_however_it_was_saved(string form, byte[] bytes)
+    public void Every_supported_encoding_and_line_ending_yields_the_same_text(string form, byte[] bytes)
     {
         var text = EncodedText.Read(bytes);
 
@@ -32,7 +32,7 @@ public class EncodedTextSpecs
     }
 
     [Fact]
-    public void A_rare_line_end_is_a_sign_like_others_where_lines_end_with_a_common_one() =>
+    public void A_Unicode_line_separator_is_preserved_in_text_that_uses_line_feeds() =>
         Assert.Equal("a\u2028b\nc", EncodedText.Read("a\u2028b\nc"u8));
 
     [Theory]
@@ -41,7 +41,7 @@ public class EncodedTextSpecs
     [InlineData(new byte[] { 0xFF, 0xFE, (byte)'a', 0, 0x42, 0xDC }, 1, "byte 0x42 is not valid UTF-8; save the file as UTF-8")] // half of a pair
     [InlineData(new byte[] { 0xFF, 0xFE, (byte)'a', 0, (byte)'b' }, 1, "byte 0x62 is not valid UTF-8; save the file as UTF-8")] // half of a sign
     [InlineData(new byte[] { (byte)'a', 0, (byte)'b', 0 }, 1, "there is a zero byte, so the file is damaged or not UTF-8 text; save it as UTF-8")]
-    public void What_is_no_text_is_found_where_it_stands(byte[] bytes, int index, string problem)
+    public void An_invalid_byte_is_reported_at_its_position(byte[] bytes, int index, string problem)
     {
         var text = EncodedText.Read(bytes);
 

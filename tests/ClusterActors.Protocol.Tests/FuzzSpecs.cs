@@ -60,7 +60,7 @@ public class FuzzSpecs
     ];
 
     [Fact]
-    public void Openings_survive_noise() => Run(Handshakes, (random, bytes) =>
+    public void Handshake_readers_handle_fuzzed_input() => Run(Handshakes, (random, bytes) =>
     {
         _ = OpeningDetector.Detect(bytes);
         var limit = random.Next(4) == 0 ? random.Next(1, 200) : 1024;
@@ -81,7 +81,7 @@ public class FuzzSpecs
     });
 
     [Fact]
-    public void Headers_of_proxies_survive_noise() => Run(ProxyHeaders, (_, bytes) =>
+    public void Proxy_header_readers_handle_fuzzed_input() => Run(ProxyHeaders, (_, bytes) =>
     {
         var status = ProxyHeader.TryRead(bytes, out var header, out var consumed, out var reason);
         Assert.InRange(consumed, 0, bytes.Length);
@@ -94,7 +94,7 @@ public class FuzzSpecs
     });
 
     [Fact]
-    public void Frames_survive_noise_and_are_read_the_same_in_pieces() => Run(Streams, (random, bytes) =>
+    public void Fuzzed_frames_yield_the_same_events_whole_and_in_segments() => Run(Streams, (random, bytes) =>
     {
         var rules = new FrameRules
         {
@@ -118,7 +118,7 @@ public class FuzzSpecs
     });
 
     [Fact]
-    public void Messages_survive_noise_and_what_is_read_is_written_and_read_again() => Run(Payloads, (random, bytes) =>
+    public void Message_readers_handle_fuzzed_input_and_accepted_messages_round_trip() => Run(Payloads, (random, bytes) =>
     {
         _ = CshBBrainCompat.TryReadAllocation(bytes, out _, out _);
         _ = CshBBrainCompat.TryReadFailure(bytes, out _);
@@ -140,7 +140,7 @@ public class FuzzSpecs
     });
 
     [Fact]
-    public void Data_survives_noise() => Run(DataPayloads, (random, bytes) =>
+    public void Data_request_and_reply_readers_handle_fuzzed_input() => Run(DataPayloads, (random, bytes) =>
     {
         var isBinary = random.Next(2) == 0;
         using (var request = DataRequest.Read(isBinary, bytes))

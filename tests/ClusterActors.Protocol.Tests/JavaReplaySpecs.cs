@@ -28,20 +28,20 @@ public class JavaReplaySpecs
     public void The_recorded_lengths_are_right() => Assert.Equal((76, 83, 110, 13), (WorkerHandshake.Length, ManagerHandshake.Length, Report.Length, Done.Length));
 
     [Fact]
-    public void Their_worker_opens_a_link_to_us()
+    public void The_handshake_request_of_a_Java_worker_is_read()
     {
         Assert.Equal(ReadStatus.Done, HandshakeRequestReader.TryRead(WorkerHandshake, 1024, out var request, out var consumed, out _));
         Assert.Equal((Request, 76, true), (request!, consumed, request!.IsCshBBrain));
     }
 
     [Fact]
-    public void Our_answer_is_their_managers_but_for_the_case_that_they_do_not_mind() =>
+    public void The_handshake_response_matches_a_Java_manager_except_for_protocol_name_case() =>
         Assert.Equal(
             Encoding.ASCII.GetString(ManagerHandshake).Replace("protocol\r\n", "Protocol\r\n", StringComparison.Ordinal),
             Bytes.Text(w => HandshakeWriter.WriteResponse(w, Request)));
 
     [Fact]
-    public void We_open_a_link_as_their_worker_does_and_know_their_manager_by_its_answer()
+    public void The_handshake_request_matches_a_Java_worker_and_a_Java_manager_is_detected()
     {
         Assert.Equal(WorkerHandshake, Bytes.Written(w => HandshakeWriter.WriteRequest(w, Request)));
         Assert.Equal(ReadStatus.Done, HandshakeResponseReader.TryRead(ManagerHandshake, Request, 1024, out var response, out var consumed, out _));
@@ -49,7 +49,7 @@ public class JavaReplaySpecs
     }
 
     [Fact]
-    public void Their_report_is_read_and_ours_to_their_manager_has_the_same_bytes()
+    public void A_Java_report_round_trips_byte_for_byte()
     {
         var text = Assert.Single(FrameFeed.Run(FrameRules.Link, Report))["text ".Length..];
         Assert.True(MessageReader.TryRead(Bytes.Of(text), out var message, out _));
@@ -62,7 +62,7 @@ public class JavaReplaySpecs
     }
 
     [Fact]
-    public void Our_reply_is_the_one_their_manager_gives()
+    public void The_success_reply_matches_the_reply_of_a_Java_manager()
     {
         var payload = Bytes.Written(w => MessageWriter.Write(w, Reply.Done()));
         Assert.Equal(Done, Bytes.Written(w => FrameWriter.Write(w, Opcode.Text, payload)));
@@ -70,7 +70,7 @@ public class JavaReplaySpecs
     }
 
     [Fact]
-    public void Their_allocation_is_read_and_ours_in_their_form_has_the_same_bytes()
+    public void A_Java_allocation_round_trips_byte_for_byte()
     {
         var recorded = Bytes.Join(Bytes.Hex("81 1a"), Bytes.Of("{ip:'127.0.0.1',port:8001}"));
         var text = Assert.Single(FrameFeed.Run(FrameRules.Link, recorded))["text ".Length..];
@@ -86,7 +86,7 @@ public class JavaReplaySpecs
     [InlineData(0x12, "500处理失败了", "the CshBBrain server could not process the request")]
     [InlineData(0x3f, "没有指明的请求操作，请求中必须指明action类型", "the CshBBrain server found no action in the request")]
     [InlineData(0x0b, "action=1000", null)]
-    public void Their_failures_are_recognised(byte length, string text, string? reason)
+    public void Java_failure_replies_are_recognised(byte length, string text, string? reason)
     {
         var recorded = Bytes.Join([0x81, length], Bytes.Of(text));
         Assert.Equal(length, recorded.Length - 2);

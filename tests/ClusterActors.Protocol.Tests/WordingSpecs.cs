@@ -17,7 +17,7 @@ public class WordingSpecs
 
     [Theory]
     [MemberData(nameof(Texts))]
-    public void What_is_not_to_be_seen_is_a_question_mark(string text, string plain) => Assert.Equal(plain, Wording.WithoutControls(text));
+    public void Control_and_invisible_characters_are_replaced_with_question_marks(string text, string plain) => Assert.Equal(plain, Wording.WithoutControls(text));
 
     public static TheoryData<string, string> Quotes => new()
     {
@@ -31,7 +31,7 @@ public class WordingSpecs
 
     [Theory]
     [MemberData(nameof(Quotes))]
-    public void Quotes_end_where_the_text_does(string text, string quoted) => Assert.Equal(quoted, Wording.Quote(text));
+    public void Quote_truncates_long_text_and_picks_quotes_that_the_text_cannot_close(string text, string quoted) => Assert.Equal(quoted, Wording.Quote(text));
 
     [Theory]
     [InlineData("worker-1", "worker-1")]
@@ -41,7 +41,7 @@ public class WordingSpecs
     [InlineData("ann from 10.0.0.1, seq 1: 2 -> 4", "'ann from 10.0.0.1, seq 1: 2 -> 4'")]
     [InlineData("ann (x) from (y)", "'ann (x) from (y)'")]
     [InlineData("ann\n", "'ann?'")]
-    public void A_name_of_more_than_a_word_stands_in_quotes(string name, string shown)
+    public void An_empty_or_free_text_name_is_quoted_exactly_once(string name, string shown)
     {
         Assert.Equal(shown, Wording.Name(name));
         Assert.Equal(shown, Wording.Name(Wording.Name(name)));

@@ -20,7 +20,7 @@ public class HostingStateSpecs
     [InlineData("-b *-a", "refused")]
     [InlineData("+b *+a", "refused")]
     [InlineData("*+a +b", "accepted")]
-    public void The_oldest_worker_that_runs_rooms_decides_which_store_is_the_fleets(string workers, string expected)
+    public void The_oldest_worker_that_runs_rooms_determines_the_store_of_the_fleet(string workers, string expected)
     {
         var all = workers.Split(' ');
         var self = Array.FindIndex(all, worker => worker[0] == '*');

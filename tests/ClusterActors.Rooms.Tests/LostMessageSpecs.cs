@@ -68,7 +68,7 @@ public class LostMessageSpecs
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_room_that_has_been_quiet_for_seconds_leaves_no_reason_for_a_gap()
+    public async Task A_quiet_room_clears_its_publish_marker_while_it_stays_live()
     {
         await using var rooms = new RoomHarness();
         await rooms.RunAsync(room => room.Publish($"{room.Add()}"));

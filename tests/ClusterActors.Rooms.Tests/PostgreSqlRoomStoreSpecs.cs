@@ -77,7 +77,7 @@ public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStor
     }
 
     [Fact]
-    public async Task A_locked_row_holds_up_only_its_own_room()
+    public async Task A_locked_row_blocks_only_its_own_room()
     {
         var schema = await server.CreateSchemaAsync();
         await using var rooms = new RoomHarness(Open(schema));
@@ -141,7 +141,7 @@ public sealed class PostgreSqlRoomStoreSpecs(PostgreSqlServer server) : RoomStor
     }
 
     [Fact]
-    public async Task Calls_count_once_across_a_crash_of_the_server()
+    public async Task Calls_take_effect_once_across_a_PostgreSQL_crash()
     {
         await using var rooms = new RoomHarness(await CreateAsync());
         await rooms.Room.CallAsync(new Count());

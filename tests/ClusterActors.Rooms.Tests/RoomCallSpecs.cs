@@ -32,7 +32,7 @@ public class RoomCallSpecs
     }
 
     [Fact]
-    public async Task Loops_of_calls_share_the_threads_with_other_work()
+    public async Task Concurrent_call_loops_get_a_fair_share_of_the_threads()
     {
         await using var rooms = new RoomHarness();
         var (calls, total) = (new int[256], 0);
@@ -139,7 +139,7 @@ public class RoomCallSpecs
     }
 
     [Fact]
-    public async Task A_cycle_fails_immediately_and_is_named()
+    public async Task A_call_cycle_fails_immediately_with_its_path_in_the_error()
     {
         await using var rooms = new RoomHarness();
         var back = rooms.Script.Step((room, cancel) => room.Other("a").CallAsync(new Run("unreachable"), cancel));

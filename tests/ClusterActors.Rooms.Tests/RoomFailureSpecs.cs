@@ -143,7 +143,7 @@ public class RoomFailureSpecs
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_timeout_says_whether_the_call_may_have_happened(bool isLost)
+    public async Task A_timeout_reports_whether_the_call_may_have_taken_effect(bool isLost)
     {
         await using var rooms = new RoomHarness(
             options: options => options.CallTimeout = TimeSpan.FromMilliseconds(200),
@@ -156,7 +156,7 @@ public class RoomFailureSpecs
     }
 
     [Fact]
-    public async Task Cancellation_and_the_end_of_the_node_end_a_call()
+    public async Task Cancellation_and_node_shutdown_fail_a_pending_call()
     {
         await using var rooms = new RoomHarness(route: _ => new Relay(_ => { }));
         using var cancellation = new CancellationTokenSource();
@@ -190,7 +190,7 @@ public class RoomFailureSpecs
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_call_that_ignores_its_cancellation_costs_the_instance_and_cannot_save()
+    public async Task A_call_that_ignores_cancellation_cannot_save_and_its_instance_is_replaced()
     {
         await using var rooms = new RoomHarness();
         await rooms.Room.CallAsync(new Count());

@@ -72,7 +72,7 @@ public class RoomNodeSpecs
     }
 
     [Fact]
-    public async Task Subscribed_clients_get_what_a_room_publishes()
+    public async Task Subscribed_clients_receive_published_messages_until_they_unsubscribe()
     {
         await using var worker = await TestWorker.StartAsync<AuctionHandler>(services => services.AddRoom<AuctionRoom>());
         await using var watcher = await worker.ConnectAsync();
@@ -87,7 +87,7 @@ public class RoomNodeSpecs
     }
 
     [Fact]
-    public async Task A_node_that_others_can_join_refuses_rooms_without_membership()
+    public async Task A_clustered_node_without_Akka_membership_refuses_room_calls()
     {
         await using var worker = await TestWorker.StartAsync<AuctionHandler>(services => services.AddRoom<AuctionRoom>(), settings: $"clustersPort={FreePort.Next()}");
         await using var client = await worker.ConnectAsync();

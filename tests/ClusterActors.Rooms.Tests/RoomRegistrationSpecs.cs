@@ -78,7 +78,7 @@ public class RoomRegistrationSpecs
     }
 
     [Fact]
-    public async Task Each_object_has_a_scope_that_ends_with_it()
+    public async Task Each_room_instance_has_a_service_scope_that_is_disposed_with_it()
     {
         var seen = new List<Unit>();
         await using var room = TestRoom.Start<ScopedRoom>(services: services => services.AddScoped<Unit>().AddSingleton(seen));

@@ -34,7 +34,7 @@ public abstract class RoomStoreContract
     }
 
     [Fact]
-    public async Task One_of_many_concurrent_writes_wins()
+    public async Task Exactly_one_of_many_concurrent_writes_succeeds()
     {
         var store = await CreateAsync();
         string? version = null;
@@ -73,7 +73,7 @@ public abstract class RoomStoreContract
     }
 
     [Fact]
-    public async Task A_record_can_have_a_mebibyte()
+    public async Task A_record_of_one_mebibyte_round_trips()
     {
         var store = await CreateAsync();
         var json = $$"""{"a":"{{new string('x', (1 << 20) - 8)}}"}""";

@@ -144,11 +144,11 @@ public class RoundTripSpecs
     }
 
     [Fact]
-    public async Task Fields_private_setters_and_get_only_members_are_carried_and_ignored_ones_are_not() =>
+    public async Task Fields_private_setters_and_get_only_members_round_trip_and_ignored_members_do_not() =>
         Assert.Equal("1 2 new 3 0 5 0 7 changed", (await TravelAsync(Members.Filled())).ToString());
 
     [Fact]
-    public async Task Derived_types_tuples_structs_stacks_and_NaN_are_carried()
+    public async Task Derived_types_tuples_structs_stacks_and_NaN_round_trip()
     {
         var order = new Order(new Sold("ann"), new Card("4242"), new Ok<int>(1), (3, "four"), new Point(5), double.NaN);
 
@@ -159,7 +159,7 @@ public class RoundTripSpecs
     }
 
     [Fact]
-    public async Task Collections_may_come_back_as_another_kind_or_in_another_order()
+    public async Task Collections_round_trip_even_if_their_concrete_type_or_order_changes()
     {
         var parent = new Node();
         parent.Children.Add(new Node { Parent = parent });
@@ -177,7 +177,7 @@ public class RoundTripSpecs
     }
 
     [Fact]
-    public async Task The_values_and_collections_of_the_framework_are_carried()
+    public async Task Framework_value_types_and_collections_round_trip()
     {
         var value = (
             (new DateTime(638000000000000001, DateTimeKind.Local), new DateOnly(2030, 1, 2), TimeSpan.MaxValue, Guid.AllBitsSet, 1.10m, 1.0 / 3, DayOfWeek.Friday),
@@ -191,7 +191,7 @@ public class RoundTripSpecs
     }
 
     [Fact]
-    public async Task What_would_come_back_different_fails_and_is_named()
+    public async Task A_value_that_does_not_round_trip_fails_with_the_member_path()
     {
         await RefusedAsync(new Holder<List<Hidden>>([new(), new Hidden().Deposit()]), ".Member[1]._balance would come back with another value");
         await RefusedAsync(new Holder<Dictionary<string, object>>(new() { ["a"] = 1 }), ".Member[a] is a Int32 and would come back as a JsonElement");
@@ -216,7 +216,7 @@ public class RoundTripSpecs
     }
 
     [Fact]
-    public async Task What_the_previous_version_stored_still_loads()
+    public async Task State_stored_by_the_previous_version_still_loads()
     {
         await using var room = Start(new WithUnreadableProperty());
         var format = ((Actors.Rooms.RoomRuntime)room.Rooms).FindType("box")!.State!;

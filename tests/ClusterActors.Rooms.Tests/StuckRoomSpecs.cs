@@ -79,7 +79,7 @@ public sealed class StuckRoomSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Alarms_that_hang_hold_up_no_other_alarm_and_stay_in_the_index()
+    public async Task Hanging_alarms_do_not_block_other_alarms_and_stay_in_the_index()
     {
         // More rooms than the 16 scanners wake concurrently.
         const int Hanging = 1300;
@@ -164,7 +164,7 @@ public sealed class BlockedPoolSpecs
 {
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task Rooms_that_block_all_threads_hold_up_no_other_room()
+    public async Task Rooms_that_block_all_pool_threads_do_not_starve_other_rooms()
     {
         // The pool adds at most two threads a second by itself, which is too slow for the deadline of the calls.
         ThreadPool.GetMinThreads(out var minimum, out _);

@@ -41,7 +41,7 @@ public class AuthorizationSpecs(HubFleet fleet)
     [Theory]
     [InlineData("/secure", "guest")]
     [InlineData("/admin", "admin")]
-    public async Task The_token_follows_the_redirect_and_names_the_user(string path, string role)
+    public async Task The_token_follows_the_redirect_and_identifies_the_user(string path, string role)
     {
         await using var client = await HubClient.ConnectAsync(fleet.Manager + path, HubFleet.TokenOf("ann", role));
 

@@ -115,7 +115,7 @@ public sealed class HostingSpecs : IDisposable
     [Theory]
     [InlineData("127.0.0.1", "https 192.0.2.1")]
     [InlineData("10.0.0.7", "http 127.0.0.1")]
-    public async Task The_request_of_a_hub_is_complete_and_believes_only_a_trusted_proxy(string trusted, string expected)
+    public async Task The_hub_request_is_fully_populated_and_uses_forwarded_headers_only_from_a_trusted_proxy(string trusted, string expected)
     {
         using var host = _hosts.Build(HubFleet.MapHubs, null, $"security:trustedProxies:0={trusted} x-forwarded-for");
         await host.StartAsync();
@@ -146,7 +146,7 @@ public sealed class HostingSpecs : IDisposable
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task SignalRs_timeout_spares_a_client_whose_pings_wait_behind_a_large_reply()
+    public async Task The_client_timeout_does_not_close_a_client_whose_pings_wait_during_a_large_reply()
     {
         var timeout = TimeSpan.FromSeconds(2);
         using var host = _hosts.Build(HubFleet.MapHubs, services => services.PostConfigure<HubOptions>(options => options.ClientTimeoutInterval = timeout));
@@ -165,7 +165,7 @@ public sealed class HostingSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Cookies_count_only_for_listed_pages_and_other_ports_of_the_host_and_an_expired_ticket_can_close_the_connection()
+    public async Task Cookies_authenticate_only_listed_or_same_host_origins_and_an_expired_ticket_closes_the_connection()
     {
         using var host = _hosts.Build(
             hubs => hubs.MapHub<SecureHub>("/secure", options => options.CloseOnAuthenticationExpiration = true),
@@ -212,7 +212,7 @@ public sealed class HostingSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_worker_without_hubs_says_so()
+    public async Task Negotiate_at_a_worker_without_hubs_returns_404_with_a_hint()
     {
         await using var worker = await TestWorker.StartAsync<Echo>();
 

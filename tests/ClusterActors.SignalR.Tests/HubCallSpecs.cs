@@ -73,7 +73,7 @@ public class HubCallSpecs(HubFleet fleet)
     }
 
     [Fact]
-    public async Task A_call_that_is_sent_just_before_the_client_stops_is_made()
+    public async Task A_call_sent_just_before_the_client_stops_is_executed()
     {
         var client = await fleet.ConnectAsync(0);
         await client.CallAsync("Node");

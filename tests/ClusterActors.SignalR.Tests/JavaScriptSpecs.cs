@@ -33,7 +33,7 @@ public sealed class JavaScriptClient : IAsyncLifetime, IDisposable
 public class JavaScriptSpecs(JavaScriptClient client) : IClassFixture<JavaScriptClient>
 {
     [SkippableFact]
-    public async Task The_client_does_in_Node_what_its_specs_say()
+    public async Task The_JavaScript_client_passes_its_specs_in_Node()
     {
         Skip.If(client.Problem is not null, client.Problem);
         await using var fleet = await HubFleet.StartAsync();

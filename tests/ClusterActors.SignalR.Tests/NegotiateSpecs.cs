@@ -82,7 +82,7 @@ public sealed class NegotiateSpecs(HubFleet fleet) : IDisposable
     [InlineData("lease", "7")]
     [InlineData("heartbeat", "1")]
     [InlineData("id", "5")]
-    public async Task The_query_may_use_the_names_of_the_transport(string name, string value)
+    public async Task The_query_may_use_parameter_names_that_the_transport_also_uses(string name, string value)
     {
         var url = $"{fleet.Manager}/test?{name}={Uri.EscapeDataString(value)}";
         await using var client = await HubClient.ConnectAsync(url);
@@ -94,7 +94,7 @@ public sealed class NegotiateSpecs(HubFleet fleet) : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_client_that_skips_negotiation_at_a_manager_learns_why_it_cannot(bool messagePack)
+    public async Task Skipping_negotiation_at_a_manager_fails_with_an_explanation(bool messagePack)
     {
         var failure = await Assert.ThrowsAsync<HubException>(() => HubClient.ConnectAsync(
             $"{fleet.Manager}/test", messagePack: messagePack, configure: options => (options.SkipNegotiation, options.Transports) = (true, HttpTransportType.WebSockets)));
@@ -105,7 +105,7 @@ public sealed class NegotiateSpecs(HubFleet fleet) : IDisposable
     [Theory]
     [InlineData(HttpTransportType.LongPolling)]
     [InlineData(HttpTransportType.ServerSentEvents)]
-    public async Task A_client_without_WebSockets_learns_that_it_needs_them(HttpTransportType transport)
+    public async Task A_client_without_WebSockets_fails_with_a_transport_error(HttpTransportType transport)
     {
         var failure = await Assert.ThrowsAsync<AggregateException>(
             () => HubClient.ConnectAsync($"{fleet.Manager}/test", configure: options => options.Transports = transport));

@@ -15,7 +15,7 @@ namespace ClusterActors.SignalR.Tests;
 public class PushSpecs
 {
     [Fact]
-    public async Task A_backend_reaches_both_protocols_and_disconnects_a_user_for_good()
+    public async Task A_backend_pushes_to_JSON_and_MessagePack_clients_and_disconnects_a_user_without_reconnect()
     {
         using var files = new TemporaryFiles();
         var (port, httpPort) = (FreePort.Next(), FreePort.Next());

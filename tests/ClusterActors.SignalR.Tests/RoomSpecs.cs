@@ -59,7 +59,7 @@ public sealed class RoomFleet : IAsyncLifetime
 public class RoomSpecs(RoomFleet fleet) : IClassFixture<RoomFleet>
 {
     [Fact]
-    public async Task Subscribers_of_both_protocols_receive_what_a_room_publishes_until_they_leave()
+    public async Task JSON_and_MessagePack_subscribers_receive_room_messages_until_they_unsubscribe()
     {
         await using var json = await fleet.ConnectAsync(fleet.Fleet.Workers[0]);
         await using var packed = await fleet.ConnectAsync(fleet.Fleet.Workers[1], messagePack: true);
@@ -97,7 +97,7 @@ public class RoomSpecs(RoomFleet fleet) : IClassFixture<RoomFleet>
     }
 
     [Fact]
-    public async Task One_trace_covers_the_client_the_hub_call_the_room_on_another_worker_and_the_save()
+    public async Task A_single_trace_covers_client_hub_remote_room_and_save()
     {
         await fleet.Fleet.Workers[0].Rooms.Get<LotRoom>("traced").CallAsync(new Bid(1, "none"));
         await using var client = await fleet.ConnectAsync(fleet.Fleet.Workers.Single(worker => worker != fleet.Fleet.WorkerOf<LotRoom>("traced")));

@@ -13,7 +13,7 @@ public sealed class SizeSpecs(HubFleet fleet)
     private static readonly string Large = string.Concat(Enumerable.Range(0, 200_000).Select(number => $"{number:000000} "));
 
     [Fact]
-    public async Task One_WebSocket_message_can_hold_any_number_of_hub_messages()
+    public async Task A_WebSocket_message_over_the_transport_limit_can_carry_many_hub_messages()
     {
         using var client = await RawHubClient.ConnectAsync($"{fleet.Worker(0)}/test");
         var item = new { type = 2, invocationId = "s", item = new string('x', 30_000) };
@@ -56,7 +56,7 @@ public sealed class SizeSpecs(HubFleet fleet)
     }
 
     [Fact]
-    public async Task An_abort_does_not_wait_for_a_client_that_is_behind()
+    public async Task An_abort_does_not_wait_for_a_client_with_unread_output()
     {
         using var client = await RawHubClient.ConnectAsync($"{fleet.Worker(0)}/test");
         var id = await client.CallAsync("Register");

@@ -62,20 +62,20 @@ public class BatchBuilderSpecs
     public class WithoutAnEntry : BatchBuilderSpecs
     {
         [Fact]
-        public void A_put_is_done() => Assert.Equal(WriteVerdict.Do, _next.Evaluate(Put(EntryCondition.Any), Now));
+        public void An_unconditional_put_is_accepted() => Assert.Equal(WriteVerdict.Do, _next.Evaluate(Put(EntryCondition.Any), Now));
 
         [Fact]
-        public void A_put_that_wants_none_is_done() => Assert.Equal(WriteVerdict.Do, _next.Evaluate(Put(EntryCondition.Absent), Now));
+        public void A_put_if_absent_is_accepted() => Assert.Equal(WriteVerdict.Do, _next.Evaluate(Put(EntryCondition.Absent), Now));
 
         [Fact]
-        public void A_put_over_a_version_conflicts_with_nothing() => Assert.Equal(
+        public void A_put_with_an_expected_version_conflicts_without_a_current_version() => Assert.Equal(
             new WriteVerdict(DataOutcome.Conflict(null), 0), _next.Evaluate(Put(EntryCondition.Of(Version(1))), Now));
 
         [Fact]
-        public void There_is_nothing_to_remove() => Assert.Equal(new WriteVerdict(DataOutcome.NotFound, 0), _next.Evaluate(Remove(), Now));
+        public void A_remove_returns_NotFound() => Assert.Equal(new WriteVerdict(DataOutcome.NotFound, 0), _next.Evaluate(Remove(), Now));
 
         [Fact]
-        public void To_remove_a_version_is_a_conflict() => Assert.Equal(
+        public void A_remove_with_an_expected_version_conflicts() => Assert.Equal(
             new WriteVerdict(DataOutcome.Conflict(null), 0), _next.Evaluate(Remove(EntryCondition.Of(Version(1))), Now));
     }
 
@@ -84,24 +84,24 @@ public class BatchBuilderSpecs
         public OverACommittedEntry() => Commit(7);
 
         [Fact]
-        public void A_put_that_wants_none_is_told_what_is_there() => Assert.Equal(
+        public void A_put_if_absent_conflicts_and_returns_the_current_version() => Assert.Equal(
             new WriteVerdict(DataOutcome.Conflict(Version(7)), 0), _next.Evaluate(Put(EntryCondition.Absent), Now));
 
         [Fact]
-        public void A_put_over_its_version_is_done() => Assert.Equal(WriteVerdict.Do, _next.Evaluate(Put(EntryCondition.Of(Version(7))), Now));
+        public void A_put_with_the_current_version_is_accepted() => Assert.Equal(WriteVerdict.Do, _next.Evaluate(Put(EntryCondition.Of(Version(7))), Now));
 
         [Fact]
-        public void A_put_over_another_version_is_told_its_own() => Assert.Equal(
+        public void A_put_with_another_version_conflicts_and_returns_the_current_version() => Assert.Equal(
             new WriteVerdict(DataOutcome.Conflict(Version(7)), 0), _next.Evaluate(Put(EntryCondition.Of(Version(6))), Now));
 
         [Fact]
-        public void It_can_be_removed() => Assert.Equal(WriteVerdict.Do, _next.Evaluate(Remove(), Now));
+        public void An_unconditional_remove_is_accepted() => Assert.Equal(WriteVerdict.Do, _next.Evaluate(Remove(), Now));
     }
 
     public class WhenItsTimeIsOver : BatchBuilderSpecs
     {
         [Fact]
-        public void It_is_as_if_it_were_not_there()
+        public void An_expired_entry_is_treated_as_absent()
         {
             Commit(7, expiry: Time);
 
@@ -110,7 +110,7 @@ public class BatchBuilderSpecs
         }
 
         [Fact]
-        public void A_millisecond_before_it_is_there()
+        public void An_entry_still_exists_one_millisecond_before_it_expires()
         {
             Commit(7, expiry: Time + 1);
 
@@ -118,7 +118,7 @@ public class BatchBuilderSpecs
         }
 
         [Fact]
-        public void It_is_removed_unless_it_was_written_again()
+        public void An_expired_entry_is_removed_once_unless_it_was_rewritten()
         {
             Commit(7, expiry: Time);
             _next.Expire(Key("k"), Version(6));
@@ -134,7 +134,7 @@ public class BatchBuilderSpecs
     public class BehindAWriteThatIsNotCommitted : BatchBuilderSpecs
     {
         [Fact]
-        public void A_condition_is_judged_by_it_and_its_failure_rests_on_it()
+        public void A_condition_is_checked_against_the_pending_write_and_a_conflict_depends_on_that_write()
         {
             Commit(7);
             Pend(Put(EntryCondition.Any));
@@ -144,7 +144,7 @@ public class BatchBuilderSpecs
         }
 
         [Fact]
-        public void What_it_removes_is_not_there()
+        public void An_entry_with_a_pending_remove_is_treated_as_absent()
         {
             Commit(7);
             Pend(Remove());

@@ -11,10 +11,10 @@ public class BatchPacingSpecs
     private static BatchPacing Answered(int count, int waiting) => default(BatchPacing).Synced(Sync).Committed(count, waiting, Sync, Now);
 
     [Fact]
-    public void Nobody_is_waited_for_before_the_first_answer() => Assert.Equal(TimeSpan.Zero, default(BatchPacing).DelayAt(1, Now));
+    public void There_is_no_delay_before_the_first_commit() => Assert.Equal(TimeSpan.Zero, default(BatchPacing).DelayAt(1, Now));
 
     [Fact]
-    public void Those_who_were_answered_and_those_who_waited_are_waited_for_as_long_as_two_syncs_take()
+    public void A_batch_waits_up_to_two_sync_times_for_the_expected_writers()
     {
         var pace = Answered(8, 8);
 
@@ -25,7 +25,7 @@ public class BatchPacingSpecs
     }
 
     [Fact]
-    public void The_last_few_are_waited_for_a_moment_and_nobody_when_all_are_there_or_none()
+    public void The_delay_is_short_for_the_last_few_writers_and_zero_when_all_or_none_have_arrived()
     {
         var pace = Answered(8, 8);
 
@@ -36,7 +36,7 @@ public class BatchPacingSpecs
     }
 
     [Fact]
-    public void A_disk_that_is_done_before_the_others_have_come_waits_for_nobody()
+    public void There_is_no_delay_when_the_sync_would_finish_before_the_other_writers_arrive()
     {
         var pace = Answered(128, 0);
 
@@ -45,11 +45,11 @@ public class BatchPacingSpecs
     }
 
     [Fact]
-    public void A_slow_disk_makes_nobody_wait_long() =>
+    public void The_delay_is_capped_at_10_ms_on_a_slow_disk() =>
         Assert.Equal(TimeSpan.FromMilliseconds(10), default(BatchPacing).Synced(TimeSpan.FromSeconds(1)).Committed(8, 8, Sync, Now).DelayAt(8, Now));
 
     [Fact]
-    public void After_waiting_in_vain_some_groups_wait_for_nobody()
+    public void After_a_useless_wait_the_next_16_batches_are_not_delayed()
     {
         var pace = Answered(8, 8).Waited(13);
         var hurried = 0;
@@ -61,7 +61,7 @@ public class BatchPacingSpecs
     }
 
     [Fact]
-    public void Groups_follow_each_other_one_by_one_only_while_the_copies_are_near()
+    public void Batches_are_written_one_at_a_time_only_while_replica_latency_is_low()
     {
         var near = Answered(8, 8);
         var far = near;
@@ -73,5 +73,5 @@ public class BatchPacingSpecs
     }
 
     [Fact]
-    public void One_slow_sync_does_not_count_for_much() => Assert.Equal(2 * Sync, Answered(1, 0).Synced(9 * Sync).SyncTime);
+    public void One_slow_sync_raises_the_sync_time_estimate_only_slightly() => Assert.Equal(2 * Sync, Answered(1, 0).Synced(9 * Sync).SyncTime);
 }

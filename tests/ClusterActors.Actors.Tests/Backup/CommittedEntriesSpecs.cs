@@ -65,7 +65,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
     }
 
     [Property(MaxTest = 30)]
-    public void Whatever_was_written_and_applied_entries_are_found_and_listed(int seed)
+    public void Get_and_List_return_committed_entries_whether_or_not_they_are_applied(int seed)
     {
         var random = new Random(seed);
         var expected = new SortedDictionary<string, string>(StringComparer.Ordinal);
@@ -105,7 +105,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
     }
 
     [Fact]
-    public void Who_reads_while_others_write_never_sees_an_older_value_again()
+    public void A_concurrent_reader_never_sees_an_older_value_after_a_newer_one()
     {
         const int Groups = 5000;
         var wrong = new List<string>();
@@ -142,7 +142,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
     }
 
     [Fact]
-    public void After_a_large_group_small_ones_take_as_little_memory_as_before()
+    public void Small_batches_allocate_little_memory_after_a_large_batch()
     {
         const int Rounds = 1000;
         var newest = new NewestWrites();
@@ -198,7 +198,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
     }
 
     [Fact]
-    public void A_copy_applies_beside_its_writes_and_no_further_than_is_committed()
+    public void A_replica_applies_in_the_background_only_up_to_the_committed_sequence()
     {
         var group = _origin.NextBatch();
         var committed = group.Put(Put("committed", "yes"), 0).Sequence;
@@ -214,7 +214,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
     [Theory]
     [InlineData(10_000)]
     [InlineData(900_000)]
-    public void A_copy_that_is_written_to_without_a_pause_stays_within_a_megabyte_of_its_log(int bytes)
+    public void A_replica_under_continuous_writes_applies_to_within_a_megabyte_of_its_log(int bytes)
     {
         var value = new string('v', bytes);
         for (var written = 0; written < 10_000_000; written += bytes)
@@ -230,7 +230,7 @@ public sealed class CommittedEntriesSpecs : IDisposable
     }
 
     [Fact]
-    public void What_was_not_applied_is_applied_from_the_log_at_the_next_start()
+    public void Unapplied_writes_are_replayed_from_the_log_at_the_next_start()
     {
         Commit(group => group.Put(Put("key", "value"), 0));
         _origin.Sync();

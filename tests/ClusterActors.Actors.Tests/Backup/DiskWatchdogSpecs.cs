@@ -62,7 +62,7 @@ public sealed class DiskWatchdogSpecs() : TestKit(AkkaReference.Read())
     }
 
     [Fact]
-    public void A_manager_sends_no_client_to_a_stalled_worker_not_even_for_its_origins_and_shows_why()
+    public void A_manager_sends_no_client_to_a_stalled_worker_even_for_its_stores_and_shows_why()
     {
         _origins.Publish(Serving);
         _origins.Publish(Serving with { Origin = "adopted" });

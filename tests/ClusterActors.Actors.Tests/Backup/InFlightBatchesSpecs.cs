@@ -60,7 +60,7 @@ public class InFlightBatchesSpecs
     }
 
     [Fact]
-    public void Nobody_is_told_of_a_group_before_it_is_committed_as_a_whole()
+    public void No_writer_or_watcher_is_notified_before_the_whole_batch_is_committed()
     {
         Put("a");
         Put("b", key: "other");
@@ -75,7 +75,7 @@ public class InFlightBatchesSpecs
     }
 
     [Fact]
-    public void Several_groups_are_committed_at_once_and_watchers_hear_of_what_can_be_read()
+    public void Batches_committed_together_are_readable_before_writers_and_watchers_are_notified()
     {
         for (var i = 0; i < 3; i++)
         {
@@ -93,7 +93,7 @@ public class InFlightBatchesSpecs
     }
 
     [Fact]
-    public void A_condition_is_judged_behind_the_newest_write_whichever_group_that_is_in()
+    public void A_condition_is_checked_against_the_newest_write_in_any_batch()
     {
         Put("first");
         WriteGroup();
@@ -114,7 +114,7 @@ public class InFlightBatchesSpecs
     }
 
     [Fact]
-    public void What_a_write_under_way_decides_is_told_when_that_is_committed_and_not_later()
+    public void A_conflict_with_an_in_flight_write_is_reported_as_soon_as_that_write_commits()
     {
         Put("first");
         WriteGroup();
@@ -130,7 +130,7 @@ public class InFlightBatchesSpecs
     }
 
     [Fact]
-    public void What_was_refused_before_it_was_written_is_as_if_it_had_never_been_asked()
+    public void A_batch_refused_before_it_was_written_does_not_affect_later_conditions()
     {
         Put("first");
         WriteGroup();
@@ -146,7 +146,7 @@ public class InFlightBatchesSpecs
     }
 
     [Fact]
-    public void When_they_are_given_up_everybody_who_waits_is_told_once()
+    public void Abandoning_in_flight_batches_fails_each_waiting_writer_once()
     {
         Put("first");
         WriteGroup();

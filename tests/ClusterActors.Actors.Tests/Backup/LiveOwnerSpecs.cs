@@ -29,13 +29,13 @@ public class LiveOwnerSpecs
         Register);
 
     [Fact]
-    public void What_he_has_is_fetched_before_a_number_is_issued() =>
+    public void Data_is_fetched_from_a_live_primary_before_an_ownership_number_is_issued() =>
         Assert.Equal(new FailoverEffect.Prepare(Owner), Assert.Single(Begin().Effects));
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)] // he is gone, or refuses
-    public void Whatever_comes_of_that_the_data_is_taken_over_then(bool isFetched)
+    public void Failover_continues_whether_or_not_the_fetch_succeeds(bool isFetched)
     {
         var step = FailoverRules.Step(Begin().State, isFetched ? FailoverInput.Fetched.Instance : new FailoverInput.NotFetched("he is gone"), Now);
         Assert.Equal(FailoverEffect.Read.Instance, Assert.Single(step.Effects));
@@ -48,7 +48,7 @@ public class LiveOwnerSpecs
     [InlineData(2, 1, false)] // an older one
     [InlineData(3, 0, false)] // the same, before he started once more
     [InlineData(0, 0, false)] // nobody says so but who takes the data over
-    public void A_copy_waits_for_a_lease_unless_its_owner_says_himself_that_he_has_stopped(long ownership, long start, bool isLetIn)
+    public void A_replica_waits_for_the_lease_unless_its_primary_confirms_that_it_has_stopped(long ownership, long start, bool isLetIn)
     {
         var bound = new ReplicaState("copy", new LogTerm(3, 1), 9, Now + Lease);
 

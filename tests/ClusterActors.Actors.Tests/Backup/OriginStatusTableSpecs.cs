@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Backup;
 public class OriginStatusTableSpecs
 {
     [Fact]
-    public void The_newest_of_each_origin_stands_there_by_name_until_it_is_removed()
+    public void The_table_lists_the_latest_status_of_each_store_by_name_until_it_is_removed()
     {
         var board = new OriginStatusTable();
         board.Publish(new OriginView("b", OriginState.Waiting));
@@ -23,7 +23,7 @@ public class OriginStatusTableSpecs
     }
 
     [Fact]
-    public void Many_may_publish_at_once_and_nothing_is_lost()
+    public void Concurrent_publishes_lose_no_status()
     {
         var board = new OriginStatusTable();
 

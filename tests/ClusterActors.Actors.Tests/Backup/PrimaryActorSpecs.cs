@@ -143,7 +143,7 @@ public class PrimaryActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task What_is_acknowledged_can_be_read_and_is_there_after_a_restart_in_a_newer_term()
+    public async Task An_acknowledged_write_is_readable_and_survives_a_restart_into_a_newer_term()
     {
         var (store, actor) = await OpenAsync();
 
@@ -159,7 +159,7 @@ public class PrimaryActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task Nothing_acknowledged_is_left_out_of_the_entries_by_an_owner_that_ends()
+    public async Task A_primary_applies_all_acknowledged_writes_before_it_stops()
     {
         var (store, actor) = await OpenAsync();
         await PutAsync(store, "a", "1");
@@ -171,7 +171,7 @@ public class PrimaryActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task Conditions_are_judged_in_the_order_of_the_writes()
+    public async Task Conditions_are_evaluated_in_write_order()
     {
         var (store, _) = await OpenAsync();
 
@@ -188,7 +188,7 @@ public class PrimaryActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task Listeners_hear_of_changes_in_their_order()
+    public async Task Listeners_receive_changes_in_order()
     {
         var (store, _, _) = Start();
         var changes = new Changes();
@@ -204,7 +204,7 @@ public class PrimaryActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task An_entry_whose_time_is_over_is_not_read_and_then_removed()
+    public async Task An_expired_entry_is_hidden_and_then_removed()
     {
         var (store, _, _) = Start();
         var changes = new Changes();
@@ -221,7 +221,7 @@ public class PrimaryActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task A_clock_of_the_day_that_jumps_ahead_and_back_ends_no_life()
+    public async Task A_wall_clock_jump_forward_and_back_deletes_no_entry_early()
     {
         var (store, actor) = await OpenAsync();
         await PutAsync(store, "older", "1", seconds: 7200);
@@ -263,7 +263,7 @@ public class PrimaryActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task A_full_disk_takes_no_writes_and_is_read_and_takes_them_again()
+    public async Task A_full_disk_rejects_writes_and_serves_reads_until_space_is_free_again()
     {
         var (store, actor) = await OpenAsync();
         await PutAsync(store, "a", "1");
@@ -314,7 +314,7 @@ public class PrimaryActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task Without_copies_there_is_nothing_to_scrub()
+    public async Task Scrub_is_refused_without_replicas()
     {
         var (_, actor) = await OpenAsync();
 
@@ -342,7 +342,7 @@ public class PrimaryActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task Writes_under_way_in_their_hundreds_are_all_told()
+    public async Task Hundreds_of_concurrent_writes_all_complete_in_order()
     {
         var (store, _) = await OpenAsync();
 
@@ -352,7 +352,7 @@ public class PrimaryActorSpecs : TestKit
         Assert.Equal($"499 {new EntryVersion(0, Started, 501)}", Get(store, "k49"));
     }
 
-    public class WhatIsDamaged : PrimaryActorSpecs
+    public class DamagedFiles : PrimaryActorSpecs
     {
         private async Task<string> BreakAsync(Action<string> damage)
         {
@@ -368,7 +368,7 @@ public class PrimaryActorSpecs : TestKit
         }
 
         [Fact]
-        public async Task A_durable_record_that_is_not_as_it_was_stops_the_start()
+        public async Task A_corrupt_log_record_fails_the_start()
         {
             var message = await BreakAsync(directory =>
             {
@@ -382,7 +382,7 @@ public class PrimaryActorSpecs : TestKit
         }
 
         [Fact]
-        public async Task A_log_that_is_gone_stops_the_start()
+        public async Task A_missing_log_fails_the_start()
         {
             var message = await BreakAsync(directory => Directory.Delete(Path.Combine(directory, "log"), recursive: true));
 
@@ -390,7 +390,7 @@ public class PrimaryActorSpecs : TestKit
         }
 
         [Fact]
-        public async Task A_missing_count_of_the_starts_stops_the_start()
+        public async Task A_missing_store_metadata_file_fails_the_start()
         {
             var message = await BreakAsync(directory => File.Delete(Path.Combine(directory, "origin.json")));
 
@@ -398,7 +398,7 @@ public class PrimaryActorSpecs : TestKit
         }
 
         [Fact]
-        public async Task A_count_of_the_starts_that_was_changed_stops_the_start()
+        public async Task An_edited_store_metadata_file_fails_the_start()
         {
             var message = await BreakAsync(directory =>
             {
@@ -430,7 +430,7 @@ public class PrimaryActorSpecs : TestKit
         }
 
         [Fact]
-        public async Task Entries_that_are_gone_are_built_again_from_a_log_that_is_whole()
+        public async Task Missing_entries_are_rebuilt_from_a_complete_log()
         {
             var (store, actor) = await OpenAsync();
             await PutAsync(store, "a", "1");

@@ -38,7 +38,7 @@ public sealed class ReplicaActorSpecs : TestKit
     private string Folder => Path.Combine(_files.Root, $"copy-{_copies}");
 
     [Fact]
-    public async Task Records_that_come_twice_or_in_another_order_leave_what_the_owner_has()
+    public async Task Duplicate_or_reordered_appends_leave_the_replica_with_the_log_of_the_primary()
     {
         for (var seed = 1; seed <= 8; seed++)
         {
@@ -67,7 +67,7 @@ public sealed class ReplicaActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task Records_with_a_flipped_bit_are_not_written_and_end_the_link()
+    public async Task Records_with_a_flipped_bit_are_not_written_and_close_the_link()
     {
         var (log, copy) = (Written(Term, 1, Records), Start());
         await AskAsync(copy, Append(Term, log, 1, 10));
@@ -81,7 +81,7 @@ public sealed class ReplicaActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task Entries_on_a_link_that_a_later_one_has_replaced_end_it_so_that_the_owner_dials_again()
+    public async Task A_snapshot_on_a_replaced_link_closes_that_link()
     {
         var copy = Start();
         var later = CreateTestProbe();
@@ -111,7 +111,7 @@ public sealed class ReplicaActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task A_copy_whose_committed_records_a_forced_owner_lacks_is_kept_beside_a_new_one()
+    public async Task A_replica_with_committed_records_that_a_forced_primary_lacks_is_set_aside_and_replaced()
     {
         var (log, copy) = (Written(Term, 1, 20), Start());
         var store = (await AskAsync(copy, Append(Term, log, 1, 20) with { Commit = 10 })).Store;
@@ -129,7 +129,7 @@ public sealed class ReplicaActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task A_copy_whose_owner_stays_away_has_the_data_adopted_while_it_counts_and_is_given_up_when_it_does_not()
+    public async Task With_a_silent_primary_an_in_sync_replica_requests_failover_and_a_replaced_one_is_released()
     {
         var copy = Start(isWatched: true);
         var store = (await AskAsync(copy, Append(Term, Written(Term, 1, 5), 1, 5))).Store;

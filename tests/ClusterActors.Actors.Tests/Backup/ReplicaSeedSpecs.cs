@@ -54,7 +54,7 @@ public sealed class ReplicaSeedSpecs : IDisposable
     [Theory]
     [InlineData(true, new[] { "replica", "old-primary" })]
     [InlineData(false, new[] { "replica" })]
-    public void The_old_primary_counts_as_a_holder_only_if_it_answered_the_fence(bool hasAnswered, string[] holders)
+    public void The_old_primary_is_a_preferred_replica_only_if_it_answered_the_fence(bool hasAnswered, string[] holders)
     {
         var primary = new ReplicaId("old-primary", "a");
         var state = new FailoverState

@@ -25,7 +25,7 @@ public sealed class CommandLinkSpecs
     }
 
     [Fact]
-    public async Task A_link_that_is_lost_before_the_answer_misses_it_and_the_next_one_gets_it()
+    public async Task A_command_retried_on_a_new_link_gets_the_reply_that_the_lost_link_missed()
     {
         var release = new TaskCompletionSource();
         var handler = new ScriptedHandler(neverBlocks: false) { Message = (_, _) => release.Task.Wait(Eventually.Limit) };
@@ -90,7 +90,7 @@ public sealed class CommandLinkSpecs
     }
 
     [Fact]
-    public async Task A_flood_of_commands_is_taken_bit_by_bit_and_every_one_is_answered()
+    public async Task Every_command_of_a_flood_is_answered_in_order()
     {
         await using var worker = await CommandedWorker.StartAsync("worker.threads = 1");
         var sending = worker.Link.SendAsync([.. Enumerable.Range(0, 2000).Select(i => Wire.Text(CommandedWorker.Sign($"action=10&on={i % 2}&seq={i}")))]);
@@ -105,7 +105,7 @@ public sealed class CommandLinkSpecs
     }
 
     [Fact]
-    public async Task Every_command_is_in_the_audit_with_who_sent_it()
+    public async Task Every_command_is_audited_with_its_sender()
     {
         await using var worker = await CommandedWorker.StartAsync("worker.threads = 2");
         await worker.DoAsync("action=2&count=1&seq=7&by=ann at 10.0.0.9");

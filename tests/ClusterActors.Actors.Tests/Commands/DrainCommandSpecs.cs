@@ -11,7 +11,7 @@ namespace ClusterActors.Actors.Tests.Commands;
 public sealed class DrainCommandSpecs
 {
     [Fact]
-    public async Task It_is_reported_at_once_and_can_be_taken_back()
+    public async Task A_drain_is_reported_and_can_be_cancelled()
     {
         await using var worker = await CommandedWorker.StartAsync("worker.handler = echo");
 
@@ -23,7 +23,7 @@ public sealed class DrainCommandSpecs
     }
 
     [Fact]
-    public async Task Clients_are_served_on_and_the_reply_says_how_many_are_left()
+    public async Task A_draining_worker_still_serves_clients_and_replies_with_their_count()
     {
         await using var worker = await CommandedWorker.StartAsync("worker.handler = echo");
         using var before = await FramePeer.OpenAsync(worker.Node.BusinessPort);
@@ -42,7 +42,7 @@ public sealed class DrainCommandSpecs
     }
 
     [Fact]
-    public async Task A_manager_gives_it_to_nobody_while_it_drains()
+    public async Task A_manager_assigns_no_clients_to_a_draining_worker()
     {
         await using var node = await TestNode.StartAsync("worker.handler = echo");
         await Fleet.ShowsAsync(node.ClusterPort, "node-1", "up");

@@ -20,7 +20,7 @@ public sealed class PersistedChangesSpecs : IDisposable
     private string FilePath => Path.Combine(_files.Root, "w%3A1", "worker-changes.json");
 
     [Fact]
-    public async Task They_hold_when_that_is_configured_and_the_log_names_them()
+    public async Task With_keepChanges_on_thread_and_port_changes_survive_a_restart_but_a_drain_does_not()
     {
         var port = FreePort.Next();
         await using (var worker = await CommandedWorker.StartAsync(Keeping()))
@@ -42,7 +42,7 @@ public sealed class PersistedChangesSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Reader_writers_and_threads_start_in_the_number_that_was_kept()
+    public async Task Event_loops_and_threads_start_with_the_saved_counts()
     {
         _files.Write(Path.Combine("w%3A1", "worker-changes.json"), "{ \"readerWriters\": 3, \"threads\": 7 }");
 
@@ -52,7 +52,7 @@ public sealed class PersistedChangesSpecs : IDisposable
     }
 
     [Fact]
-    public async Task They_are_forgotten_otherwise_and_nothing_is_written()
+    public async Task Without_keepChanges_changes_are_not_saved_and_are_lost_on_restart()
     {
         var hocon = $"dataDirectory = \"{_files.Root}\", worker.threads = 2";
         await using (var worker = await CommandedWorker.StartAsync(hocon))
@@ -93,7 +93,7 @@ public sealed class PersistedChangesSpecs : IDisposable
     [InlineData("{ \"threads\": 1000 }", "expected a whole number from 1 to 256 (worker.maxThreads)")]
     [InlineData("{ \"ports\": [70000] }", "ports has 70000")]
     [InlineData("{ \"shoes\": 2 }", "shoes is unknown")]
-    public async Task A_file_that_is_broken_stops_the_start_with_what_to_do(string json, string problem)
+    public async Task An_invalid_changes_file_fails_startup_with_advice(string json, string problem)
     {
         _files.Write(Path.Combine("w%3A1", "worker-changes.json"), json);
 

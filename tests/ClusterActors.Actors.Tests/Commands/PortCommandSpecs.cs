@@ -24,7 +24,7 @@ public sealed class PortCommandSpecs
     private static Task<SocketException> IsClosedAsync(int port) => Assert.ThrowsAsync<SocketException>(() => FramePeer.ConnectAsync(port));
 
     [Fact]
-    public async Task A_port_is_opened_and_serves_clients_and_the_next_report_says_so()
+    public async Task An_opened_port_serves_clients_and_appears_in_the_next_report()
     {
         await using var worker = await CommandedWorker.StartAsync("worker.handler = echo");
         var (first, second) = (worker.Node.BusinessPort, FreePort.Next());
@@ -37,7 +37,7 @@ public sealed class PortCommandSpecs
     }
 
     [Fact]
-    public async Task Several_ports_are_served_at_once()
+    public async Task Several_open_ports_all_serve_clients()
     {
         await using var worker = await CommandedWorker.StartAsync("worker.handler = echo");
         var ports = Enumerable.Range(0, 5).Select(_ => FreePort.Next()).ToList();
@@ -53,7 +53,7 @@ public sealed class PortCommandSpecs
     }
 
     [Fact]
-    public async Task Clients_of_both_families_reach_it_where_the_server_has_both()
+    public async Task An_opened_port_accepts_IPv4_and_IPv6_clients_with_bind_any()
     {
         if (!Socket.OSSupportsIPv6)
             return;
@@ -71,7 +71,7 @@ public sealed class PortCommandSpecs
     }
 
     [Fact]
-    public async Task A_port_that_cannot_be_had_is_refused_and_the_others_stay()
+    public async Task Opening_an_unavailable_port_is_refused_and_open_ports_still_serve()
     {
         await using var worker = await CommandedWorker.StartAsync("worker { handler = echo, maxPorts = 2 }");
         using var other = TcpPort.Open();
@@ -93,7 +93,7 @@ public sealed class PortCommandSpecs
     }
 
     [Fact]
-    public async Task A_closed_port_takes_nobody_and_keeps_whom_it_has()
+    public async Task A_closed_port_refuses_new_clients_and_still_serves_existing_clients()
     {
         await using var worker = await CommandedWorker.StartAsync("port = [0, 0], worker.handler = echo");
         var ports = worker.Node.BusinessPorts;
@@ -107,7 +107,7 @@ public sealed class PortCommandSpecs
     }
 
     [Fact]
-    public async Task A_closed_port_can_be_opened_again_at_once()
+    public async Task A_closed_port_can_be_reopened_immediately()
     {
         await using var worker = await CommandedWorker.StartAsync("port = [0, 0], worker.handler = echo");
         var port = worker.Node.BusinessPorts[0];
@@ -122,7 +122,7 @@ public sealed class PortCommandSpecs
     }
 
     [Fact]
-    public async Task A_port_that_is_drained_tells_its_clients_and_closes_those_that_are_left()
+    public async Task Draining_a_port_sends_1001_to_its_clients_and_drops_the_rest_at_the_deadline()
     {
         var release = new TaskCompletionSource();
         var handler = new ScriptedHandler(neverBlocks: false)
@@ -159,7 +159,7 @@ public sealed class PortCommandSpecs
     }
 
     [Fact]
-    public async Task A_client_of_a_drained_port_has_that_long_to_close_its_side()
+    public async Task A_client_of_a_drained_port_has_the_whole_drain_period_to_close()
     {
         var time = new FakeTimeProvider();
         await using var worker = await CommandedWorker.StartAsync("port = [0, 0], worker { handler = echo, readerWriters = 1 }", time: time);

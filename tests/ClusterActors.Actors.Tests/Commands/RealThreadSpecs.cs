@@ -8,7 +8,7 @@ namespace ClusterActors.Actors.Tests.Commands;
 public sealed class RealThreadSpecs
 {
     [Fact]
-    public async Task A_worker_thread_is_a_thread_of_the_system()
+    public async Task Thread_commands_start_and_stop_operating_system_threads()
     {
         Requires.Linux("/proc");
         await Eventually.EqualsAsync(0, Count, "threads of earlier tests");

@@ -13,7 +13,7 @@ public sealed class ThreadCommandSpecs
     };
 
     [Fact]
-    public async Task Threads_are_added_and_removed_and_the_next_report_says_so()
+    public async Task Added_and_removed_threads_appear_in_the_next_report()
     {
         await using var worker = await CommandedWorker.StartAsync("worker.threads = 2");
 
@@ -24,7 +24,7 @@ public sealed class ThreadCommandSpecs
     }
 
     [Fact]
-    public async Task The_last_one_stays_and_there_is_a_bound()
+    public async Task Removing_the_last_thread_or_exceeding_maxThreads_is_refused()
     {
         await using var worker = await CommandedWorker.StartAsync("worker { threads = 2, maxThreads = 4 }");
 
@@ -38,7 +38,7 @@ public sealed class ThreadCommandSpecs
     }
 
     [Fact]
-    public async Task Added_threads_take_clients_that_are_there_already()
+    public async Task Existing_clients_move_to_added_threads()
     {
         await using var worker = await CommandedWorker.StartAsync("worker.threads = 1", Echo());
         var clients = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => FramePeer.OpenAsync(worker.Node.BusinessPort)));
@@ -75,7 +75,7 @@ public sealed class ThreadCommandSpecs
     }
 
     [Fact]
-    public async Task A_thread_whose_handler_blocks_finishes_what_it_has_while_new_work_goes_elsewhere()
+    public async Task A_removed_thread_finishes_its_blocked_call_while_new_work_goes_to_other_threads()
     {
         var release = new TaskCompletionSource();
         var handler = new ScriptedHandler(neverBlocks: false)
@@ -113,7 +113,7 @@ public sealed class ThreadCommandSpecs
     }
 
     [Fact]
-    public async Task A_number_is_never_used_again()
+    public async Task The_number_of_a_removed_thread_is_not_reused()
     {
         await using var worker = await CommandedWorker.StartAsync("worker.threads = 2", Echo());
         await worker.DoAsync("action=3&count=1");
@@ -127,7 +127,7 @@ public sealed class ThreadCommandSpecs
     }
 
     [Fact]
-    public async Task No_message_is_lost_or_out_of_order_while_the_number_changes_again_and_again()
+    public async Task No_message_is_lost_or_reordered_while_the_thread_count_changes_repeatedly()
     {
         const int Clients = 12;
         await using var worker = await CommandedWorker.StartAsync("worker { threads = 2, readerWriters = 2 }", Echo());

@@ -9,7 +9,7 @@ public class ConfigurationLoaderSpecs
     public class Layers
     {
         [Fact]
-        public void A_file_lies_over_the_defaults_and_set_over_the_file()
+        public void A_file_overrides_the_defaults_and_set_overrides_the_file()
         {
             var settings = Loading.Text(
                 "clusterActors { worker { threads = 2, readerWriters = 2 } }", "worker.threads=3").Settings;
@@ -41,7 +41,7 @@ public class ConfigurationLoaderSpecs
     public class Include
     {
         [Fact]
-        public void Is_relative_to_the_file_that_names_it()
+        public void An_include_path_is_relative_to_the_including_file()
         {
             using var files = new TemporaryFiles();
             files.Write("shared/base.hocon", "include \"deeper/limits.hocon\"\nclusterActors.worker.threads = 2");
@@ -54,7 +54,7 @@ public class ConfigurationLoaderSpecs
         }
 
         [Fact]
-        public void Can_stand_inside_a_section()
+        public void An_include_can_appear_inside_a_section()
         {
             using var files = new TemporaryFiles();
             files.Write("worker.inc", "threads = 9");
@@ -68,7 +68,7 @@ public class ConfigurationLoaderSpecs
         [InlineData("include required(\"shared/base.hocon\")")]
         [InlineData("include required( file( \"shared/base.hocon\" ) ) # all of it")]
         [InlineData("include\n  \"shared/base.hocon\", clusterActors.worker.readerWriters = 1")]
-        public void Has_the_forms_of_the_specification(string include)
+        public void The_include_forms_of_the_HOCON_specification_are_accepted(string include)
         {
             using var files = new TemporaryFiles();
             files.Write("shared/base.hocon", "clusterActors.worker.threads = 2");
@@ -77,7 +77,7 @@ public class ConfigurationLoaderSpecs
         }
 
         [Fact]
-        public void Shares_its_values_with_the_file_that_names_it()
+        public void An_included_file_can_substitute_values_of_the_including_file()
         {
             using var files = new TemporaryFiles();
             files.Write("base.hocon", "zone = north\nclusterActors.node = ${zone}-${number}");
@@ -90,7 +90,7 @@ public class ConfigurationLoaderSpecs
         }
 
         [Fact]
-        public void Is_bounded_in_depth_and_size()
+        public void Nested_includes_that_exceed_the_size_limit_are_an_error()
         {
             using var files = new TemporaryFiles();
             files.Write("many.hocon", string.Concat(Enumerable.Repeat("include \"large.hocon\"\n", 20)));
@@ -104,7 +104,7 @@ public class ConfigurationLoaderSpecs
         }
 
         [Fact]
-        public void Of_a_file_that_is_missing_is_a_mistake_at_its_line()
+        public void Including_a_missing_file_is_an_error_at_the_line_of_the_include()
         {
             using var files = new TemporaryFiles();
             var file = files.Write("node.hocon", "\n\ninclude \"absent.hocon\"");
@@ -116,7 +116,7 @@ public class ConfigurationLoaderSpecs
         }
 
         [Fact]
-        public void Of_itself_is_a_mistake()
+        public void A_circular_include_is_an_error()
         {
             using var files = new TemporaryFiles();
             var file = files.Write("node.hocon", "include \"./other.hocon\"");
@@ -127,7 +127,7 @@ public class ConfigurationLoaderSpecs
         }
 
         [Fact]
-        public void Names_the_included_file_in_its_mistakes()
+        public void An_error_in_an_included_file_names_that_file()
         {
             using var files = new TemporaryFiles();
             files.Write("base.hocon", "\nclusterActors.worker.threads = none");
@@ -141,7 +141,7 @@ public class ConfigurationLoaderSpecs
     public class Akka
     {
         [Fact]
-        public void Its_section_is_handed_on_and_set_reaches_it()
+        public void The_akka_section_is_passed_to_Akka_and_set_can_override_it()
         {
             var akka = Loading.Text(
                 """
@@ -169,7 +169,7 @@ public class ConfigurationLoaderSpecs
         [InlineData("x = [{ y = 1 }, { y = 2, z = [3] }]")]
         [InlineData("x { y = 1 }\nx { z = 2 }")]
         [InlineData("x { y { } }")]
-        public void Its_values_mean_what_they_mean_to_Akka(string text)
+        public void Values_in_the_akka_section_are_parsed_as_Akka_parses_them(string text)
         {
             var ours = Loading.Text($"akka {{\n{text}\n}}").Akka;
             var theirs = ConfigurationFactory.ParseString($"akka {{\n{text}\n}}");
@@ -183,13 +183,13 @@ public class ConfigurationLoaderSpecs
             : value.GetString() is { } text ? $"'{text}'" : "null";
 
         [Fact]
-        public void It_is_empty_when_nothing_is_written() => Assert.True(Loading.File(null, []).Akka.IsEmpty);
+        public void The_Akka_configuration_is_empty_by_default() => Assert.True(Loading.File(null, []).Akka.IsEmpty);
     }
 
     public class AFile
     {
         [Fact]
-        public void That_is_missing_is_a_mistake_that_names_it()
+        public void A_missing_file_is_an_error_that_names_the_file()
         {
             var error = Assert.Single(Loading.Errors(() => Loading.File("/no/such/node.hocon", [])));
 
@@ -197,7 +197,7 @@ public class ConfigurationLoaderSpecs
         }
 
         [Fact]
-        public void That_cannot_be_parsed_is_a_mistake_at_its_line()
+        public void A_syntax_error_is_reported_with_its_line()
         {
             using var files = new TemporaryFiles();
             var file = files.Write("node.hocon", "clusterActors {\n  worker {\n    threads = 1\n}\n");
@@ -211,16 +211,16 @@ public class ConfigurationLoaderSpecs
         [InlineData("")]
         [InlineData("# clusterActors { clustersRole = 1 }\n\n")]
         [InlineData("zone = north\n")]
-        public void That_sets_nothing_starts_no_manager(string text) => Assert.EndsWith(
+        public void A_file_without_settings_is_an_error(string text) => Assert.EndsWith(
             "node.hocon: the file contains no settings and may be truncated; to use the defaults, omit the file or write clusterActors { }.",
             Assert.Single(Loading.Errors(() => Loading.Text(text))).Sentence,
             StringComparison.Ordinal);
 
         [Fact]
-        public void That_has_an_empty_section_leaves_the_defaults() => Assert.Empty(Loading.Text("clusterActors { }").Settings.Changed);
+        public void A_file_with_an_empty_section_keeps_the_defaults() => Assert.Empty(Loading.Text("clusterActors { }").Settings.Changed);
 
         [Fact]
-        public void In_another_code_page_is_refused_with_its_line_unless_only_comments_are()
+        public void Invalid_UTF8_is_refused_with_its_line_unless_it_is_in_a_comment()
         {
             using var files = new TemporaryFiles();
             var file = files.Write("node.hocon", "");
@@ -235,7 +235,7 @@ public class ConfigurationLoaderSpecs
         }
 
         [Fact]
-        public void Saved_by_Windows_is_the_same_file()
+        public void A_UTF16_file_with_Windows_line_endings_is_read()
         {
             using var files = new TemporaryFiles();
             var file = files.Write("node.hocon", "");
@@ -248,7 +248,7 @@ public class ConfigurationLoaderSpecs
     public class NamesOfOnesOwn
     {
         [Fact]
-        public void Are_there_to_be_put_into_values_and_set_can_change_them()
+        public void Custom_variables_are_substituted_and_set_can_override_them()
         {
             const string text = "zone = north, fleet { size = 4, name = f1 }\nclusterActors { node = ${zone}-1, worker.threads = ${fleet.size} }";
 
@@ -257,7 +257,7 @@ public class ConfigurationLoaderSpecs
         }
 
         [Fact]
-        public void That_nothing_refers_to_are_warned_about()
+        public void An_unused_variable_causes_a_warning()
         {
             var settings = Loading.Text("zone = north\nclusterActors.node = w1").Settings;
 
@@ -269,11 +269,11 @@ public class ConfigurationLoaderSpecs
         [Theory]
         [InlineData("clusteractors { host = a, clustersHost = ${clusteractors.host} }", "clusterActors")]
         [InlineData("clusterActors { }, Akka { loglevel = DEBUG, stdout-loglevel = ${Akka.loglevel} }", "akka")]
-        public void That_are_nearly_the_name_of_a_section_are_mistakes(string text, string meant) =>
+        public void A_section_name_in_the_wrong_case_is_an_error_with_a_suggestion(string text, string meant) =>
             Assert.Equal($"this section is unknown (did you mean {meant}?)", Assert.Single(Loading.Errors(() => Loading.Text(text))).Problem);
 
         [Fact]
-        public void That_may_be_settings_in_the_wrong_place_are_mistakes() => Assert.Equal(
+        public void A_setting_outside_clusterActors_is_an_error_with_a_suggestion() => Assert.Equal(
             ["this key is unknown (did you mean clusterActors.port?)", "this section is unknown (did you mean clusterActors.worker?)"],
             Loading.Errors(() => Loading.Text("port = 9191\nworker { threads = 4 }")).Select(error => error.Problem));
     }
@@ -287,11 +287,11 @@ public class ConfigurationLoaderSpecs
         [InlineData("port = ${clusterActors.port} [7072]", "9090,7072")]
         [InlineData("port.0 = 7070, port.1 = 7071", "7070,7071")]
         [InlineData("port = null", "9090")]
-        public void Keep_what_stood_there(string text, string ports) =>
+        public void A_list_can_be_appended_to_set_by_index_or_reset(string text, string ports) =>
             Assert.Equal(ports, string.Join(',', Loading.Text($"clusterActors {{\n{text}\n}}").Settings.Ports));
 
         [Fact]
-        public void Are_an_option_too() => Assert.Equal([9090, 9091], Loading.Sets("port+=9091").Ports);
+        public void Set_can_append_to_a_list() => Assert.Equal([9090, 9091], Loading.Sets("port+=9091").Ports);
     }
 
     public class Null
@@ -301,10 +301,10 @@ public class ConfigurationLoaderSpecs
         [InlineData("node = w1, node = null")]
         [InlineData("worker = null")]
         [InlineData("worker = null, worker { threads = 0 }")]
-        public void Is_the_default(string text) => Assert.Empty(Loading.Text($"clusterActors {{ {text} }}").Settings.Changed);
+        public void Null_resets_a_setting_to_its_default(string text) => Assert.Empty(Loading.Text($"clusterActors {{ {text} }}").Settings.Changed);
 
         [Fact]
-        public void Between_quotes_is_a_name() => Assert.Equal("null", Loading.Text("clusterActors.node = \"null\"").Settings.Node);
+        public void Quoted_null_is_a_string() => Assert.Equal("null", Loading.Text("clusterActors.node = \"null\"").Settings.Node);
     }
 
     public class Words
@@ -319,7 +319,7 @@ public class ConfigurationLoaderSpecs
         [InlineData("false", false)]
         [InlineData("No", false)]
         [InlineData("0", false)]
-        public void Of_switches_are_those_that_people_and_charts_write(string word, bool isOn)
+        public void Booleans_accept_on_off_true_false_yes_no_1_and_0(string word, bool isOn)
         {
             Assert.Equal(isOn, Loading.Sets($"akkaMember={word}").AkkaMember);
             Assert.Equal(isOn, Loading.Sets($"clustersSwitch={word}").ClustersSwitch);
@@ -334,7 +334,7 @@ public class ConfigurationLoaderSpecs
         [InlineData("1.5 minutes", 90_000)]
         [InlineData("2 min", 120_000)]
         [InlineData("1 hour", 3_600_000)]
-        public void Of_times_have_every_unit(string time, int milliseconds) =>
+        public void Durations_accept_short_and_long_unit_names(string time, int milliseconds) =>
             Assert.Equal(milliseconds, Loading.Sets($"report.interval={time}").Report.Interval.TotalMilliseconds);
 
         [Theory]
@@ -348,28 +348,28 @@ public class ConfigurationLoaderSpecs
         [InlineData("64000 KB", 64_000_000)]
         [InlineData("64000000", 64_000_000)]
         [InlineData("64000000 B", 64_000_000)]
-        public void Of_sizes_are_powers_of_two_or_ten_as_HOCON_has_them(string size, int bytes) =>
+        public void Size_units_are_powers_of_two_or_ten_as_in_HOCON(string size, int bytes) =>
             Assert.Equal(bytes, Loading.Sets($"store.memory={size}").Store.Memory);
 
         [Fact]
-        public void Of_sizes_are_shown_with_their_bytes() =>
+        public void A_changed_size_is_also_shown_in_bytes() =>
             Assert.Equal("64MB (64000000 bytes)", Assert.Single(Loading.Sets("store.memory=64MB").Changed).Value);
 
         [Theory]
         [InlineData("worker.threads=\" 4 \"", 4)]
         [InlineData("worker.threads=4.0", 4)]
         [InlineData("worker.threads=2e1", 20)]
-        public void Of_numbers_are_those_of_JSON_and_text(string set, int threads) => Assert.Equal(threads, Loading.Sets(set).Worker.Threads);
+        public void Whole_numbers_accept_quoted_decimal_and_exponent_forms(string set, int threads) => Assert.Equal(threads, Loading.Sets(set).Worker.Threads);
 
         [Fact]
-        public void Of_choices_have_any_case() =>
+        public void Choices_are_case_insensitive() =>
             Assert.Equal((BindScope.Any, "chat"), (Loading.Sets("bind=ANY").Bind, Loading.Sets("worker.handler=Chat").Worker.Handler));
     }
 
-    public class WhatChanged
+    public class Differences
     {
         [Fact]
-        public void Is_listed_with_its_default_and_where_it_was_written()
+        public void A_changed_setting_is_listed_with_its_default_and_its_source()
         {
             var settings = Loading.Sets("worker.threads=4", "port=[7070, 7071]");
 
@@ -382,7 +382,7 @@ public class ConfigurationLoaderSpecs
         }
 
         [Fact]
-        public void Leaves_out_a_default_that_is_written_differently() =>
+        public void A_default_value_in_another_notation_is_not_listed_as_changed() =>
             Assert.Empty(Loading.Sets("report.interval=1000ms", "connection.outputLimit=4096KiB", "port=9090").Changed);
     }
 }

@@ -8,7 +8,7 @@ public class ConfigurationSummarySpecs
     public class Describe
     {
         [Fact]
-        public void Says_what_a_node_without_configuration_will_be() => Assert.Equal(
+        public void The_summary_describes_a_node_with_default_settings() => Assert.Equal(
             [
                 "Node box-9292 will be both a manager and a worker (clustersRole 3).",
                 "It opens port 9090 on loopback only (127.0.0.1) for clients, and advertises 127.0.0.1.",
@@ -22,7 +22,7 @@ public class ConfigurationSummarySpecs
             ConfigurationSummary.Describe(Loading.Sets()));
 
         [Fact]
-        public void Says_that_a_worker_of_another_machine_cannot_be_reached_by_servers() => Assert.Equal(
+        public void The_summary_warns_that_other_nodes_cannot_reach_a_remote_worker_without_a_secret() => Assert.Equal(
             [
                 "Node w will be a worker (clustersRole 1): it serves clients and reports to its managers.",
                 "It opens any free port, port 7071 on every address of this machine for clients, and advertises 10.0.0.2.",
@@ -44,7 +44,7 @@ public class ConfigurationSummarySpecs
                 "node=w", "host=10.0.0.2", "port=[0, 7071]", "clustersRole=1", "clustersServer=10.0.0.1:9292")));
 
         [Fact]
-        public void Says_that_a_lone_server_opens_no_cluster_port_and_dials_nobody() => Assert.Equal(
+        public void The_summary_of_a_standalone_worker_shows_no_cluster_port_and_no_links() => Assert.Equal(
             [
                 "Node box-9090 will be a standalone worker (clustersSwitch 0), without a fleet or a cluster port.",
                 "It opens port 9090 on loopback only (127.0.0.1) for clients, and advertises 127.0.0.1.",
@@ -54,7 +54,7 @@ public class ConfigurationSummarySpecs
             ConfigurationSummary.Describe(Loading.Sets("clustersSwitch=0")).Take(4));
 
         [Fact]
-        public void Says_that_a_manager_may_be_alone_and_silent_to_clients() => Assert.Equal(
+        public void The_summary_describes_a_single_manager_without_a_client_port() => Assert.Equal(
             [
                 "Node box-9292 will be a manager (clustersRole 2): it manages the workers and runs no handler.",
                 "It opens no client port.",
@@ -65,12 +65,12 @@ public class ConfigurationSummarySpecs
             ConfigurationSummary.Describe(Loading.Sets("clustersRole=2", "port=[]", "clustersServer=[]")).Take(5));
 
         [Fact]
-        public void Says_that_a_server_is_known_by_its_links_alone() => Assert.Contains(
+        public void The_summary_reports_monitoring_through_links_only_when_akkaMember_is_off() => Assert.Contains(
             "It does not join the Akka.Cluster (akkaMember off) and is monitored through its links only.",
             ConfigurationSummary.Describe(Loading.Sets("akkaMember=off")));
 
         [Fact]
-        public void Says_how_far_commands_may_go_and_where_their_changes_are_kept() => Assert.Contains(
+        public void The_summary_shows_the_limits_of_commands_and_where_their_changes_are_saved() => Assert.Contains(
             "Commands can scale it up to 300 worker threads, 65 event loops and 3 client ports; "
                 + $"their changes are saved in {Path.Combine("/srv/data", "a%3A1")} and survive a restart.",
             ConfigurationSummary.Describe(Loading.Sets(
@@ -79,14 +79,14 @@ public class ConfigurationSummarySpecs
         [Theory]
         [InlineData("clustersSwitch=0")]
         [InlineData("clustersRole=2")]
-        public void Says_nothing_of_commands_where_there_are_none(string set) => Assert.DoesNotContain(
+        public void The_summary_omits_commands_for_a_standalone_worker_or_a_pure_manager(string set) => Assert.DoesNotContain(
             ConfigurationSummary.Describe(Loading.Sets(set)), line => line.StartsWith("Commands", StringComparison.Ordinal));
     }
 
     public class Warnings
     {
         [Fact]
-        public void Tell_what_an_open_port_for_people_gives_away()
+        public void An_unprotected_HTTP_port_on_the_network_causes_two_warnings()
         {
             var warnings = ConfigurationSummary.Warnings(Loading.Sets("http.host=0.0.0.0"));
             Assert.Equal(2, warnings.Count);
@@ -103,7 +103,7 @@ public class ConfigurationSummarySpecs
         [InlineData("There are only two voters", "clustersServer=127.0.0.1:9292,127.0.0.1:9293")]
         [InlineData("There are only two voters", "clustersWitness=127.0.0.1:9293")] // whatever they are
         [InlineData("4 voters tolerate no more failures than 3", "clustersServer=127.0.0.1:9292,127.0.0.1:9293,127.0.0.1:9294", "clustersWitness=127.0.0.1:9295")]
-        public void Are_given_for_what_is_allowed_and_risky(string part, params string[] sets) =>
+        public void A_valid_but_risky_setting_causes_a_warning(string part, params string[] sets) =>
             Assert.Contains(part, Assert.Single(ConfigurationSummary.Warnings(Loading.Sets(sets))), StringComparison.Ordinal);
 
         [Theory]
@@ -111,7 +111,7 @@ public class ConfigurationSummarySpecs
         [InlineData("rw-r-----", false)]
         [InlineData("rw-------", false)]
         [UnsupportedOSPlatform("windows")]
-        public void Are_given_once_for_a_secret_that_every_user_of_the_machine_can_read(string mode, bool isWarnedAbout)
+        public void A_world_readable_secret_file_causes_one_warning(string mode, bool isWarnedAbout)
         {
             Requires.Linux("file modes");
             using var files = new TemporaryFiles();
@@ -132,7 +132,7 @@ public class ConfigurationSummarySpecs
         [InlineData("clustersPort=0")]
         [InlineData("clustersServer=127.0.0.1:9292,127.0.0.1:9293", "clustersWitness=127.0.0.1:9294")] // two managers and a third voter
         [InlineData("clustersSwitch=0", "clustersServer=127.0.0.1:9292,127.0.0.1:9293")] // nobody votes
-        public void Are_not_given_for_what_is_harmless(params string[] sets) =>
+        public void Harmless_settings_cause_no_warning(params string[] sets) =>
             Assert.Empty(ConfigurationSummary.Warnings(Loading.Sets(sets)));
     }
 }

@@ -39,10 +39,10 @@ public class HostAndPortSpecs
     [InlineData("a..b:80")]
     [InlineData("ho st:80")]
     [InlineData("host\n:80")]
-    public void Anything_else_is_refused(string text) => Assert.False(HostAndPort.TryParse(text, out _));
+    public void An_invalid_address_is_refused(string text) => Assert.False(HostAndPort.TryParse(text, out _));
 
     [Property]
-    public void No_text_at_all_makes_it_throw(string? text)
+    public void TryParse_never_throws_and_a_parsed_address_round_trips(string? text)
     {
         if (HostAndPort.TryParse(text ?? string.Empty, out var address))
         {
@@ -52,7 +52,7 @@ public class HostAndPortSpecs
     }
 
     [Fact]
-    public void It_cannot_be_made_wrong()
+    public void The_constructor_rejects_an_invalid_host_or_port()
     {
         Assert.Throws<ArgumentOutOfRangeException>(() => new HostAndPort("host", 0));
         Assert.Throws<ArgumentOutOfRangeException>(() => new HostAndPort("host", 65536));

@@ -84,7 +84,7 @@ public class MistakeSpecs
         [InlineData("compat.allocationReply=json", "it is not a valid option; expected parameters or cshbbrain.")]
         [InlineData("compat.maxClientCount=-5", "it is out of range; expected a whole number from 1 to 1000000.")]
         [InlineData("compat.lateAfter=90", "a duration needs a unit, as in 90ms or 90s; expected a duration from 1s to 1h.")]
-        public void Is_named_with_its_source_its_key_its_value_and_what_is_allowed(string set, string problem)
+        public void An_invalid_value_is_reported_with_its_source_key_and_allowed_values(string set, string problem)
         {
             var error = Assert.Single(Loading.Errors(() => Loading.Sets(set)));
 
@@ -99,7 +99,7 @@ public class MistakeSpecs
         [InlineData("operatorSecretFile")]
         [InlineData("viewerSecretFile")]
         [InlineData("pushSecretFile")]
-        public void Has_no_meaning_where_the_servers_have_none(string key)
+        public void An_operator_viewer_or_push_secret_requires_the_fleet_secret(string key)
         {
             using var files = new TemporaryFiles();
             var file = files.Write("some.secret", "0123456789abcdef");
@@ -110,7 +110,7 @@ public class MistakeSpecs
         }
 
         [Fact]
-        public void Is_what_it_takes_to_hide_the_fleet_from_others()
+        public void Turning_anonymousView_off_requires_the_fleet_secret()
         {
             Assert.Equal(
                 "--set security.anonymousView=off: clusterActors.security.anonymousView = off: without secretFile, anyone who can reach the port can view the fleet; expected on, or secretFile to be set too.",
@@ -131,7 +131,7 @@ public class MistakeSpecs
         [InlineData("clusterPort=1", "clusterActors.clustersPort")] // as most would spell it
         [InlineData("links.forgetAfters=1", "clusterActors.manager.forgetAfter")] // both
         [InlineData("security.tls.certificate=x", "clusterActors.tls")] // a whole section
-        public void Is_refused_with_the_key_that_was_probably_meant(string set, string meant) =>
+        public void A_misspelled_key_is_refused_with_a_suggestion(string set, string meant) =>
             Assert.Contains(
                 $"this key is unknown (did you mean {meant}?);",
                 Assert.Single(Loading.Errors(() => Loading.Sets(set))).Sentence,
@@ -140,7 +140,7 @@ public class MistakeSpecs
         [Theory]
         [InlineData("security.quota=x", "clusterActors.security", "secretFile, operatorSecretFile, viewerSecretFile, pushSecretFile, anonymousView, insecure, allowedOrigins, secondSecretFile, secondOperatorSecretFile, secondViewerSecretFile, secondPushSecretFile, trustedProxies")]
         [InlineData("report.zzzz=1", "clusterActors.report", "interval")]
-        public void Is_refused_with_those_of_its_section_where_none_is_near(string set, string section, string known) =>
+        public void An_unknown_key_without_a_close_match_is_refused_with_the_keys_of_its_section(string set, string section, string known) =>
             Assert.EndsWith(
                 $": this key is unknown; expected a key of {section}: {known}.",
                 Assert.Single(Loading.Errors(() => Loading.Sets(set))).Sentence,
@@ -149,7 +149,7 @@ public class MistakeSpecs
         [Theory]
         [InlineData("dashboard { port = 1 }")]
         [InlineData("http.rate = 1")]
-        public void Of_a_later_version_is_not_taken_silently(string hocon) =>
+        public void A_key_of_a_later_version_is_refused_as_unknown(string hocon) =>
             Assert.Contains(
                 "this key is unknown",
                 Assert.Single(Loading.Errors(() => Loading.Text($"clusterActors {{ {hocon} }}"))).Sentence,
@@ -159,7 +159,7 @@ public class MistakeSpecs
     public class SeveralMistakes
     {
         [Fact]
-        public void Are_all_named_together_with_their_lines()
+        public void All_errors_are_reported_together_with_their_lines()
         {
             using var files = new TemporaryFiles();
             var file = files.Write("bad.hocon", """
@@ -191,7 +191,7 @@ public class MistakeSpecs
         }
 
         [Fact]
-        public void Are_named_up_to_fifty_and_then_counted()
+        public void The_first_fifty_errors_are_listed_and_the_rest_are_counted()
         {
             var errors = Loading.Errors(() => Loading.Text($"clusterActors {{\n{string.Concat(Enumerable.Range(0, 60_000).Select(key => $"k{key} = 1\n"))}}}"));
 
@@ -201,7 +201,7 @@ public class MistakeSpecs
         }
 
         [Fact]
-        public void Quote_only_the_beginning_of_a_long_value()
+        public void An_error_truncates_a_long_value()
         {
             var error = Assert.Single(Loading.Errors(() => Loading.Text($"clusterActors.worker.threads = {new string('x', 500_000)}")));
 
@@ -209,7 +209,7 @@ public class MistakeSpecs
         }
 
         [Fact]
-        public void Are_the_message_of_the_exception()
+        public void The_exception_message_lists_all_errors()
         {
             var exception = Assert.Throws<ConfigurationException>(() => Loading.Sets("clustersRole=7", "worker.threads=x"));
 
@@ -229,7 +229,7 @@ public class MistakeSpecs
         [InlineData("it is above maxThreads", "worker.threads=257")]
         [InlineData("it is above maxReaderWriters", "worker.readerWriters=65")]
         [InlineData("2 ports are listed", "port=[0, 0]", "worker.maxPorts=1")]
-        public void That_cannot_work_is_refused(string problem, params string[] sets) =>
+        public void An_invalid_combination_of_settings_is_refused(string problem, params string[] sets) =>
             Assert.StartsWith(problem, Assert.Single(Loading.Errors(() => Loading.Sets(sets))).Problem, StringComparison.Ordinal);
 
         [Theory]
@@ -240,6 +240,6 @@ public class MistakeSpecs
         [InlineData("clustersRole=1", "clustersPort=9301")] // a manager on the same machine
         [InlineData("worker.threads=300", "worker.maxThreads=300")]
         [InlineData("worker.threads=0", "worker.maxThreads=1")] // fewer than there are cores
-        public void That_works_is_taken(params string[] sets) => Assert.NotNull(Loading.Sets(sets));
+        public void A_valid_combination_of_settings_is_accepted(params string[] sets) => Assert.NotNull(Loading.Sets(sets));
     }
 }

@@ -10,7 +10,7 @@ public class NodeSettingsSpecs
     public class FromAnAkkaConfiguration
     {
         [Fact]
-        public void Sections_of_both_layers_are_read_over_the_defaults()
+        public void A_configuration_and_its_fallback_both_override_the_defaults()
         {
             var config = ConfigurationFactory.ParseString("clusterActors { node = a, port = [1, 2] }")
                 .WithFallback(ConfigurationFactory.ParseString("clusterActors { node = b\n worker { threads = 7 } }\n akka { }"));
@@ -24,10 +24,10 @@ public class NodeSettingsSpecs
         }
 
         [Fact]
-        public void An_empty_one_gives_the_defaults() => Assert.Equal(9292, NodeSettings.Create(Config.Empty, "code").ClustersPort);
+        public void An_empty_configuration_gives_the_defaults() => Assert.Equal(9292, NodeSettings.Create(Config.Empty, "code").ClustersPort);
 
         [Fact]
-        public void An_empty_list_is_one_and_null_is_the_default()
+        public void An_empty_list_stays_empty_and_null_gives_the_default()
         {
             var settings = NodeSettings.Create(ConfigurationFactory.ParseString("clusterActors { clustersServer = [], clustersPort = null }"), "code");
 
@@ -36,7 +36,7 @@ public class NodeSettingsSpecs
         }
 
         [Fact]
-        public void Mistakes_carry_the_name_the_caller_gave()
+        public void Errors_carry_the_source_name_that_the_caller_passed()
         {
             var config = ConfigurationFactory.ParseString("clusterActors { worker { threads = 9999 } }\n other { a = 1 }");
 
@@ -49,7 +49,7 @@ public class NodeSettingsSpecs
         }
 
         [Fact]
-        public void A_substitution_that_contains_itself_is_a_mistake()
+        public void A_substitution_that_contains_itself_is_an_error()
         {
             var config = ConfigurationFactory.ParseString("clusterActors { node = ${?NODE} }");
 
@@ -70,14 +70,14 @@ public class NodeSettingsSpecs
         [InlineData("сервис1", "1-714081c7-9292")]
         [InlineData("电脑", "d48f1dcf-9292")]
         [InlineData("a234567890123456789012345678901234567890123456789012345678901234", "a2345678901234567890123456789012345678901234567890-d882fd43-9292")] // 64 at most
-        public void Is_made_of_the_machine_and_the_cluster_port(string machine, string node) =>
+        public void The_default_id_consists_of_the_machine_name_and_the_cluster_port(string machine, string node) =>
             Assert.Equal(node, ConfigurationLoader.Load(null, [], _ => null, machine).Settings.Node);
 
         [Theory]
         [InlineData("ws1.east", "ws1-9292")]
         [InlineData("my box's", "my-box-s-9292")]
         [InlineData("电脑", "---9292")]
-        public void Of_a_server_that_has_run_before_is_the_one_of_its_directory(string machine, string before)
+        public void An_upgraded_node_keeps_the_old_default_id_of_its_data_directory(string machine, string before)
         {
             using var files = new TemporaryFiles();
             string[] sets = [$"dataDirectory={files.Root}"];
@@ -96,7 +96,7 @@ public class NodeSettingsSpecs
         }
 
         [Fact]
-        public void Takes_the_business_port_where_the_cluster_port_is_any_free_one() =>
+        public void The_default_id_uses_the_client_port_when_the_cluster_port_is_0() =>
             Assert.Equal("box-9090", Loading.Sets("clustersPort=0").Node);
     }
 
@@ -111,7 +111,7 @@ public class NodeSettingsSpecs
         [InlineData("fd00::5", "on", "::", "::")]
         [InlineData("server.example", "on", "::", "::")]
         [InlineData("127.0.0.1", "on", "127.0.0.1", "::")] // said in so many words
-        public void Follow_the_host_and_whether_insecurity_is_meant(string host, string insecure, string business, string clusters)
+        public void Bind_addresses_depend_on_the_host_and_the_insecure_setting(string host, string insecure, string business, string clusters)
         {
             var settings = Loading.Sets($"host={host}", $"security.insecure={insecure}");
 
@@ -122,7 +122,7 @@ public class NodeSettingsSpecs
         [Theory]
         [InlineData("192.168.1.5", "::")]
         [InlineData("127.0.0.1", "127.0.0.1")] // nobody on another machine is told of it
-        public void Of_the_cluster_port_are_all_where_others_must_prove_who_they_are(string host, string clusters)
+        public void With_a_secret_the_cluster_port_binds_to_all_addresses_unless_the_host_is_loopback(string host, string clusters)
         {
             using var files = new TemporaryFiles();
 
@@ -135,7 +135,7 @@ public class NodeSettingsSpecs
         [Theory]
         [InlineData("127.0.0.1", "any", "::")]
         [InlineData("192.168.1.5", "loopback", "127.0.0.1")]
-        public void Of_the_business_ports_are_what_bind_says_whatever_the_host(string host, string bind, string business) =>
+        public void Client_ports_follow_the_bind_setting_regardless_of_the_host(string host, string bind, string business) =>
             Assert.Equal(IPAddress.Parse(business), Loading.Sets($"host={host}", $"bind={bind}").BusinessBindAddress);
     }
 }

@@ -14,7 +14,7 @@ public class PublicAddressSpecs
     [InlineData("https://chat.example.com/worker-1", "wss://chat.example.com/worker-1 wss://chat.example.com/worker-1")]
     [InlineData("WSS://chat.example.com/{port}", "wss://chat.example.com/7070 wss://chat.example.com/8443")]
     [InlineData("http://10.0.0.7:{port}/", "ws://10.0.0.7:7070/ ws://10.0.0.7:8443/")]
-    public void Clients_from_outside_are_told(string written, string told)
+    public void The_public_address_determines_the_advertised_URL_of_each_port(string written, string told)
     {
         Assert.True(PublicAddress.TryParse(written, out var address));
 
@@ -24,7 +24,7 @@ public class PublicAddressSpecs
     }
 
     [Fact]
-    public void Nothing_is_told_where_address_and_port_say_it_all()
+    public void No_URL_is_advertised_without_a_public_address_or_TLS()
     {
         Assert.True(PublicAddress.TryParse("", out var address));
 
@@ -40,7 +40,7 @@ public class PublicAddressSpecs
     [InlineData("wss://a.example.com,wss://b.example.com")]
     [InlineData("chat.example.com/worker-1")]
     [InlineData("chat.example.com:70000")]
-    public void Nothing_else_is_taken(string written)
+    public void An_invalid_public_address_is_refused(string written)
     {
         Assert.False(PublicAddress.TryParse(written, out _));
 

@@ -10,7 +10,7 @@ public class ReferenceDefaultsSpecs
     private readonly NodeSettings _settings = Loading.Sets();
 
     [Fact]
-    public void A_node_without_configuration_is_a_manager_that_works_on_loopback()
+    public void A_node_without_configuration_is_both_manager_and_worker_on_loopback()
     {
         Assert.Equal("box-9292", _settings.Node);
         Assert.Equal("127.0.0.1", _settings.Host);

@@ -12,7 +12,7 @@ public sealed class ReloadPlanSpecs : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public void Reloadable_settings_change_and_the_others_are_named_until_a_restart()
+    public void Reloadable_settings_are_applied_and_the_others_are_listed_as_needing_a_restart()
     {
         var read = Load("worker.maxClientCount=5", "worker.threads=3", "akka.loglevel=debug", "akka.log-dead-letters=7");
 

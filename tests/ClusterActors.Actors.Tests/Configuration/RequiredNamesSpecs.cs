@@ -8,7 +8,7 @@ public class RequiredNamesSpecs
     public class ClustersSwitch
     {
         [Fact]
-        public void Zero_is_a_lone_business_server()
+        public void ClustersSwitch_0_makes_a_standalone_worker()
         {
             var settings = Loading.Sets("clustersSwitch=0");
 
@@ -18,10 +18,10 @@ public class RequiredNamesSpecs
         }
 
         [Fact]
-        public void One_is_a_member_of_a_fleet() => Assert.True(Loading.Sets("clustersSwitch=1").ClustersSwitch);
+        public void ClustersSwitch_1_makes_a_member_of_a_fleet() => Assert.True(Loading.Sets("clustersSwitch=1").ClustersSwitch);
 
         [Fact]
-        public void A_lone_server_is_named_by_its_business_port() =>
+        public void A_standalone_worker_is_named_after_its_client_port() =>
             Assert.Equal("box-7070", Loading.Sets("clustersSwitch=0", "port=7070").Node);
     }
 
@@ -31,7 +31,7 @@ public class RequiredNamesSpecs
         [InlineData("1", NodeRole.Worker, true, false)] // ordinary server: business work only
         [InlineData("2", NodeRole.Manager, false, true)] // managing server: no business work
         [InlineData("3", NodeRole.Both, true, true)] // both duties
-        public void A_number_says_which_duties_run(string written, NodeRole role, bool worker, bool manager)
+        public void ClustersRole_selects_worker_manager_or_both(string written, NodeRole role, bool worker, bool manager)
         {
             var settings = Loading.Sets($"clustersRole={written}", "clustersServer=10.0.0.1:9292");
 
@@ -44,10 +44,10 @@ public class RequiredNamesSpecs
     public class ClustersPort
     {
         [Fact]
-        public void It_is_the_port_servers_talk_on() => Assert.Equal(7292, Loading.Sets("clustersPort=7292").ClustersPort);
+        public void ClustersPort_sets_the_cluster_port() => Assert.Equal(7292, Loading.Sets("clustersPort=7292").ClustersPort);
 
         [Fact]
-        public void Zero_takes_any_free_port() => Assert.Equal(0, Loading.Sets("clustersPort=0").ClustersPort);
+        public void ClustersPort_accepts_0_for_any_free_port() => Assert.Equal(0, Loading.Sets("clustersPort=0").ClustersPort);
     }
 
     public class ClustersServer
@@ -63,7 +63,7 @@ public class RequiredNamesSpecs
         [InlineData("[::1]:9292", 1)] // the bracket opens an address, not a list
         [InlineData("[\"[::1]:9292\"]", 1)] // a list of one
         [InlineData("[]", 0)] // a manager needs no other
-        public void A_text_is_as_good_as_a_list(string written, int count) =>
+        public void ClustersServer_accepts_a_string_or_a_list(string written, int count) =>
             Assert.Equal(count, Loading.Sets($"clustersServer={written}").ClustersServer.Count);
     }
 }

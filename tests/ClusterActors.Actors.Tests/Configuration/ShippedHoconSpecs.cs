@@ -13,7 +13,7 @@ public class ShippedHoconSpecs
 
     [Theory]
     [MemberData(nameof(Files))]
-    public void Every_file_is_free_of_mistakes(string name) => Assert.NotNull(Load(name));
+    public void Every_shipped_file_loads_without_errors(string name) => Assert.NotNull(Load(name));
 
     [Fact]
     public void The_shared_base_has_only_the_four_fleet_settings_at_their_defaults()
@@ -49,7 +49,7 @@ public class ShippedHoconSpecs
     }
 
     [Fact]
-    public void A_lone_server_belongs_to_no_fleet() => Assert.False(Load("lone.hocon").ClustersSwitch);
+    public void The_standalone_configuration_turns_clustersSwitch_off() => Assert.False(Load("lone.hocon").ClustersSwitch);
 
     [Theory]
     [InlineData("worker.hocon", NodeRole.Worker)]
@@ -77,7 +77,7 @@ public class ShippedHoconSpecs
     }
 
     [Fact]
-    public void A_container_takes_its_role_from_the_environment()
+    public void A_container_reads_its_settings_from_the_environment()
     {
         using var files = new TemporaryFiles();
         var secret = files.Write("fleet.secret", "0123456789abcdef");

@@ -35,10 +35,10 @@ public sealed class TlsSettingsSpecs : IDisposable
     }
 
     [Fact]
-    public void Nothing_is_encrypted_unless_it_is_wanted() => Assert.Null(Loading.Sets().Tls.Of(9090));
+    public void TLS_is_off_by_default() => Assert.Null(Loading.Sets().Tls.Of(9090));
 
     [Fact]
-    public void A_port_has_what_it_does_not_say_from_all_and_its_key_belongs_to_its_certificate()
+    public void A_port_inherits_the_common_TLS_settings_but_not_the_key_of_another_certificate()
     {
         var tls = Read($$"""
             certificate = "{{_certificate}}", key = "{{_key}}", clientAuthorities = "{{_authorities}}"
@@ -53,10 +53,10 @@ public sealed class TlsSettingsSpecs : IDisposable
     }
 
     [Fact]
-    public void A_single_port_may_be_the_only_one() => Assert.NotNull(Read($$"""ports.8443.certificate = "{{_whole}}" """) is { Common: null } tls ? tls.Of(8443) : null);
+    public void TLS_can_be_enabled_for_a_single_port_only() => Assert.NotNull(Read($$"""ports.8443.certificate = "{{_whole}}" """) is { Common: null } tls ? tls.Of(8443) : null);
 
     [Fact]
-    public void A_mistake_is_named_where_it_is_and_once()
+    public void An_invalid_TLS_setting_is_reported_once_with_its_key()
     {
         Assert.Contains(
             $"clusterActors.tls.key = \"\": the certificate file holds no private key; set the file that contains the key (with certificate = {_certificate} from ",
@@ -73,7 +73,7 @@ public sealed class TlsSettingsSpecs : IDisposable
     }
 
     [Fact]
-    public void The_summary_says_which_certificate_it_is()
+    public void The_summary_names_the_certificate_and_the_ports_without_TLS()
     {
         var lines = ConfigurationSummary.Describe(Loading.Text($$"""clusterActors.tls { certificate = "{{_certificate}}", key = "{{_key}}", ports { 9090 = off } }""").Settings);
 

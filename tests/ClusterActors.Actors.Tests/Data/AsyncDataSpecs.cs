@@ -19,7 +19,7 @@ public sealed class AsyncDataSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _node!.DisposeAsync();
 
     [Fact]
-    public async Task Texts_bytes_and_json_are_kept()
+    public async Task Text_and_bytes_and_JSON_are_stored_and_read_back()
     {
         await Data.PutAsync("text", "a");
         await Data.PutAsync("bytes", new byte[] { 0, 255 });
@@ -35,7 +35,7 @@ public sealed class AsyncDataSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_entry_is_replaced_only_if_nobody_else_has_changed_it()
+    public async Task A_conditional_put_succeeds_only_if_the_entry_is_unchanged()
     {
         Assert.Equal(DataResult.Written, (await Data.PutAsync("a", "1", EntryCondition.Absent)).Result);
         Assert.Equal(DataResult.Conflict, (await Data.PutAsync("a", "2", EntryCondition.Absent)).Result);
@@ -58,7 +58,7 @@ public sealed class AsyncDataSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_several_add_at_the_same_time_is_all_counted()
+    public async Task Concurrent_additions_all_count_and_adding_to_a_non_integer_throws()
     {
         await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Data.AddAsync("count", 2)));
 

@@ -36,7 +36,7 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_was_put_is_got_until_it_is_removed()
+    public async Task Get_returns_a_stored_value_until_it_is_removed()
     {
         Assert.Equal("ok=0&seq=1&code=not-found&msg=there is no entry of this key", await AskAsync("op=get&seq=1&key=k"));
         Assert.Equal("ok=1&seq=2&version=1.1.1&acks=one", await AskAsync("op=put&seq=2&key=k&value=a%26b"));
@@ -47,7 +47,7 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_write_on_a_condition_is_done_only_if_that_holds()
+    public async Task A_conditional_write_succeeds_only_if_its_condition_is_met()
     {
         const string there = "&msg=the if condition failed; see version for the current version";
         const string nothing = "&msg=the if condition failed; the entry does not exist";
@@ -73,7 +73,7 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     [Theory]
     [InlineData(AckLevel.Local, "local")]
     [InlineData(AckLevel.All, "all")]
-    public async Task A_write_is_answered_with_the_level_that_it_got(AckLevel level, string word)
+    public async Task A_write_reply_contains_the_achieved_acknowledgement_level(AckLevel level, string word)
     {
         Store.Acks = level;
 
@@ -81,7 +81,7 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_value_of_any_bytes_comes_back_in_a_binary_message()
+    public async Task A_value_of_arbitrary_bytes_is_returned_in_a_binary_message()
     {
         byte[] value = [.. Enumerable.Range(0, 256).Select(i => (byte)i), (byte)'\n', 0];
         await Client.SendAsync(DataNode.Binary("op=put&seq=1&key=k", value));
@@ -95,7 +95,7 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_asks_in_binary_is_answered_in_binary()
+    public async Task A_binary_request_gets_a_binary_reply()
     {
         await AskAsync("op=put&key=k&value=text");
 
@@ -114,7 +114,7 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Keys_are_listed_in_parts()
+    public async Task Keys_are_listed_in_pages()
     {
         foreach (var key in (string[])["b/1", "a/2", "a/1,x", "a/%25", "a"])
             await AskAsync($"op=put&key={key}&value=v");
@@ -135,7 +135,7 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task While_the_worker_may_not_serve_it_says_why()
+    public async Task A_refusal_by_the_store_is_returned_with_its_code_and_reason()
     {
         Store.ReadRefusal = DataRefusal.NotReady("the copies are not asked yet; try again in a moment");
         Store.WriteRefusal = DataRefusal.Unavailable("no backup is live, and whenShort is refuse");
@@ -153,7 +153,7 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_request_may_name_whose_data_it_means()
+    public async Task The_origin_parameter_selects_the_store()
     {
         Assert.Equal("ok=1&version=1.1.1&acks=one", await AskAsync("op=put&key=k&value=own"));
         Assert.Equal("ok=1&version=1.1.1&acks=one", await AskAsync("op=put&key=k&value=adopted&origin=worker-2"));
@@ -170,7 +170,7 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     [InlineData("op=get&key=k")]
     [InlineData("op=list")]
     [InlineData("op=watch&key=k")]
-    public async Task Of_data_that_is_elsewhere_it_says_where_behind_what_was_asked_before(string request)
+    public async Task A_request_for_a_remote_store_gets_an_error_naming_its_primary_after_earlier_replies(string request)
     {
         Store.Holds = true;
         await Client.SendTextAsync("op=put&seq=1&key=k&value=v");
@@ -183,7 +183,7 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_store_that_fails_closes_the_client_behind_what_it_was_owed()
+    public async Task A_store_failure_closes_the_client_after_its_pending_replies()
     {
         Store.Holds = true;
         await Client.SendTextAsync("op=put&key=a&value=v");
@@ -212,7 +212,7 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Large_values_asked_for_at_once_all_come_to_a_client_that_reads_slowly()
+    public async Task Pipelined_gets_of_large_values_all_reach_a_slow_client()
     {
         const int size = 900 * 1024;
         const int times = 20;
@@ -233,7 +233,7 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_that_goes_with_writes_outstanding_leaves_them_to_the_store()
+    public async Task Pending_writes_of_a_disconnected_client_are_still_committed()
     {
         Store.Holds = true;
         using (var gone = await _node!.OpenAsync())

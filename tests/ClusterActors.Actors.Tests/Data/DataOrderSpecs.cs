@@ -35,7 +35,7 @@ public sealed class DataOrderSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Writes_are_handed_over_without_waiting_for_those_before_them()
+    public async Task Pipelined_writes_are_submitted_without_waiting_for_earlier_writes()
     {
         await Client.SendAsync([.. Enumerable.Range(0, 10).Select(i => Wire.Text($"op=put&seq={i}&key=k&value={i}"))]);
         await _node!.HasUncommittedAsync(10);
@@ -45,7 +45,7 @@ public sealed class DataOrderSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_read_behind_a_write_waits_for_it_and_a_write_behind_that_does_not_overtake()
+    public async Task A_read_waits_for_the_previous_write_and_the_next_write_waits_for_the_read()
     {
         await Client.SendAsync(
             Wire.Text("op=put&key=k&value=1"), Wire.Text("op=get&key=k"), Wire.Text("op=put&key=k&value=2"), Wire.Text("op=list"), Wire.Text("op=remove&key=k"));
@@ -107,7 +107,7 @@ public sealed class DataOrderSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whatever_clients_send_in_whatever_pieces_each_is_answered_as_if_it_waited_for_every_answer()
+    public async Task Pipelined_requests_in_arbitrary_fragments_get_the_same_replies_as_sequential_ones()
     {
         using var end = new CancellationTokenSource();
         var committing = Task.Run(async () =>
@@ -179,7 +179,7 @@ public sealed class DataOrderSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_is_not_read_on_while_it_is_owed_answers()
+    public async Task Reading_from_a_client_pauses_while_its_replies_are_pending()
     {
         await Client.SendTextAsync("op=put&key=a&value=v");
         await _node!.HasUncommittedAsync(1);

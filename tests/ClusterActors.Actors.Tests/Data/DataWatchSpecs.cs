@@ -41,7 +41,7 @@ public sealed class DataWatchSpecs : IAsyncLifetime
     private Task<string> WriteAsync(string request) => AskAsync(_writer!, request);
 
     [Fact]
-    public async Task Changes_of_a_watched_key_are_pushed_until_it_is_watched_no_more()
+    public async Task Changes_of_a_watched_key_are_pushed_until_unwatch()
     {
         Assert.Equal("ok=1&seq=1", await AskAsync(Watcher, "op=watch&seq=1&key=k"));
         await WriteAsync("op=put&key=k&value=a%26b");
@@ -60,7 +60,7 @@ public sealed class DataWatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_prefix_is_every_key_that_begins_so_and_several_watches_of_one_key_push_once()
+    public async Task A_prefix_watch_matches_all_its_keys_and_overlapping_watches_push_once()
     {
         foreach (var watch in (string[])["prefix=a/", "prefix=a/b", "key=a/b", "prefix=", "prefix=a/"])
             await AskAsync(Watcher, $"op=watch&{watch}");
@@ -80,7 +80,7 @@ public sealed class DataWatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Pushes_come_in_the_kind_of_the_watch_and_bytes_that_are_no_text_in_binary()
+    public async Task Pushes_use_the_message_kind_of_the_watch_and_binary_for_non_text_values()
     {
         await AskAsync(Watcher, "op=watch&key=k");
         using var bytes = await _node!.OpenAsync();
@@ -103,7 +103,7 @@ public sealed class DataWatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Pushes_come_while_the_watcher_waits_for_a_write_of_its_own()
+    public async Task Pushes_arrive_while_the_watcher_waits_for_its_own_write()
     {
         await AskAsync(Watcher, "op=watch&key=k");
         Store.Holds = true;
@@ -117,7 +117,7 @@ public sealed class DataWatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_may_watch_so_much_and_no_more()
+    public async Task A_watch_beyond_the_limit_per_client_is_refused()
     {
         for (var i = 0; i < ClientWatches.MaxWatches; i++)
             Assert.Equal("ok=1", await AskAsync(Watcher, $"op=watch&key=k{i}"));
@@ -130,7 +130,7 @@ public sealed class DataWatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_that_goes_watches_nothing_any_more()
+    public async Task The_watches_of_a_disconnected_client_are_removed()
     {
         await AskAsync(Watcher, "op=watch&key=k");
         await AskAsync(Watcher, "op=watch&prefix=k");
@@ -142,7 +142,7 @@ public sealed class DataWatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_watcher_that_does_not_take_its_pushes_is_closed_and_nobody_else()
+    public async Task A_watcher_that_does_not_read_is_closed_without_affecting_other_watchers()
     {
         using var stuck = await _node!.OpenAsync(receiveBuffer: 4096);
         await AskAsync(stuck, "op=watch&key=k");
@@ -160,7 +160,7 @@ public sealed class DataWatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task When_the_worker_owns_the_data_no_more_its_watchers_are_closed_with_the_reason()
+    public async Task Watchers_are_closed_with_the_reason_when_the_worker_is_no_longer_the_primary()
     {
         await AskAsync(Watcher, "op=watch&key=k");
 
@@ -179,7 +179,7 @@ public sealed class DataWatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Adopted_data_is_watched_by_its_name_and_pushes_carry_that()
+    public async Task An_adopted_store_is_watched_by_its_name_and_pushes_include_that_name()
     {
         await AskAsync(Watcher, "op=watch&key=k");
         await AskAsync(Watcher, "op=watch&key=k&origin=worker-2");

@@ -16,7 +16,7 @@ public sealed class PendingWriteSpecs
     }
 
     [Fact]
-    public void A_store_that_tells_twice_is_heard_once()
+    public void Only_the_first_outcome_of_a_write_is_used()
     {
         var owed = new Owed();
         var write = new PendingWrite(owed, MessageKind.Text, null);

@@ -59,7 +59,7 @@ public sealed class WatchTableSpecs
     }
 
     [Fact]
-    public void A_key_is_no_prefix_and_a_prefix_is_no_key()
+    public void Key_watches_and_prefix_watches_with_the_same_text_are_independent()
     {
         var table = new WatchTable();
         var (byKey, byPrefix) = (new Client(), new Client());
@@ -75,7 +75,7 @@ public sealed class WatchTableSpecs
     }
 
     [Fact]
-    public async Task Who_watches_hears_of_every_change_while_others_come_and_go()
+    public async Task A_watcher_receives_every_change_while_other_watches_are_added_and_removed()
     {
         var table = new WatchTable();
         var stays = new Client();

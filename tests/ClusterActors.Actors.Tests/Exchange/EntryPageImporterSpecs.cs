@@ -10,7 +10,7 @@ public class EntryPageImporterSpecs
     private static readonly PageEntry[] Entries = [new("a"u8.ToArray(), "1"u8.ToArray(), 0), new("b"u8.ToArray(), new byte[] { 0xff }, 60)];
 
     [Fact]
-    public void A_page_is_written_and_answered_with_what_is_there_then_however_often_it_comes()
+    public void Importing_a_page_is_idempotent_and_replies_with_its_count_and_checksum()
     {
         var store = new MemoryStore();
         var adoption = new EntryPageImporter(store);
@@ -23,7 +23,7 @@ public class EntryPageImporterSpecs
     }
 
     [Fact]
-    public void What_the_store_refuses_and_what_is_no_page_are_refused()
+    public void A_store_failure_and_a_malformed_page_are_refused_with_a_reason()
     {
         var adoption = new EntryPageImporter(new MemoryStore { WriteRefusal = DataRefusal.Unavailable("the disk is full") });
 

@@ -54,7 +54,7 @@ public sealed class EntryTransferSpecs : IAsyncLifetime
     private static string ValueOf(CommandOutcome.Done done, string name) => done.Values.Single(value => value.Name == name).Value;
 
     [Fact]
-    public void All_that_is_meant_arrives_and_nothing_else()
+    public void A_transfer_by_prefix_copies_exactly_the_matching_entries()
     {
         var done = Assert.IsType<CommandOutcome.Done>(Send("", _ => null));
 
@@ -64,7 +64,7 @@ public sealed class EntryTransferSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void After_a_failure_it_goes_on_from_where_it_was()
+    public void A_transfer_resumes_from_its_position_after_a_failure()
     {
         var lost = ExchangeReply.Failed(FailureCode.Timeout, "the link was lost");
         var first = Assert.IsType<CommandOutcome.Done>(Send("", page => page == 2 ? lost : null));
@@ -80,7 +80,7 @@ public sealed class EntryTransferSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void Exactly_the_keys_that_are_named_arrive_and_those_that_are_not_there_are_told()
+    public void A_transfer_by_keys_copies_exactly_those_keys_and_reports_the_missing_keys()
     {
         var keys = new EntrySelection.ByKeys(KeyList.Create(["zebra", "user/1,0", "user/07", "user/", "user/03"]));
 
@@ -94,7 +94,7 @@ public sealed class EntryTransferSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void Keys_that_are_named_go_on_after_a_failure_and_each_missing_one_is_told_once()
+    public void A_transfer_by_keys_resumes_after_a_failure_and_reports_each_missing_key_once()
     {
         var lost = ExchangeReply.Failed(FailureCode.Timeout, "the link was lost");
         var named = KeyList.Create([.. _from.Keys("user/").Reverse().SelectMany(key => new[] { key, $"{key}?" })]);
@@ -110,6 +110,6 @@ public sealed class EntryTransferSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void What_does_not_arrive_as_it_was_sent_is_noticed() =>
+    public void A_checksum_mismatch_fails_the_transfer_with_conflict() =>
         Assert.Equal(FailureCode.Conflict, Assert.IsType<CommandOutcome.Refused>(Send("", _ => $"26 {EntryPage.Checksum([])}")).Code);
 }

@@ -96,7 +96,7 @@ public class ExchangeActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task It_holds_no_thread_and_keeps_the_order_of_each_sender()
+    public async Task An_awaiting_exchange_call_frees_its_thread_and_preserves_the_order_per_sender()
     {
         var handler = new Awaiting();
         var exchange = Start(handler);

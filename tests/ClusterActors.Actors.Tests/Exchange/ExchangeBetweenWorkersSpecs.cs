@@ -11,7 +11,7 @@ public sealed class ExchangeBetweenWorkersSpecs
     private static ScriptedHandler Answering(Func<string, ExchangeMessage, ExchangeReply> answer) => new(neverBlocks: false) { Exchange = answer };
 
     [Fact]
-    public async Task Content_goes_to_a_worker_by_its_name_or_its_address_and_the_answer_comes_back()
+    public async Task A_request_reaches_a_worker_by_name_or_address_and_returns_its_reply()
     {
         var (first, second) = (new ScriptedHandler(false), Answering((from, message) => message.Kind == MessageKind.Text ? $"{from}: {message.Text}" : ExchangeReply.Of(message)));
         await using var fleet = await ExchangeFleet.StartAsync(first, second);
@@ -50,7 +50,7 @@ public sealed class ExchangeBetweenWorkersSpecs
     }
 
     [Fact]
-    public async Task Contents_keep_their_order_and_come_once_each()
+    public async Task Requests_arrive_once_each_and_in_order()
     {
         var seen = new ConcurrentQueue<string>();
         var first = new ScriptedHandler(false);
@@ -96,7 +96,7 @@ public sealed class ExchangeBetweenWorkersSpecs
     }
 
     [Fact]
-    public async Task Whoever_does_not_answer_is_told_apart()
+    public async Task Each_kind_of_failed_exchange_has_a_specific_error_code()
     {
         var first = new ScriptedHandler(false);
         await using var fleet = await ExchangeFleet.StartAsync(first, Answering((_, message) => message.Text switch
@@ -128,7 +128,7 @@ public sealed class ExchangeBetweenWorkersSpecs
     }
 
     [Fact]
-    public async Task A_message_for_the_fleet_reaches_every_client_and_one_for_the_workers_their_business_code()
+    public async Task SendToFleet_reaches_every_client_and_TellWorkers_reaches_the_other_handlers()
     {
         var told = new ConcurrentQueue<string>();
         ScriptedHandler first = null!;

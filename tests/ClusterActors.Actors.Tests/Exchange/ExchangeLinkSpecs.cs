@@ -33,7 +33,7 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_link_serves_all_and_is_closed_when_it_was_not_used_for_a_minute()
+    public async Task Requests_share_one_link_that_closes_when_idle()
     {
         var (one, other) = (AskAsync("a"), AskAsync("b"));
         using var far = await AcceptAsync();
@@ -52,7 +52,7 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_was_sent_on_a_link_that_is_lost_is_not_sent_again()
+    public async Task A_request_on_a_lost_link_times_out_and_is_not_resent()
     {
         var lost = AskAsync("a");
         using (var far = await AcceptAsync())
@@ -72,7 +72,7 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_answer_that_comes_too_late_is_not_taken_for_the_next_one()
+    public async Task A_late_reply_is_not_mistaken_for_the_reply_to_the_next_request()
     {
         var late = AskAsync("a", TimeSpan.FromSeconds(2));
         using var far = await AcceptAsync();
@@ -88,7 +88,7 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_far_end_that_has_died_without_a_word_is_given_up()
+    public async Task A_request_to_a_silent_peer_fails_after_the_link_timeout()
     {
         var lost = AskAsync("a", TimeSpan.FromHours(1));
         using var far = await AcceptAsync();
@@ -101,7 +101,7 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_existing_CshBBrain_server_is_not_waited_for()
+    public async Task A_request_to_a_CshBBrain_server_fails_as_unreachable()
     {
         var asked = AskAsync("a");
         using var far = await AcceptAsync("clusters");
@@ -114,7 +114,7 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_peer_of_ten_lines_exchanges_data_too()
+    public async Task A_minimal_raw_client_can_send_exchange_requests()
     {
         using var peer = await FramePeer.OpenAsync(_node!.ClusterPort);
 

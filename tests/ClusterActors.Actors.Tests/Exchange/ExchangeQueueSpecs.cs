@@ -81,7 +81,7 @@ public class ExchangeQueueSpecs
     }
 
     [Fact]
-    public void A_question_times_out_sent_or_not_and_keeps_its_place_in_the_window()
+    public void Sent_and_unsent_questions_time_out_and_sent_questions_still_occupy_the_window()
     {
         Ask(33, due: 2);
         Ask(1, due: 9);
@@ -97,7 +97,7 @@ public class ExchangeQueueSpecs
     }
 
     [Fact]
-    public void Only_so_many_questions_wait()
+    public void The_queue_is_full_at_4096_questions_or_16_MiB()
     {
         Ask(4095);
         Assert.False(_queue.IsFull);
@@ -125,7 +125,7 @@ public class ExchangeQueueSpecs
     }
 
     [Fact]
-    public void A_silent_worker_frees_the_budget_and_later_gets_a_gap_notice_before_what_is_still_held()
+    public void A_silent_worker_frees_the_budget_and_later_gets_a_gap_notice_before_the_retained_messages()
     {
         Broadcast(2);
         Broadcast(2, at: 20);
@@ -139,7 +139,7 @@ public class ExchangeQueueSpecs
     }
 
     [Fact]
-    public void The_reply_to_a_gap_notice_does_not_confirm_what_was_dropped_after_it()
+    public void The_reply_to_a_gap_notice_does_not_confirm_messages_dropped_after_it()
     {
         Broadcast(1);
         _queue.Trim(At(30));

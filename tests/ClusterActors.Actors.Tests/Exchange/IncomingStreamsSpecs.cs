@@ -31,7 +31,7 @@ public class IncomingStreamsSpecs
     }
 
     [Fact]
-    public void A_restarted_worker_discards_what_was_meant_for_its_predecessor()
+    public void A_restarted_worker_discards_requests_sent_before_its_start()
     {
         Assert.Equal([Arrival.Discard, Arrival.Discard], [Receive(40, use: ExchangeUse.Gap, age: 30_000), Receive(41, age: 10_001)]);
         Assert.Equal(Arrival.Deliver, Receive(42, age: 9_000));

@@ -9,7 +9,7 @@ public class WorkerDirectorySpecs
         new(1, isSettled, [.. nodes.Select(node => new LivingWorker(node, "127.0.0.1:9292"))]);
 
     [Fact]
-    public void A_worker_that_was_lost_is_told_from_a_name_that_nobody_has()
+    public void A_lost_worker_is_distinguished_from_an_unknown_name()
     {
         var known = WorkerDirectory.Empty.With(Answer(true, "a", "b"), default);
         var without = known.MarkStale("a").MarkStale("nobody").With(Answer(true, "b"), default);
@@ -22,7 +22,7 @@ public class WorkerDirectorySpecs
     }
 
     [Fact]
-    public void A_new_holder_may_not_know_everybody_yet()
+    public void An_unsettled_list_from_a_new_leader_does_not_mark_a_worker_as_lost()
     {
         var directory = WorkerDirectory.Empty.With(Answer(true, "a", "b"), default).MarkStale("a").With(Answer(false, "b"), default);
 

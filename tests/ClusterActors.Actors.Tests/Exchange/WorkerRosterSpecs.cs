@@ -39,7 +39,7 @@ public sealed class WorkerRosterSpecs : IDisposable
     private void Pass(int seconds) => _roster.Tick(_now += TimeSpan.FromSeconds(seconds));
 
     [Fact]
-    public void A_worker_that_is_found_late_gets_what_was_sent_before()
+    public void A_worker_discovered_late_gets_the_earlier_broadcasts()
     {
         _roster.BeginSend(_now)!.Add(Broadcast(), _now);
 
@@ -50,7 +50,7 @@ public sealed class WorkerRosterSpecs : IDisposable
     }
 
     [Fact]
-    public void A_worker_that_returns_after_it_was_removed_is_told_of_a_gap()
+    public void A_worker_that_returns_after_removal_gets_a_gap_notice()
     {
         List("w-2");
         _roster.Members[0].Queue.Add(Broadcast(), _now);

@@ -27,7 +27,7 @@ public class FleetStoreFailureSpecs
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_stopping_worker_hands_over_without_a_failed_call_and_watchers_are_told_to_read_again()
+    public async Task A_stopping_worker_hands_over_without_a_failed_call_and_watchers_receive_a_reset()
     {
         await using var fleet = await TestFleet.StartAsync(workers: 3, "fleetStore.partitions=6", "authority.lease=5s", "fleetStore.timeout=2m", "fleetStore.handOverTimeout=2m");
         var store = fleet.Workers[0].Store;
@@ -104,7 +104,7 @@ public class FleetStoreFailureSpecs
     }
 
     [Fact]
-    public async Task Calls_without_a_primary_are_bounded_and_say_that_nothing_was_done()
+    public async Task Calls_without_a_primary_fail_within_the_limits_and_report_that_nothing_was_written()
     {
         await using var fleet = await TestFleet.StartAsync(workers: 1, "fleetStore.holdPartitions=off", "fleetStore.partitions=1", "fleetStore.timeout=1s");
         var value = new byte[1 << 20];

@@ -65,7 +65,7 @@ public sealed class MovingPartitionSpecs : TestKit
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_write_that_crosses_the_end_of_a_link_is_repeated_only_if_the_worker_has_ended_its_writes(bool hasEnded)
+    public async Task A_write_on_a_closing_link_is_retried_only_if_the_worker_reported_WritesEnded(bool hasEnded)
     {
         var (write, _) = await WriteAsync(_old);
         if (hasEnded)
@@ -100,7 +100,7 @@ public sealed class MovingPartitionSpecs : TestKit
     }
 
     [Fact]
-    public async Task A_worker_that_has_handed_over_says_so_on_old_and_new_links()
+    public async Task A_worker_that_has_handed_over_sends_WritesEnded_on_old_and_new_links()
     {
         var early = await AcceptLinkAsync();
 

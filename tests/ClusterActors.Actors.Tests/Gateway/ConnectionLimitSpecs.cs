@@ -5,7 +5,7 @@ namespace ClusterActors.Actors.Tests.Gateway;
 public class ConnectionLimitSpecs
 {
     [Fact]
-    public void There_are_as_many_places_as_the_limit_says()
+    public void TryAcquire_fails_when_the_limit_is_reached()
     {
         var budget = new ConnectionLimit(2);
 
@@ -14,7 +14,7 @@ public class ConnectionLimitSpecs
     }
 
     [Fact]
-    public void A_place_that_is_given_back_is_given_again()
+    public void A_released_slot_can_be_acquired_again()
     {
         var budget = new ConnectionLimit(1);
         Assert.True(budget.TryAcquire());
@@ -27,7 +27,7 @@ public class ConnectionLimitSpecs
     }
 
     [Fact]
-    public void Threads_that_take_and_give_back_never_exceed_the_limit_and_lose_no_place()
+    public void Concurrent_acquire_and_release_never_exceed_the_limit_or_leak_a_slot()
     {
         var budget = new ConnectionLimit(3);
         var highest = 0;

@@ -15,11 +15,11 @@ public class NewConnectionLimitsSpecs
     [InlineData("2001:db8:1:2::1", "2001:db8:1:2:ffff::9", true)]
     [InlineData("2001:db8:1:2::1", "2001:db8:1:3::1", false)]
     [InlineData("::1", "0.0.0.0", false)]
-    public void An_IPv6_address_counts_by_its_first_half(string one, string other, bool isSame) =>
+    public void IPv6_addresses_are_grouped_by_their_64_bit_prefix(string one, string other, bool isSame) =>
         Assert.Equal(isSame, Of(one) == Of(other));
 
     [Fact]
-    public void One_address_has_so_many_connections_and_others_have_theirs()
+    public void Each_address_has_its_own_connection_limit()
     {
         var limits = new NewConnectionLimits(2, 0, _time);
 
@@ -29,7 +29,7 @@ public class NewConnectionLimitsSpecs
     }
 
     [Fact]
-    public void Who_is_turned_away_or_finds_no_place_takes_nothing_from_those_who_come_next()
+    public void Refused_and_withdrawn_connections_do_not_consume_the_limits()
     {
         var limits = new NewConnectionLimits(5, 2, _time);
         Assert.True(In(limits, "10.0.0.1"));
@@ -48,7 +48,7 @@ public class NewConnectionLimitsSpecs
     }
 
     [Fact]
-    public void Threads_never_exceed_a_limit_and_leave_nothing_behind()
+    public void Concurrent_admissions_never_exceed_the_limit_or_leak_entries()
     {
         var limits = new NewConnectionLimits(3, 0, _time);
         var (inside, tooMany) = (0, false);

@@ -28,6 +28,6 @@ public class PeerAddressSpecs
     [InlineData("10.0.0.7:-1", "10.0.0.7", "10.0.0.7:-1", 0)]
     [InlineData("10.0.0.7:+80", "10.0.0.7", "10.0.0.7:+80", 0)]
     [InlineData(":9292", "10.0.0.7", "10.0.0.7", 9292)] // no name at all
-    public void The_address_is_the_one_others_can_reach(string host, string remote, string ip, int port) =>
+    public void A_peer_address_is_the_advertised_host_unless_other_nodes_cannot_reach_it(string host, string remote, string ip, int port) =>
         Assert.Equal((ip, port), PeerAddress.Of(host, IPAddress.Parse(remote)));
 }

@@ -25,7 +25,7 @@ public sealed class PortActorSpecs : TestKit
         : base("akka { loglevel = OFF, stdout-loglevel = OFF }") => _parent = CreateTestProbe();
 
     [Fact]
-    public void It_opens_once_the_loops_run_and_tells_the_port_it_got()
+    public void The_port_opens_after_the_loops_are_ready_and_its_number_is_reported()
     {
         var io = CreateTestProbe();
         var port = Start(io.Ref);
@@ -38,7 +38,7 @@ public sealed class PortActorSpecs : TestKit
     }
 
     [Fact]
-    public void When_it_stops_another_one_may_open_the_port()
+    public void The_port_can_be_reopened_after_its_actor_stops()
     {
         var io = Sys.ActorOf(IoActor.Props(_loops, 1, PollEngine.Auto, TimeProvider.System), "io");
         var first = Start(io);
@@ -53,7 +53,7 @@ public sealed class PortActorSpecs : TestKit
     }
 
     [Fact]
-    public void A_port_that_is_taken_is_told_in_words()
+    public void A_port_in_use_fails_with_a_readable_reason()
     {
         using var other = TcpPort.Open();
         var io = Sys.ActorOf(IoActor.Props(_loops, 1, PollEngine.Auto, TimeProvider.System), "io");
@@ -79,7 +79,7 @@ public sealed class PortActorSpecs : TestKit
     }
 
     [Fact]
-    public void An_address_that_this_machine_has_not_is_an_internal_failure()
+    public void Binding_to_a_non_local_address_is_an_internal_failure()
     {
         var io = Sys.ActorOf(IoActor.Props(_loops, 1, PollEngine.Auto, TimeProvider.System), "io");
 
@@ -90,7 +90,7 @@ public sealed class PortActorSpecs : TestKit
     }
 
     [Fact]
-    public void Told_to_close_it_says_when_it_has_and_stops()
+    public void The_actor_confirms_a_close_command_and_stops()
     {
         var io = Sys.ActorOf(IoActor.Props(_loops, 1, PollEngine.Auto, TimeProvider.System), "io");
         var actor = Start(io);
@@ -104,7 +104,7 @@ public sealed class PortActorSpecs : TestKit
     }
 
     [Fact]
-    public void Loops_that_cannot_be_started_are_no_reason_to_wait_for_ever()
+    public void Opening_a_port_fails_when_the_event_loops_cannot_start()
     {
         var io = CreateTestProbe();
         Start(io.Ref, 7070);

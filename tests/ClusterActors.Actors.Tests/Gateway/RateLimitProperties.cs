@@ -12,7 +12,7 @@ public class RateLimitProperties
     private static readonly double[] Bursts = [0.1, 1, 2.5, 60];
 
     [Property]
-    public void No_stretch_of_time_has_more_than_the_rate_and_one_burst(byte rate, byte burst, byte[] pauses)
+    public void No_interval_grants_more_than_the_rate_plus_one_burst(byte rate, byte burst, byte[] pauses)
     {
         var (perSecond, seconds) = (Rates[rate % Rates.Length], Bursts[burst % Bursts.Length]);
         var limit = new RateLimit(perSecond, TimeSpan.FromSeconds(seconds), Frequency);
@@ -38,7 +38,7 @@ public class RateLimitProperties
     }
 
     [Property]
-    public void Who_waits_as_long_as_told_gets_a_token_and_in_the_long_run_the_rate(byte rate, byte burst, byte[] sizes)
+    public void Waiting_for_the_returned_pause_yields_a_token_and_sustains_the_rate(byte rate, byte burst, byte[] sizes)
     {
         var (perSecond, seconds) = (Rates[rate % Rates.Length], Bursts[burst % Bursts.Length]);
         var limit = new RateLimit(perSecond, TimeSpan.FromSeconds(seconds), Frequency);
@@ -59,7 +59,7 @@ public class RateLimitProperties
     }
 
     [Fact]
-    public void A_new_bucket_gives_as_many_at_once_as_come_in_its_burst_and_one_at_least()
+    public void A_new_bucket_grants_its_burst_immediately_and_at_least_one_token()
     {
         Assert.Equal(6, AtOnce(new RateLimit(3, TimeSpan.FromSeconds(2), Frequency)));
         Assert.Equal(7, AtOnce(new RateLimit(7, TimeSpan.FromSeconds(1), Frequency)));
@@ -67,7 +67,7 @@ public class RateLimitProperties
     }
 
     [Fact]
-    public void However_long_the_burst_it_takes_no_longer_than_a_moment_until_the_next_is_given()
+    public void The_pause_after_an_exhausted_burst_is_short_however_long_the_burst_is()
     {
         var limit = new RateLimit(100, TimeSpan.FromHours(1), Frequency);
 

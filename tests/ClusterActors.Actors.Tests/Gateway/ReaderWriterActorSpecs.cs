@@ -28,7 +28,7 @@ public sealed class ReaderWriterActorSpecs : TestKit
     private WorkerEvents.Executed Executed() => ExpectMsg<WorkerEvents.Executed>(Eventually.Limit);
 
     [Fact]
-    public void More_or_fewer_becomes_a_number()
+    public void Add_and_remove_commands_become_a_resize_to_an_absolute_loop_count()
     {
         Tell(1, new ServerCommand.AddReaderWriters(3));
         _io.ExpectMsg(new IoActor.Resize(5), Eventually.Limit);
@@ -43,7 +43,7 @@ public sealed class ReaderWriterActorSpecs : TestKit
     }
 
     [Fact]
-    public void A_change_that_cannot_be_made_is_refused_and_the_next_is_answered_for_itself()
+    public void A_failed_resize_is_refused_and_the_next_command_gets_its_own_result()
     {
         Tell(1, new ServerCommand.AddReaderWriters(1));
         Tell(2, new ServerCommand.AddReaderWriters(1));
@@ -56,7 +56,7 @@ public sealed class ReaderWriterActorSpecs : TestKit
     }
 
     [Fact]
-    public void Changes_that_are_never_done_do_not_pile_up()
+    public void A_resize_is_refused_when_16_are_already_pending()
     {
         for (var run = 1; run <= 16; run++)
             Tell(run, run % 2 == 1 ? new ServerCommand.AddReaderWriters(1) : new ServerCommand.RemoveReaderWriters(1));
@@ -68,7 +68,7 @@ public sealed class ReaderWriterActorSpecs : TestKit
     }
 
     [Fact]
-    public void A_change_comes_on_top_of_one_that_is_still_being_made()
+    public void A_resize_builds_on_the_target_of_the_pending_resize()
     {
         Tell(1, new ServerCommand.AddReaderWriters(2));
         Tell(2, new ServerCommand.AddReaderWriters(1));
@@ -84,7 +84,7 @@ public sealed class ReaderWriterActorSpecs : TestKit
     }
 
     [Fact]
-    public void Too_many_and_too_few_are_refused()
+    public void A_loop_count_outside_the_limits_is_refused()
     {
         Tell(1, new ServerCommand.AddReaderWriters(int.MaxValue));
         Tell(2, new ServerCommand.RemoveReaderWriters(2));

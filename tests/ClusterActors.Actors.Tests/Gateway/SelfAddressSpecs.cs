@@ -18,7 +18,7 @@ public class SelfAddressSpecs
     [InlineData("10.0.0.7", "0.0.0.0", "127.0.0.1:9292")]
     [InlineData("10.0.0.7", "::", "127.0.0.1:9292")] // both families
     [InlineData("::1", "::1", "[::1]:9292")]
-    public void It_is_on_loopback_too(string host, string address, string loopback) =>
+    public void The_own_address_has_a_loopback_form_for_every_bind_address(string host, string address, string loopback) =>
         Assert.Equal(loopback, SelfAddress.Of(At(host, address)).Loopback.ToString());
 
     [Theory]
@@ -27,7 +27,7 @@ public class SelfAddressSpecs
     [InlineData("localhost:9292")]
     [InlineData("LocalHost:9292")]
     [InlineData("[::1]:9292")]
-    public void It_knows_itself_however_it_is_listed(string listed)
+    public void The_own_address_is_recognized_by_IP_loopback_or_localhost(string listed)
     {
         Assert.True(HostAndPort.TryParse(listed, out var self));
 
@@ -35,6 +35,6 @@ public class SelfAddressSpecs
     }
 
     [Fact]
-    public void Another_server_on_this_machine_is_another_one() =>
+    public void Another_port_on_the_same_machine_is_not_the_own_address() =>
         Assert.False(SelfAddress.Of(At("127.0.0.1", "127.0.0.1")).Is(new HostAndPort("127.0.0.1", 9293)));
 }

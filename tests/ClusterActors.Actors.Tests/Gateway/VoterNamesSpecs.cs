@@ -27,7 +27,7 @@ public class VoterNamesSpecs
     }
 
     [Fact]
-    public void A_listed_manager_is_a_voter_and_has_its_place()
+    public void A_listed_manager_is_a_voter_ranked_by_its_list_position()
     {
         var names = Of("10.0.0.2", isManager: true, ["10.0.0.1:9292", "10.0.0.2:9292"], "10.0.0.3:9292");
 
@@ -36,11 +36,11 @@ public class VoterNamesSpecs
     }
 
     [Fact]
-    public void It_goes_by_the_name_in_the_list_which_is_the_same_on_every_server() =>
+    public void A_voter_uses_its_name_as_written_in_the_list() =>
         Assert.Equal("localhost:9292", Of("127.0.0.1", isManager: true, ["localhost:9292", "localhost:9293"]).Own);
 
     [Fact]
-    public void A_witness_votes_and_does_not_stand()
+    public void A_witness_votes_but_is_not_a_candidate()
     {
         var names = Of("10.0.0.3", isManager: false, ["10.0.0.1:9292", "10.0.0.2:9292"], "10.0.0.3:9292");
 
@@ -49,7 +49,7 @@ public class VoterNamesSpecs
     }
 
     [Fact]
-    public void A_manager_with_no_list_is_alone() =>
+    public void A_manager_without_a_list_is_the_only_voter() =>
         Assert.Equal(("10.0.0.2:9292", 0, "10.0.0.2:9292"), Of("10.0.0.2", isManager: true, []) is var names ? (names.Own, names.Rank, names.Voters.Single()) : default);
 
     [Fact]
@@ -62,6 +62,6 @@ public class VoterNamesSpecs
     }
 
     [Fact]
-    public void A_worker_that_is_in_the_list_of_managers_votes_and_does_not_stand() =>
+    public void A_worker_in_the_list_of_managers_is_not_a_candidate() =>
         Assert.Null(Of("10.0.0.1", isManager: false, ["10.0.0.1:9292", "10.0.0.2:9292"]).Rank);
 }

@@ -226,7 +226,7 @@ public sealed class ConnectionIdSpecs(SharedFleet shared) : IClassFixture<Shared
     }
 
     [RelayFact]
-    public async Task A_member_that_stops_reading_holds_up_nobody_and_its_wait_ends_when_it_leaves()
+    public async Task A_stalled_member_does_not_delay_others_and_its_WaitToSendAsync_ends_on_disconnect()
     {
         var (stalled, reader) = (await Two.ConnectAsync(), await Two.ConnectAsync());
         foreach (var member in new[] { stalled, reader })

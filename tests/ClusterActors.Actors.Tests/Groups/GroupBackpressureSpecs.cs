@@ -112,7 +112,7 @@ public sealed class GroupBackpressureSpecs
     }
 
     [RelayFact]
-    public async Task A_flush_ends_when_the_other_workers_have_everything()
+    public async Task A_flush_completes_when_the_other_workers_have_received_all_messages()
     {
         var (fleet, member) = await StartAsync();
         await using var _ = fleet;
@@ -132,7 +132,7 @@ public sealed class GroupBackpressureSpecs
     }
 
     [RelayFact]
-    public async Task A_node_that_stops_logs_what_is_unsent_and_refuses_further_sends()
+    public async Task A_stopping_node_logs_its_unsent_messages_and_refuses_further_sends()
     {
         var (fleet, _) = await StartAsync();
         await using var _ = fleet;

@@ -52,7 +52,7 @@ public sealed class GroupFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_message_reaches_members_and_people_at_both_workers_in_order()
+    public async Task Group_and_user_messages_cross_workers_and_group_messages_stay_in_order()
     {
         var (ann, own) = await ConnectAsync(_one, _first, "ann");
         var (bo, far) = await ConnectAsync(_two, _second, "bo");
@@ -80,7 +80,7 @@ public sealed class GroupFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_is_in_a_group_is_asked_of_all_workers()
+    public async Task WhoIsInAsync_lists_the_members_on_all_workers()
     {
         var (ann, own) = await ConnectAsync(_one, _first, "ann");
         var (bo, far) = await ConnectAsync(_two, _second, "bo");
@@ -98,7 +98,7 @@ public sealed class GroupFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_comes_back_to_another_worker_gets_what_it_missed()
+    public async Task A_client_that_reconnects_to_another_worker_gets_the_missed_messages()
     {
         var (ann, own) = await ConnectAsync(_one, _first, "ann");
         Assert.True(await _first.Host.Groups.AddAsync(own, "tea"));
@@ -120,7 +120,7 @@ public sealed class GroupFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_kept_outlives_the_worker_at_which_all_members_were()
+    public async Task Message_history_survives_the_shutdown_of_the_worker_that_had_all_members()
     {
         var (ann, own) = await ConnectAsync(_one, _first, "ann");
         _first.Host.Groups.Add(own, "tea");

@@ -126,7 +126,7 @@ public sealed class GroupRecoverySpecs
     }
 
     [RelayFact]
-    public async Task A_worker_that_does_not_answer_is_named_and_makes_a_replay_incomplete()
+    public async Task An_unresponsive_worker_is_listed_as_unanswered_and_makes_a_replay_incomplete()
     {
         await using var fleet = await RelayedFleet.StartAsync();
         await fleet.Two.JoinAsync("tea");
@@ -145,7 +145,7 @@ public sealed class GroupRecoverySpecs
     }
 
     [RelayFact]
-    public async Task A_worker_that_has_shut_down_is_not_named()
+    public async Task A_worker_that_has_shut_down_is_not_listed_as_unanswered()
     {
         await using var fleet = await RelayedFleet.StartAsync();
         await fleet.Two.JoinAsync("tea");
@@ -202,7 +202,7 @@ public sealed class GroupRecoverySpecs
 
     [RelayFact]
     [Trait("Category", "Slow")]
-    public async Task A_frozen_worker_holds_up_only_the_first_login()
+    public async Task A_frozen_worker_delays_only_the_first_login()
     {
         await using var fleet = await RelayedFleet.StartAsync();
         await fleet.Two.JoinAsync("tea");

@@ -23,7 +23,7 @@ public abstract class GroupSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_message_reaches_the_members_of_its_group_and_nobody_else()
+    public async Task A_group_message_reaches_only_the_members_of_that_group()
     {
         await using var node = await StartAsync();
         using var ann = await JoinAsync(node, "tea");
@@ -74,7 +74,7 @@ public abstract class GroupSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_person_is_reached_on_every_connection_and_by_no_group_of_that_name()
+    public async Task A_user_message_reaches_every_connection_of_the_user_and_no_group_of_the_same_name()
     {
         await using var node = await StartAsync();
         using var phone = await FramePeer.UpgradeAsync(node.BusinessPort, "/?user=ann");
@@ -111,7 +111,7 @@ public abstract class GroupSpecs(string execution)
     }
 
     [Fact]
-    public async Task Any_thread_adds_clients_and_sends_and_they_get_all_that_is_sent_behind_that()
+    public async Task Membership_changes_and_sends_from_an_outside_thread_take_effect_in_order()
     {
         await using var node = await StartAsync();
         using var first = await FramePeer.UpgradeAsync(node.BusinessPort);
@@ -149,7 +149,7 @@ public abstract class GroupSpecs(string execution)
     }
 
     [Fact]
-    public async Task What_goes_beyond_a_bound_is_refused_with_a_sentence()
+    public async Task Exceeding_a_group_limit_or_using_an_invalid_name_throws_a_descriptive_error()
     {
         await using var node = await StartAsync("worker.groups.perClient = 5");
         using var client = await FramePeer.UpgradeAsync(node.BusinessPort, "/?user=ann");
@@ -185,7 +185,7 @@ public abstract class GroupSpecs(string execution)
     }
 
     [Fact]
-    public async Task Who_comes_back_gets_what_was_kept_behind_its_last_message_and_then_what_is_sent()
+    public async Task A_rejoining_client_gets_the_history_after_its_last_message_and_then_live_messages()
     {
         await using var node = await StartAsync("worker.groups.keepMessages = 3");
         using var client = await FramePeer.UpgradeAsync(node.BusinessPort);

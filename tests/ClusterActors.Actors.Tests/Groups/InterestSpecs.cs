@@ -8,7 +8,7 @@ namespace ClusterActors.Actors.Tests.Groups;
 public class InterestSpecs
 {
     [Property]
-    public void Whatever_is_lost_the_other_worker_never_misses_a_group_once_it_was_told_all(int seed)
+    public void A_peer_converges_on_the_wanted_groups_despite_lost_messages_and_restarts(int seed)
     {
         var random = new Random(seed);
         var interest = new Interest();
@@ -54,7 +54,7 @@ public class InterestSpecs
     }
 
     [Fact]
-    public void Until_it_has_told_everything_a_worker_gets_everything()
+    public void A_worker_gets_all_groups_until_its_interest_list_is_complete()
     {
         var interest = new Interest();
         for (var i = 0; i < 5; i++)
@@ -73,7 +73,7 @@ public class InterestSpecs
     }
 
     [Fact]
-    public void Who_has_missed_too_many_changes_is_told_everything_again()
+    public void A_peer_that_missed_too_many_changes_gets_the_full_list_again()
     {
         var interest = new Interest();
         var teller = new InterestSender(interest, maxPerMessage: 100);

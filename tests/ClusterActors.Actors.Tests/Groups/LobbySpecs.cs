@@ -22,7 +22,7 @@ public class LobbySpecs
     }
 
     [Fact]
-    public async Task Who_enters_hears_what_was_said_and_what_is()
+    public async Task A_client_that_joins_gets_the_history_and_then_live_messages()
     {
         await using var worker = await TestWorker.StartAsync(new Lobby());
         await using var ann = await worker.ConnectAsync();

@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Groups;
 public class MembershipLimitSpecs
 {
     [Fact]
-    public void Only_real_memberships_count()
+    public void Duplicate_joins_and_leaves_without_a_join_do_not_affect_the_limits()
     {
         var (limit, ann, bo) = (new MembershipLimit(perClient: 2, total: 3), new ChatClient(1), new ChatClient(2));
         foreach (var group in new[] { "a", "b", "a", "b" })

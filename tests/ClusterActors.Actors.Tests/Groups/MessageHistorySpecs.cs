@@ -61,7 +61,7 @@ public class MessageHistorySpecs
     }
 
     [Fact]
-    public void What_fills_a_gap_is_replayed_to_a_client_that_saw_later_messages_of_other_workers()
+    public void Messages_that_fill_a_gap_are_replayed_to_a_client_that_saw_later_messages_of_other_workers()
     {
         var kept = Whole();
         Add(kept, Message("1"));
@@ -93,7 +93,7 @@ public class MessageHistorySpecs
     }
 
     [Fact]
-    public void A_history_that_was_cut_short_says_so()
+    public void A_replay_from_a_truncated_history_is_marked_incomplete()
     {
         var sender = Whole();
         foreach (var id in new[] { "1", "2", "3" })
@@ -108,7 +108,7 @@ public class MessageHistorySpecs
     }
 
     [Fact]
-    public void Keeping_a_message_costs_the_same_in_a_long_history()
+    public void Storing_a_message_stays_fast_in_a_long_history()
     {
         // Ids that differ only at the end make each comparison expensive. Searching the history would not finish in time.
         var (kept, prefix) = (Whole(perGroup: 10_000), new string('x', 120));
@@ -122,7 +122,7 @@ public class MessageHistorySpecs
     }
 
     [Fact]
-    public void Who_names_its_last_message_gets_what_is_behind_it()
+    public void A_replay_returns_the_messages_after_the_given_id()
     {
         var kept = Whole(perGroup: 4);
         foreach (var id in new[] { "1", "2", "3", "4", "5", "5" })
@@ -140,7 +140,7 @@ public class MessageHistorySpecs
     }
 
     [Fact]
-    public void What_another_worker_sent_shortly_before_comes_again_since_it_may_not_have_been_seen()
+    public void A_replay_repeats_messages_that_another_worker_sent_shortly_before_the_given_id()
     {
         var kept = new MessageHistory(100, 1 << 20, _interest);
         Add(kept, Message("long ago", origin: "w-2"));
@@ -153,7 +153,7 @@ public class MessageHistorySpecs
     }
 
     [Fact]
-    public void What_others_keep_is_put_where_it_belongs()
+    public void A_fetched_history_is_merged_in_time_order_without_duplicates()
     {
         var kept = new MessageHistory(100, 1 << 20, _interest);
         Add(kept, Message("3"));
@@ -168,7 +168,7 @@ public class MessageHistorySpecs
     }
 
     [Fact]
-    public void Quiet_groups_make_room_and_are_wanted_no_more()
+    public void Quiet_groups_are_evicted_at_the_memory_limit_and_removed_from_the_interest_list()
     {
         var kept = new MessageHistory(100, 10_000, _interest);
         Add(kept, Message("1", "quiet", bytes: 3000));
@@ -183,7 +183,7 @@ public class MessageHistorySpecs
     }
 
     [Fact]
-    public void Of_a_group_without_members_and_messages_nothing_is_left()
+    public void A_group_without_members_or_messages_is_removed_completely()
     {
         var kept = new MessageHistory(100, 10_000, _interest);
         kept.Merge("g", [], isComplete: true, _now);

@@ -54,7 +54,7 @@ public sealed class OlderWorkerSpecs
     }
 
     [Fact]
-    public async Task A_worker_that_knows_no_groups_gets_the_chat_in_its_handler()
+    public async Task A_worker_without_group_support_gets_chat_events_through_its_handler()
     {
         using var port = TcpPort.Open();
         await using var node = await TestNode.StartAsync("node = w-1, worker.handler = chat");

@@ -14,7 +14,7 @@ public sealed class AkkaPortSpecs : IDisposable
     public void Dispose() => _other.Dispose();
 
     [Fact]
-    public void A_port_that_is_in_use_is_named_in_a_sentence()
+    public void A_port_in_use_fails_with_a_message_that_names_the_port_and_the_setting()
     {
         var failure = Assert.Throws<StartupException>(() => AkkaPort.Hold(On(Taken)));
 
@@ -23,7 +23,7 @@ public sealed class AkkaPortSpecs : IDisposable
     }
 
     [Fact]
-    public void One_that_is_held_is_free_for_nobody_else_until_it_is_let_go()
+    public void A_reserved_port_cannot_be_bound_until_it_is_released()
     {
         using var held = AkkaPort.Hold(On(0));
         Assert.Throws<StartupException>(() => AkkaPort.Hold(On(held.Port)));
@@ -35,7 +35,7 @@ public sealed class AkkaPortSpecs : IDisposable
     }
 
     [Fact]
-    public void A_failure_of_Akka_is_explained_however_deep_its_cause_is()
+    public void An_Akka_failure_is_explained_by_its_innermost_cause()
     {
         var deep = new AggregateException(new InvalidOperationException("x", new AggregateException(new SocketException((int)SocketError.AddressAlreadyInUse))));
 

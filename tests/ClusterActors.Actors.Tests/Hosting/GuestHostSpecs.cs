@@ -200,7 +200,7 @@ public sealed class GuestHostSpecs
     }
 
     [Fact]
-    public async Task The_stores_of_a_handler_without_data_name_the_remedy()
+    public async Task The_store_refusal_for_a_handler_without_data_names_UsesData()
     {
         await using var app = new TestApplication();
         app.Services.AddClusterActors<EchoHandler>(app.Configuration);
@@ -210,7 +210,7 @@ public sealed class GuestHostSpecs
     }
 
     [Fact]
-    public async Task Of_two_nodes_the_last_runs_and_that_is_logged()
+    public async Task When_two_nodes_are_registered_the_last_one_runs_and_this_is_logged()
     {
         await using var app = new TestApplication();
         app.Services.AddClusterActors<Lobby>(app.Configuration).AddClusterActors<EchoHandler>(app.Configuration);

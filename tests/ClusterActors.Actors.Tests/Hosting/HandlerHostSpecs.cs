@@ -92,7 +92,7 @@ public sealed class HandlerHostSpecs
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_hosted_service_that_does_not_stop_is_logged_and_left_behind()
+    public async Task A_hosted_service_that_does_not_stop_is_logged_and_abandoned()
     {
         var worker = await TestWorker.StartAsync<Handler>(services => services.AddSingleton<Journal>().AddHostedService(_ => new Background(new TaskCompletionSource().Task)));
 

@@ -105,7 +105,7 @@ public sealed class HandlerServicesSpecs : IDisposable
     }
 
     [Fact]
-    public async Task In_a_host_they_come_from_its_container_and_the_settings_from_its_configuration()
+    public async Task A_hosted_handler_gets_services_from_the_container_and_settings_from_the_configuration()
     {
         var port = FreePort.Next();
         var builder = CreateHost(port, "of-host");
@@ -122,7 +122,7 @@ public sealed class HandlerServicesSpecs : IDisposable
     }
 
     [Fact]
-    public async Task In_a_host_a_service_that_is_missing_is_named_with_who_needs_it()
+    public async Task In_a_host_the_error_for_a_missing_service_names_the_service_and_the_handler()
     {
         var builder = CreateHost(0, "missing");
         builder.Services.AddClusterActors<Incomplete>(builder.Configuration);
@@ -137,7 +137,7 @@ public sealed class HandlerServicesSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_handler_that_is_named_gets_what_its_assembly_registers_and_logs_to_the_node()
+    public async Task A_handler_loaded_by_name_gets_the_services_of_its_assembly_and_logs_to_the_node()
     {
         var node = await TestNode.StartAsync($"clustersSwitch = 0, node = by-name, worker.handler = \"{Name<Greeter>().Replace('\\', '/')}\"");
         await using (node)
@@ -150,7 +150,7 @@ public sealed class HandlerServicesSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_service_that_is_missing_is_named_with_where_to_register_it()
+    public async Task The_error_for_a_missing_service_names_the_service_and_where_to_register_it()
     {
         var failure = await Assert.ThrowsAnyAsync<StartupException>(() =>
             TestNode.StartAsync($"clustersSwitch = 0, worker.handler = \"{Name<Incomplete>().Replace('\\', '/')}\""));
@@ -160,7 +160,7 @@ public sealed class HandlerServicesSpecs : IDisposable
     }
 
     [Fact]
-    public void Settings_are_written_as_JSON_has_them()
+    public void Settings_are_read_from_JSON_configuration()
     {
         var settings = ConfigurationLoader.Load(Json("""
             {
@@ -191,7 +191,7 @@ public sealed class HandlerServicesSpecs : IDisposable
     [InlineData("""{ "links": { "timeout": 20 } }""", "IConfiguration clusterActors:links:timeout: clusterActors.links.timeout = 20: a duration needs a unit, as in 20ms or 20s")]
     [InlineData("""{ "port": [9101, "http"] }""", "IConfiguration clusterActors:port: clusterActors.port = [9101, http]: http: it is not a whole number")]
     [InlineData("""{ "wroker": { "threads": 2 } }""", "IConfiguration clusterActors:wroker")]
-    public void A_wrong_one_is_named_with_its_path(string section, string expected)
+    public void An_invalid_setting_is_reported_with_its_path(string section, string expected)
     {
         var failure = Assert.Throws<ConfigurationException>(() => ConfigurationLoader.Load(Json($$"""{ "ClusterActors": {{section}} }""")));
 
@@ -201,7 +201,7 @@ public sealed class HandlerServicesSpecs : IDisposable
     private static IConfiguration Json(string text) => new ConfigurationBuilder().AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(text))).Build();
 
     [Fact]
-    public void Mistakes_in_the_configuration_of_a_host_are_named_by_their_place_there()
+    public void An_error_in_the_host_configuration_is_reported_with_its_configuration_path()
     {
         var configuration = new ConfigurationBuilder()
             .AddInMemoryCollection(new Dictionary<string, string?> { ["ClusterActors:worker:threads"] = "many" })

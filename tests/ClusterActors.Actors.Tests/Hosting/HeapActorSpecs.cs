@@ -11,7 +11,7 @@ public sealed class HeapActorSpecs
     private const long MiB = 1024 * 1024;
 
     [Fact]
-    public async Task A_node_in_the_host_of_an_application_leaves_its_heap_alone()
+    public async Task A_node_hosted_in_an_application_starts_no_heap_actor()
     {
         await using var node = await TestNode.StartAsync("clustersSwitch = 0");
 
@@ -34,7 +34,7 @@ public sealed class HeapActorSpecs
     }
 
     [Fact]
-    public void After_a_burst_it_is_collected_until_what_was_empty_is_given_back()
+    public void After_a_burst_the_heap_is_collected_until_the_free_memory_is_released()
     {
         var pace = new HeapActor.Pace(100 * MiB).Sample(committed: 1000 * MiB, filled: 1000 * MiB);
         var taken = 1000 * MiB;
@@ -49,7 +49,7 @@ public sealed class HeapActorSpecs
     }
 
     [Fact]
-    public void What_stays_in_use_is_soon_taken_for_settled()
+    public void Memory_that_stays_in_use_becomes_the_new_baseline()
     {
         var pace = new HeapActor.Pace(100 * MiB);
         for (var looks = 0; looks < 5; looks++)
@@ -59,7 +59,7 @@ public sealed class HeapActorSpecs
     }
 
     [Fact]
-    public void What_was_in_use_for_a_while_is_given_back_too()
+    public void Memory_that_becomes_garbage_after_long_use_is_released()
     {
         var pace = new HeapActor.Pace(100 * MiB);
         for (var looks = 0; looks < 10; looks++)
@@ -80,7 +80,7 @@ public sealed class HeapActorSpecs
     }
 
     [Fact]
-    public void While_much_is_in_use_it_is_seldom_collected()
+    public void A_heap_that_is_mostly_in_use_is_rarely_collected()
     {
         var pace = new HeapActor.Pace(100 * MiB);
         var collections = 0;
@@ -94,7 +94,7 @@ public sealed class HeapActorSpecs
     }
 
     [Fact]
-    public void What_cannot_be_given_back_is_not_tried_for_ever()
+    public void Collections_stop_at_the_limit_when_no_memory_is_released()
     {
         var pace = new HeapActor.Pace(100 * MiB);
         var collections = 0;

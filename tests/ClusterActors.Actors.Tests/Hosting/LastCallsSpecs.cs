@@ -67,7 +67,7 @@ public sealed class LastCallsSpecs
     }
 
     [Fact]
-    public async Task What_a_last_call_sends_reaches_the_members_at_another_worker()
+    public async Task Group_messages_sent_by_OnDisconnected_during_shutdown_reach_another_worker()
     {
         const int Messages = 2000;
         var rooms = new RoomsHandler();

@@ -30,7 +30,7 @@ public sealed class LeaveActorSpecs : TestKit
         LeaveActor.Props(TestActor, authority, _gateway, null, new LoopGroup(new ConnectionSettings()), () => { }));
 
     [Fact]
-    public async Task The_managers_are_told_goodbye_only_when_authority_is_handed_over()
+    public async Task The_node_leaves_its_managers_only_after_leadership_is_handed_over()
     {
         var leave = Leave(_authority);
         await _authority.ExpectMsgAsync<LeadershipCommands.Leave>();
@@ -43,7 +43,7 @@ public sealed class LeaveActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task An_authority_that_says_nothing_is_waited_for_three_seconds()
+    public async Task The_leave_continues_after_three_seconds_when_the_leadership_actor_does_not_reply()
     {
         var leave = Leave(_authority);
         await _authority.ExpectMsgAsync<LeadershipCommands.Leave>();
@@ -59,7 +59,7 @@ public sealed class LeaveActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task A_server_without_authority_begins_with_the_goodbye()
+    public async Task A_server_without_a_leadership_actor_leaves_its_managers_immediately()
     {
         Leave(null);
 

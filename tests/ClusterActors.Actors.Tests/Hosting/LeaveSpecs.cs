@@ -8,7 +8,7 @@ namespace ClusterActors.Actors.Tests.Hosting;
 public sealed class LeaveSpecs
 {
     [Fact]
-    public async Task Managers_are_told_goodbye_before_any_client()
+    public async Task Manager_links_are_closed_before_client_connections()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], "worker.handler = echo");
@@ -51,7 +51,7 @@ public sealed class LeaveSpecs
     [Theory]
     [InlineData("auto")]
     [InlineData("threads")]
-    public async Task Business_code_hears_of_the_end_of_every_client(string execution)
+    public async Task The_handler_is_notified_of_every_client_disconnect(string execution)
     {
         var handler = new ScriptedHandler(neverBlocks: true);
         await using var node = await TestNode.StartAsync($"clustersSwitch = 0, worker {{ readerWriters = 2, threads = 2, execution = {execution} }}", handler);
@@ -69,7 +69,7 @@ public sealed class LeaveSpecs
     }
 
     [Fact]
-    public async Task An_answer_under_way_goes_out_before_the_goodbye()
+    public async Task An_in_flight_reply_is_sent_before_the_close_frame()
     {
         var release = new TaskCompletionSource();
         var handler = new ScriptedHandler(neverBlocks: false)
@@ -95,7 +95,7 @@ public sealed class LeaveSpecs
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_handler_that_blocks_for_ever_holds_up_neither_the_clients_nor_the_end()
+    public async Task A_handler_that_blocks_forever_does_not_prevent_closing_clients_or_shutdown()
     {
         var never = new TaskCompletionSource();
         var handler = new ScriptedHandler(neverBlocks: false) { Message = (_, _) => never.Task.Wait() };
@@ -134,7 +134,7 @@ public sealed class LeaveSpecs
     }
 
     [Fact]
-    public async Task A_manager_that_leaves_tells_its_servers_and_they_go_on_without_it()
+    public async Task A_leaving_manager_notifies_its_workers_and_they_keep_serving()
     {
         var port = FreePort.Next();
         var first = await TestNode.StartManagerAsync($"node = manager-1, clustersPort = {port}");

@@ -11,7 +11,7 @@ public sealed class NodeFolderLockSpecs : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public void A_directory_is_in_the_hands_of_one_until_that_lets_go_of_it()
+    public void A_node_directory_cannot_be_locked_again_until_its_lock_is_released()
     {
         var first = Take("node");
         var refusal = Assert.Throws<StartupException>(() => Take("node")).Message;
@@ -27,7 +27,7 @@ public sealed class NodeFolderLockSpecs : IDisposable
     [InlineData(11, "another process uses it.")]
     [InlineData(37, "its file system does not support locks (No locks available), so two processes could use it concurrently; choose a directory on a local disk")]
     [InlineData(95, "its file system does not support locks (Operation not supported)")]
-    public void A_lock_that_is_not_given_is_explained(int error, string said) =>
+    public void A_lock_failure_is_explained_by_its_error_number(int error, string said) =>
         Assert.StartsWith(said, NodeFolderLock.DescribeLockError(error), StringComparison.Ordinal);
 
     private NodeFolderLock Take(string node) => NodeFolderLock.Acquire(_files.Root, node, NoLogger.Instance);

@@ -12,5 +12,5 @@ public class NodeFolderSpecs
     [InlineData("con", "%63on")]
     [InlineData("NUL.txt", "%4EUL.txt")]
     [InlineData("console", "console")]
-    public void An_id_becomes_a_name_that_every_file_system_takes(string node, string name) => Assert.Equal(name, NodeFolder.NameOf(node));
+    public void A_node_id_is_escaped_to_a_portable_directory_name(string node, string name) => Assert.Equal(name, NodeFolder.NameOf(node));
 }

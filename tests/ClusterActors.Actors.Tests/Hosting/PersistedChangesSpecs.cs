@@ -25,7 +25,7 @@ public sealed class PersistedChangesSpecs : IAsyncLifetime
         NodeSettings.Create(ConfigurationFactory.ParseString($"clusterActors {{ {hocon} }}"), "test");
 
     [Fact]
-    public async Task They_lie_over_the_configuration_and_each_that_differs_is_named()
+    public async Task Saved_changes_override_the_configuration_and_each_difference_is_logged()
     {
         var settings = Read("node = w, port = [7070], worker { threads = 4, readerWriters = 2, keepChanges = on }");
         var file = PersistedChanges.FileOf(settings)!;

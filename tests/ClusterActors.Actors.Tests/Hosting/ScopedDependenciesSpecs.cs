@@ -77,7 +77,7 @@ public sealed class ScopedDependenciesSpecs
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_host_warns_and_starts(bool isInsideAddAkka)
+    public async Task A_host_warns_about_a_scoped_dependency_and_still_starts(bool isInsideAddAkka)
     {
         await using var app = new TestApplication();
         Register(app.Services);
@@ -107,7 +107,7 @@ public sealed class ScopedDependenciesSpecs
     }
 
     [Fact]
-    public async Task A_test_worker_warns()
+    public async Task A_test_worker_warns_about_a_scoped_dependency()
     {
         await using var worker = await TestWorker.StartAsync<Orders>(Register);
 
@@ -115,7 +115,7 @@ public sealed class ScopedDependenciesSpecs
     }
 
     [Fact]
-    public async Task A_named_handler_whose_constructor_takes_nothing_has_the_services_of_its_assembly()
+    public async Task A_named_handler_with_a_parameterless_constructor_has_the_services_of_its_assembly()
     {
         await using var node = await TestNode.StartAsync(
             $"clustersSwitch = 0, worker.handler = \"{typeof(Worker.BusinessHandlersSpecs.Mine).AssemblyQualifiedName}\"");

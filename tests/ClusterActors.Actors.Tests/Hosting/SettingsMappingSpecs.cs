@@ -35,7 +35,7 @@ public class SettingsMappingSpecs
     }
 
     [Fact]
-    public void A_command_may_take_the_manager_longer_than_it_may_take_the_worker() =>
+    public void The_gateway_waits_longer_for_a_command_reply_than_the_command_timeout() =>
         Assert.Equal(TimeSpan.FromSeconds(125), GatewayFeature.ToGateway(Read("manager.commandTimeout = 1m")).CommandAnswerLimit);
 
     [Fact]
@@ -55,7 +55,7 @@ public class SettingsMappingSpecs
     [InlineData("", 1L << 50, 2047, 2047)] // never more
     [InlineData("connection { maxMessageBytes = 100MiB, outputLimit = 150MiB }", 1L << 30, 300, 200)] // one may need so much
     [InlineData("connection { totalOutputLimit = 5MiB, totalInputLimit = 6MiB }", 1L << 30, 5, 6)]
-    public void All_connections_together_may_hold_a_part_of_the_memory(string hocon, long memory, int output, int input)
+    public void Total_buffer_limits_derive_from_available_memory_unless_configured(string hocon, long memory, int output, int input)
     {
         var settings = NodeContext.ToTransport(Read(hocon).Connection, memory);
 
@@ -84,7 +84,7 @@ public class SettingsMappingSpecs
     [InlineData("clustersRole = 2, port = [7070, 7071]", true, 2, 1, false, true)] // its business ports are portals
     [InlineData("clustersRole = 3, clustersPort = 0, port = [0]", true, 0, 1, true, true)] // also where the port is not known yet
     [InlineData("clustersSwitch = 0", false, 0, 0, true, false)] // alone
-    public void Each_role_gets_what_it_needs(string hocon, bool clusterPort, int portals, int managers, bool worker, bool manager)
+    public void Each_role_maps_to_its_ports_and_managers_and_role_flags(string hocon, bool clusterPort, int portals, int managers, bool worker, bool manager)
     {
         var settings = GatewayFeature.ToGateway(Read(hocon));
 
@@ -94,18 +94,18 @@ public class SettingsMappingSpecs
     }
 
     [Fact]
-    public void The_old_form_of_allocations_is_chosen_by_its_word() =>
+    public void The_allocationReply_setting_selects_the_CshBBrain_format() =>
         Assert.True(GatewayFeature.ToGateway(Read("compat.allocationReply = cshbbrain")).CshBBrainAllocationReplies);
 
     [Theory]
     [InlineData("epoll", PollEngine.Epoll)]
     [InlineData("sockets", PollEngine.Sockets)]
     [InlineData("auto", PollEngine.Auto)]
-    public void The_engine_is_chosen_by_its_word(string word, PollEngine engine) =>
+    public void The_engine_setting_selects_the_poll_engine(string word, PollEngine engine) =>
         Assert.Equal(engine, RuntimeFeature.ToEngine(Read($"connection.engine = {word}").Connection.Engine));
 
     [Fact]
-    public void Numbers_of_threads_come_from_the_settings_or_from_the_cores()
+    public void Thread_counts_use_the_settings_or_derive_from_the_core_count()
     {
         var told = Read("worker { threads = 11, readerWriters = 7 }");
         var untold = Read("worker { threads = 0, readerWriters = 0 }");
@@ -117,7 +117,7 @@ public class SettingsMappingSpecs
     }
 
     [Fact]
-    public void Numbers_from_the_cores_keep_to_the_bounds()
+    public void Default_thread_counts_respect_the_configured_maximums()
     {
         var settings = Read("worker { maxThreads = 1, maxReaderWriters = 1, maxPorts = 3 }");
 

@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Hosting;
 public class StartingWorkerSpecs
 {
     [Fact]
-    public async Task Managers_learn_at_once_whether_a_worker_can_run_its_rooms()
+    public async Task Managers_learn_immediately_whether_a_worker_can_run_its_rooms()
     {
         await using var manager = await TestNode.StartManagerAsync("report.interval = 60s");
         await using var worker = await TestNode.StartWorkerAsync([manager.ClusterPort], "node = worker-1, report.interval = 60s");

@@ -11,7 +11,7 @@ public class WakeUpEventSpecs
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(900_000)]
-    public void Nothing_is_missed_however_long_it_would_sleep(int microseconds)
+    public void No_signal_is_lost_with_any_wait_timeout(int microseconds)
     {
         const int Count = 20_000;
         var left = new ConcurrentQueue<int>();
@@ -40,5 +40,5 @@ public class WakeUpEventSpecs
     }
 
     [Fact]
-    public void It_sleeps_no_longer_than_it_was_told() => _bell.Wait(() => true, TimeSpan.FromMicroseconds(10));
+    public void Wait_returns_after_its_timeout_without_a_signal() => _bell.Wait(() => true, TimeSpan.FromMicroseconds(10));
 }

@@ -27,24 +27,24 @@ public class CustodyRulesSpecs
     }
 
     [Fact]
-    public void A_healthy_store_stays() => Assert.Null(First(Of(Live("a"), Live("b"), Live("c")).Naming("a", 1, "b")));
+    public void A_healthy_store_causes_no_order() => Assert.Null(First(Of(Live("a"), Live("b"), Live("c")).Naming("a", 1, "b")));
 
     [Fact]
-    public void The_holder_of_the_replica_becomes_the_custodian_after_a_while_and_the_order_is_repeated()
+    public void The_worker_with_the_replica_becomes_the_custodian_after_a_delay_and_the_order_repeats()
     {
         Assert.Equal(["60 s, c: backup keep a", "65 s, c: backup keep a"], Effects(Of(Live("b"), Live("c")).Naming("a", 1, "c")).Take(2));
         Assert.Equal("30 s, c: backup keep a", First(Of(Left, Live("b"), Live("c")).Naming("a", 1, "c")));
     }
 
     [Fact]
-    public void Another_worker_becomes_the_custodian_at_once_when_the_last_holder_stops()
+    public void Another_worker_becomes_the_custodian_immediately_when_the_last_replica_stops()
     {
         Assert.Equal("0 s, c: backup keep a", First(Of(Left, Live("b").Stopping(), Live("c")).Naming("a", 1, "b")));
         Assert.Equal("30 s, c: backup keep a", First(Of(Left, Live("b").Stopping(seconds: 0.2), Live("c")).Naming("a", 1, "b")));
     }
 
     [Fact]
-    public void Nothing_is_ordered_that_would_need_force_or_add_no_copy()
+    public void No_custody_is_ordered_that_would_need_force_or_add_no_replica()
     {
         Assert.Null(First(Of(Live("b"), Live("c")).Naming("a", 0, "b")));
         Assert.Null(First(Of(Live("b"), Live("c")).Naming("a", 1, "b", "x")));

@@ -59,7 +59,7 @@ public class DataViewsSpecs
     }
 
     [Fact]
-    public void A_takeover_is_a_move()
+    public void A_failover_in_progress_is_shown_as_a_move_of_the_primary()
     {
         var store = A(Of(Live("b", new OriginView("a", OriginState.Restoring) { Why = "fetching", ProgressDone = 7 })).Naming("a", 1, "b"));
 
@@ -93,7 +93,7 @@ public class DataViewsSpecs
     public void An_unreadable_register_is_shown(string value) => Assert.Equal(OriginState.Unknown, A(Of().With("origin/a", value)).State);
 
     [Fact]
-    public void Partitions_come_from_the_planner_and_the_last_backup_from_its_register()
+    public void Partitions_are_read_from_the_planner_and_the_last_backup_from_its_register()
     {
         var partition = new PartitionStatus(0, OriginState.Waiting) { Primary = "x", Why = "x is lost" };
         var placement = new PlacementStatus(new StoreIdentity("id", 1), 2, [partition], [new HolderStatus("b", "h:1", true, false, 4096)]);

@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Leadership;
 public class AdmissionSpecs
 {
     [Fact]
-    public void A_new_voter_writes_its_incarnation_before_it_tells_anybody()
+    public void A_new_voter_writes_its_incarnation_before_it_asks_for_confirmation()
     {
         var voter = New();
 
@@ -17,7 +17,7 @@ public class AdmissionSpecs
     }
 
     [Fact]
-    public void It_votes_once_every_other_voter_has_confirmed_and_that_is_on_disk()
+    public void A_new_voter_votes_once_all_other_voters_have_confirmed_and_the_admission_is_on_disk()
     {
         var voter = New();
         voter.Written();
@@ -34,7 +34,7 @@ public class AdmissionSpecs
     }
 
     [Fact]
-    public void When_the_admission_does_not_get_onto_the_disk_it_asks_again()
+    public void A_failed_admission_write_is_retried_on_the_next_confirmation()
     {
         var voter = New();
         voter.Written();
@@ -49,7 +49,7 @@ public class AdmissionSpecs
     }
 
     [Fact]
-    public void The_only_voter_of_a_set_needs_nobody()
+    public void A_sole_voter_is_admitted_without_confirmation()
     {
         var voter = new AuthorityDriver(voters: VoterSet.Create(["m0"], Lease));
 
@@ -57,7 +57,7 @@ public class AdmissionSpecs
     }
 
     [Fact]
-    public void It_asks_again_until_all_have_answered()
+    public void A_new_voter_resends_unanswered_confirmation_requests()
     {
         var voter = New();
         voter.Written();
@@ -85,7 +85,7 @@ public class AdmissionSpecs
     }
 
     [Fact]
-    public void One_that_is_no_voter_is_not_written_down()
+    public void A_confirmation_request_from_a_non_voter_is_ignored()
     {
         var voter = Voter();
 
@@ -95,7 +95,7 @@ public class AdmissionSpecs
     }
 
     [Fact]
-    public void One_that_others_know_by_another_incarnation_has_lost_its_ballot_and_says_so_once()
+    public void A_voter_known_by_another_incarnation_is_not_admitted_and_logs_once_that_it_needs_readmission()
     {
         var voter = New();
         voter.Written();
@@ -108,7 +108,7 @@ public class AdmissionSpecs
     }
 
     [Fact]
-    public void A_readmission_that_was_interrupted_is_not_taken_for_first_contact()
+    public void An_interrupted_readmission_is_not_treated_as_first_contact()
     {
         var voter = New();
         voter.Written();

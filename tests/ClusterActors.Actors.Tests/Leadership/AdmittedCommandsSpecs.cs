@@ -41,7 +41,7 @@ public sealed class AdmittedCommandsSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_holder_of_the_newest_epoch_is_obeyed_and_its_link_gets_the_answer()
+    public async Task A_command_of_the_current_epoch_is_passed_on_with_its_link_as_the_sender()
     {
         var worker = Worker(new Fence(3, M1));
         var command = Command(M1, 3);
@@ -54,7 +54,7 @@ public sealed class AdmittedCommandsSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_newer_one_is_obeyed_and_its_epoch_is_on_disk_before_that()
+    public async Task A_command_of_a_newer_epoch_is_passed_on_after_the_fence_is_on_disk()
     {
         var worker = Worker(new Fence(3, M1));
 
@@ -65,7 +65,7 @@ public sealed class AdmittedCommandsSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_older_one_is_stale_and_told_how_new_the_newest_is()
+    public async Task A_command_of_an_older_epoch_is_refused_as_stale_with_the_current_epoch()
     {
         var refusal = await RefusalAsync(Worker(new Fence(3, M1)), Command(M2, 2));
 
@@ -82,7 +82,7 @@ public sealed class AdmittedCommandsSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_worker_that_lost_its_fence_takes_nothing()
+    public async Task A_worker_that_lost_its_fence_refuses_commands()
     {
         var refusal = await RefusalAsync(Worker(null), Command(M1, 9));
 
@@ -91,7 +91,7 @@ public sealed class AdmittedCommandsSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_command_without_an_epoch_or_without_who_sends_it_is_none()
+    public async Task A_command_without_an_epoch_or_a_sender_is_a_bad_request()
     {
         var worker = Worker(new Fence(0, null));
 
@@ -101,7 +101,7 @@ public sealed class AdmittedCommandsSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_existing_CshBBrain_manager_commands_without_one_as_long_as_nobody_holds_authority()
+    public async Task A_CshBBrain_command_without_an_epoch_is_accepted_only_until_a_leader_has_sent_one()
     {
         var worker = Worker(new Fence(0, null));
         Send(worker, Command(null, null), isCshBBrain: true);
@@ -114,7 +114,7 @@ public sealed class AdmittedCommandsSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_server_that_is_no_worker_takes_none()
+    public async Task A_server_that_is_not_a_worker_refuses_commands()
     {
         var refusal = await RefusalAsync(Worker(null, role: 2), Command(M1, 3));
 

@@ -58,7 +58,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_of_three_is_elected_and_the_others_know_it()
+    public async Task Three_managers_elect_one_leader_and_all_of_them_know_it()
     {
         var managers = await ManagersAsync();
 
@@ -68,7 +68,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Another_takes_over_when_the_holder_dies_and_never_before_it_may_not_act_any_more()
+    public async Task When_the_leader_dies_another_manager_takes_over_only_after_the_old_lease_has_expired()
     {
         var managers = await ManagersAsync();
         var (old, epoch) = (managers[0], managers[0].Gate.Epoch!.Value);
@@ -85,7 +85,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task It_is_handed_over_to_another_manager_and_the_operator_is_told_where_it_is()
+    public async Task A_handover_moves_leadership_to_the_target_and_replies_with_its_address()
     {
         var managers = await ManagersAsync();
         var target = managers[1];
@@ -103,7 +103,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_worker_that_it_is_handed_to_becomes_a_manager_and_the_others_report_to_it()
+    public async Task A_handover_to_a_worker_makes_it_a_manager_that_the_workers_report_to()
     {
         var managers = await ManagersAsync();
         var (target, other) = (Worker("w:1", managers), Worker("w:2", managers));
@@ -121,7 +121,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_worker_that_starts_later_is_told_of_a_holder_that_is_not_configured()
+    public async Task A_worker_that_starts_later_finds_a_leader_that_is_not_in_its_configuration()
     {
         var managers = await ManagersAsync();
         var target = Worker("w:1", managers);
@@ -136,7 +136,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_worker_that_managed_and_restarts_does_what_its_configuration_says()
+    public async Task A_worker_that_became_leader_is_only_a_worker_again_after_a_restart()
     {
         var managers = await ManagersAsync();
         var target = Worker("w:1", managers);
@@ -153,7 +153,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_server_that_nobody_knows_cannot_take_over()
+    public async Task A_handover_to_an_unknown_node_is_refused_with_the_list_of_connected_servers()
     {
         var managers = await ManagersAsync();
         await Eventually.HoldsAsync(() => managers[0].Gate.Newest!.Servers.Count == 2, "they are linked");
@@ -166,7 +166,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_server_that_does_not_hold_authority_names_the_one_that_does()
+    public async Task A_non_leader_refuses_a_handover_and_names_the_leader()
     {
         var managers = await ManagersAsync();
         await Eventually.HoldsAsync(() => managers[1].Gate.Leader is not null, "the holder is heard of");
@@ -179,7 +179,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_holder_that_is_told_to_take_over_says_that_it_holds_already()
+    public async Task A_takeover_request_to_the_current_leader_succeeds_immediately()
     {
         var holder = (await ManagersAsync())[0];
 
@@ -189,7 +189,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_takeover_that_the_voters_do_not_grant_ends_with_the_reason()
+    public async Task A_takeover_without_a_majority_fails_with_the_reason()
     {
         var node = _fleet.Start("m:1", Three); // the others never start
 
@@ -201,7 +201,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_takeover_is_asked_for_at_a_time()
+    public async Task A_second_takeover_request_is_refused_while_the_first_is_pending()
     {
         var node = _fleet.Start("m:1", Three);
 
@@ -214,7 +214,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_holder_that_leaves_hands_over_and_is_gone_when_another_one_has_it()
+    public async Task A_leader_that_leaves_hands_leadership_over_to_another_manager()
     {
         var managers = await ManagersAsync();
         var epoch = managers[0].Gate.Epoch!.Value;
@@ -227,7 +227,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Force_brings_back_a_server_whose_fellows_are_lost()
+    public async Task Force_authority_makes_a_server_the_leader_when_the_other_voters_are_lost()
     {
         var node = _fleet.Start("m:1", Three);
         await Eventually.HoldsAsync(() => node.Gate.Newest is not null, "it takes part");

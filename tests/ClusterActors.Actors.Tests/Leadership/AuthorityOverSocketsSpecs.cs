@@ -27,7 +27,7 @@ public sealed class AuthorityOverSocketsSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_allocates_and_commands_and_it_moves_when_it_is_told_to_and_when_it_ends()
+    public async Task Only_the_leader_allocates_and_leadership_moves_on_handover_and_on_shutdown()
     {
         var first = await HolderAsync();
         await ServesAsync(first, threads: 1);
@@ -49,7 +49,7 @@ public sealed class AuthorityOverSocketsSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_worker_that_it_is_handed_to_manages_from_then_on()
+    public async Task A_worker_allocates_clients_after_leadership_is_handed_over_to_it()
     {
         var first = await HolderAsync();
         await ServesAsync(first, threads: 1);

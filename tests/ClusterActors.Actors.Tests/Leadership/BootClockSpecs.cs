@@ -6,10 +6,10 @@ namespace ClusterActors.Actors.Tests.Leadership;
 public class BootClockSpecs
 {
     [Fact]
-    public void It_counts_nanoseconds() => Assert.Equal(1_000_000_000, BootClock.Instance.TimestampFrequency);
+    public void The_timestamp_frequency_is_one_tick_per_nanosecond() => Assert.Equal(1_000_000_000, BootClock.Instance.TimestampFrequency);
 
     [Fact]
-    public void It_never_runs_backwards()
+    public void Timestamps_never_decrease()
     {
         var last = BootClock.Instance.GetTimestamp();
         for (var i = 0; i < 100_000; i++)
@@ -21,7 +21,7 @@ public class BootClockSpecs
     }
 
     [Fact]
-    public void It_says_how_long_the_machine_runs()
+    public void The_elapsed_time_equals_the_system_uptime()
     {
         Requires.Linux("/proc");
 

@@ -22,7 +22,7 @@ public class ChangeOfVotersSpecs
     }
 
     [Fact]
-    public void A_newer_set_is_asked_for_and_on_disk_before_anything_is_answered_by_it()
+    public void A_newer_voter_set_is_requested_and_written_to_disk_before_any_reply_uses_it()
     {
         var voter = Voter();
         voter.Receive(new VoterRequest.Vote(M1, Newer.Id, 1, 5, null));
@@ -36,7 +36,7 @@ public class ChangeOfVotersSpecs
     }
 
     [Fact]
-    public void Who_goes_by_an_older_set_is_told_the_newer_one()
+    public void A_request_with_an_older_voter_set_is_answered_with_the_newer_set()
     {
         var voter = new AuthorityDriver(ballot: BallotOf("m0") with { Voters = Newer }, rank: null);
         Assert.Equal(Newer, voter.State.Voters);
@@ -49,7 +49,7 @@ public class ChangeOfVotersSpecs
     }
 
     [Fact]
-    public void The_voters_on_disk_go_before_the_configured_ones_and_that_is_said()
+    public void The_voters_on_disk_override_the_configured_voters_and_this_is_logged()
     {
         var voter = new AuthorityDriver(voters: VoterSet.Create(["m0", "m1", "m9"], Lease), ballot: BallotOf("m0"));
 
@@ -59,7 +59,7 @@ public class ChangeOfVotersSpecs
     }
 
     [Fact]
-    public void An_older_set_never_comes_back()
+    public void An_announcement_of_an_older_voter_set_is_ignored()
     {
         var voter = new AuthorityDriver(ballot: BallotOf("m0") with { Voters = Newer }, rank: null);
         voter.Written();
@@ -71,7 +71,7 @@ public class ChangeOfVotersSpecs
     }
 
     [Fact]
-    public void What_was_won_with_the_voters_before_ends_at_once()
+    public void A_leader_steps_down_immediately_when_it_receives_a_newer_voter_set()
     {
         var holder = Holder("w0");
 
@@ -95,7 +95,7 @@ public class ChangeOfVotersSpecs
     }
 
     [Fact]
-    public void One_that_does_not_vote_goes_by_what_a_voter_says_rather_than_by_its_configuration()
+    public void A_non_voter_prefers_the_set_that_a_voter_announces_to_its_configuration()
     {
         var worker = Misconfigured();
 
@@ -109,7 +109,7 @@ public class ChangeOfVotersSpecs
     }
 
     [Fact]
-    public void It_believes_that_of_a_voter_of_that_set_only()
+    public void A_non_voter_ignores_a_set_announced_by_a_node_outside_that_set()
     {
         var worker = Misconfigured();
         var before = worker.State.Voters.Id;
@@ -120,7 +120,7 @@ public class ChangeOfVotersSpecs
     }
 
     [Fact]
-    public void A_voter_believes_nobody_that_has_another_set_of_the_same_version()
+    public void A_voter_ignores_the_announcement_of_a_different_set_with_the_same_version()
     {
         var voter = Voter();
 
@@ -134,7 +134,7 @@ public class ChangeOfVotersSpecs
         new ManagerRun("w0", "w0#1"), rank: null, isWorker: true, fence: new Fence(3, M1), voters: VoterSet.Create(["m0", "m1"], Lease));
 
     [Fact]
-    public void A_worker_obeys_by_the_epoch_whatever_voters_it_knows()
+    public void A_worker_accepts_a_claim_by_its_epoch_even_if_the_voter_sets_differ()
     {
         var worker = new AuthorityDriver(new ManagerRun("w0", "w0#1"), rank: null, isWorker: true, fence: new Fence(3, M1));
 
@@ -142,7 +142,7 @@ public class ChangeOfVotersSpecs
     }
 
     [Fact]
-    public void When_the_newer_set_does_not_get_onto_the_disk_the_older_one_stays()
+    public void A_failed_write_of_a_newer_voter_set_keeps_the_older_set()
     {
         var voter = Voter();
         voter.Receive(new VoterSetMessage.Announcement(M1, Newer));

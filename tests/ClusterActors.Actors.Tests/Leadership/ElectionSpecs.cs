@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Leadership;
 public class ElectionSpecs
 {
     [Fact]
-    public void It_stands_when_its_lease_record_has_expired_and_others_had_their_chance()
+    public void A_manager_starts_an_election_after_the_lease_expires_plus_a_delay_for_its_rank()
     {
         var manager = Voter(rank: 1);
         manager.Renew(M1, 1);
@@ -17,14 +17,14 @@ public class ElectionSpecs
     }
 
     [Fact]
-    public void A_witness_and_a_manager_that_is_no_voter_never_stand_by_themselves()
+    public void A_witness_and_a_non_voting_manager_never_start_an_election_on_their_own()
     {
         Assert.Null(Election.StartsAt(Voter(rank: null).State));
         Assert.Null(Election.StartsAt(new AuthorityDriver(new ManagerRun("m7", "m7#1"), rank: 3).State));
     }
 
     [Fact]
-    public void It_asks_for_pre_votes_above_every_epoch_seen_and_asks_itself_too()
+    public void A_candidate_requests_pre_votes_from_all_voters_above_the_highest_epoch_seen()
     {
         var manager = Candidate(promised: 6);
 
@@ -34,7 +34,7 @@ public class ElectionSpecs
     }
 
     [Fact]
-    public void A_majority_of_pre_votes_leads_to_votes_and_a_majority_of_votes_to_a_renewal_at_once()
+    public void A_pre_vote_majority_starts_the_vote_and_a_vote_majority_triggers_an_immediate_renewal()
     {
         var manager = Candidate();
 
@@ -61,7 +61,7 @@ public class ElectionSpecs
     }
 
     [Fact]
-    public void Only_voters_count()
+    public void A_pre_vote_from_a_non_voter_does_not_count()
     {
         var manager = Candidate();
 
@@ -72,7 +72,7 @@ public class ElectionSpecs
     }
 
     [Fact]
-    public void The_no_to_a_request_that_came_twice_does_not_undo_the_yes()
+    public void A_refusal_of_a_duplicate_request_does_not_cancel_a_granted_pre_vote()
     {
         var manager = Candidate();
         manager.Answer("m1", VoterRefusal.Promised, promised: 1);
@@ -84,7 +84,7 @@ public class ElectionSpecs
     }
 
     [Fact]
-    public void Answers_to_another_run_or_to_an_earlier_question_do_not_count()
+    public void Replies_to_another_run_or_to_an_earlier_request_do_not_count()
     {
         var manager = Candidate();
         var seq = manager.State.CandidateState!.Seq;
@@ -118,7 +118,7 @@ public class ElectionSpecs
     }
 
     [Fact]
-    public void It_gives_up_after_the_vote_timeout_and_draws_another_delay()
+    public void A_candidate_gives_up_after_the_vote_timeout_and_picks_a_new_random_delay()
     {
         var manager = Candidate();
         var delay = manager.State.ElectionDelay;
@@ -135,7 +135,7 @@ public class ElectionSpecs
     }
 
     [Fact]
-    public void Pre_votes_in_vain_do_not_raise_the_epoch_but_a_refusal_may()
+    public void Unanswered_pre_votes_do_not_raise_the_epoch_but_a_refusal_can()
     {
         var manager = Candidate();
         manager.Answer("m1", VoterRefusal.Promised, promised: 30);

@@ -8,7 +8,7 @@ public class FenceSpecs
     private static readonly ManagerRun W0 = new("w0", "w0#1");
 
     [Fact]
-    public void A_take_of_a_newer_epoch_is_on_disk_before_it_is_acknowledged()
+    public void A_claim_of_a_newer_epoch_is_on_disk_before_it_is_acknowledged()
     {
         var worker = Worker(new Fence(3, M1));
 
@@ -22,7 +22,7 @@ public class FenceSpecs
     }
 
     [Fact]
-    public void A_command_of_a_newer_epoch_is_on_disk_before_it_is_let_in()
+    public void A_command_of_a_newer_epoch_is_queued_only_after_the_fence_is_on_disk()
     {
         var worker = Worker(new Fence(3, M1));
 
@@ -34,7 +34,7 @@ public class FenceSpecs
     }
 
     [Fact]
-    public void What_is_older_is_stale_and_learns_where_the_fence_is()
+    public void A_command_of_an_older_epoch_gets_a_stale_verdict_with_the_fence_epoch()
     {
         var reply = Worker(new Fence(3, M1)).Reply<WorkerReply>(Command(M0, 2));
 
@@ -42,7 +42,7 @@ public class FenceSpecs
     }
 
     [Fact]
-    public void Another_one_at_the_same_epoch_is_refused_be_it_only_another_run()
+    public void Another_leader_or_another_run_at_the_same_epoch_is_refused()
     {
         var worker = Worker(new Fence(3, M1));
 
@@ -52,7 +52,7 @@ public class FenceSpecs
     }
 
     [Fact]
-    public void A_command_is_judged_again_when_its_turn_comes()
+    public void A_queued_command_may_not_run_after_a_newer_claim_arrives()
     {
         var worker = Worker(new Fence(3, M1));
         var command = Command(M1, 3);
@@ -66,7 +66,7 @@ public class FenceSpecs
     }
 
     [Fact]
-    public void What_comes_while_it_writes_waits()
+    public void Requests_that_arrive_during_a_fence_write_wait_for_it()
     {
         var worker = Worker(new Fence(3, M1));
         worker.Receive(Take(M2, 4));
@@ -80,7 +80,7 @@ public class FenceSpecs
     }
 
     [Fact]
-    public void No_more_waits_than_there_is_room_for()
+    public void The_number_of_requests_waiting_for_a_fence_write_is_limited()
     {
         var worker = Worker(new Fence(3, M1));
         worker.Receive(Take(M2, 4));
@@ -91,7 +91,7 @@ public class FenceSpecs
     }
 
     [Fact]
-    public void When_writing_fails_nothing_is_said_and_the_file_counts()
+    public void A_failed_fence_write_sends_no_reply_and_keeps_the_fence_on_disk()
     {
         var worker = Worker(new Fence(3, M1));
         worker.Receive(Take(M2, 4));
@@ -104,7 +104,7 @@ public class FenceSpecs
     }
 
     [Fact]
-    public void Without_a_fence_it_accepts_nothing_until_a_majority_said_what_it_promised()
+    public void A_worker_without_a_fence_accepts_nothing_until_a_majority_reports_its_promised_epochs()
     {
         var worker = Worker(null);
         Assert.Equal(3, worker.Sent.OfType<VoterRequest.GetPromised>().Count());
@@ -140,7 +140,7 @@ public class FenceSpecs
     }
 
     [Fact]
-    public void A_file_that_is_gone_after_a_failed_write_is_found_again_by_new_answers_only()
+    public void Fence_recovery_after_a_failed_write_ignores_replies_to_earlier_requests()
     {
         var worker = Worker(new Fence(3, M1));
         worker.Receive(Take(M2, 4));
@@ -155,7 +155,7 @@ public class FenceSpecs
     }
 
     [Fact]
-    public void It_asks_again_while_it_does_not_know()
+    public void A_worker_without_a_fence_repeats_its_request_to_the_voters()
     {
         var worker = Worker(null);
         worker.Advance(0.5);

@@ -15,7 +15,7 @@ public class FewVotersSpecs
     public class OneVoter
     {
         [Fact]
-        public void Is_admitted_from_its_first_start_on_and_stands_at_once()
+        public void A_sole_voter_is_admitted_at_its_first_start_and_is_a_candidate_immediately()
         {
             var node = new AuthorityDriver(voters: One);
 
@@ -25,7 +25,7 @@ public class FewVotersSpecs
         }
 
         [Fact]
-        public void Is_not_silent_after_a_start_and_stands_above_what_it_promised()
+        public void A_restarted_sole_voter_is_a_candidate_above_its_promised_epoch_without_waiting()
         {
             var node = new AuthorityDriver(voters: One, ballot: Lone(promised: 8));
 
@@ -35,7 +35,7 @@ public class FewVotersSpecs
         }
 
         [Fact]
-        public void Holds_when_its_ballot_is_on_disk()
+        public void A_sole_voter_may_act_once_it_has_acknowledged_its_own_renewal()
         {
             var node = new AuthorityDriver(voters: One, ballot: Lone());
             node.Answer("m0");
@@ -48,7 +48,7 @@ public class FewVotersSpecs
         }
 
         [Fact]
-        public void May_be_given_others_by_configuration_for_nobody_can_go_on_without_it()
+        public void A_sole_voter_adopts_a_larger_configured_voter_set_and_needs_admission_again()
         {
             var node = new AuthorityDriver(voters: Three, ballot: Lone(promised: 8));
 
@@ -60,7 +60,7 @@ public class FewVotersSpecs
         }
 
         [Fact]
-        public void Moved_among_others_is_admitted_when_they_know_it()
+        public void A_former_sole_voter_is_admitted_when_the_new_voters_confirm_it()
         {
             var node = new AuthorityDriver(voters: Three, ballot: Lone(promised: 8));
             node.Written();
@@ -71,7 +71,7 @@ public class FewVotersSpecs
         }
 
         [Fact]
-        public void Whose_ballot_is_damaged_does_not_vote_for_what_it_promised_is_not_known()
+        public void A_sole_voter_with_a_damaged_ballot_is_not_admitted_and_starts_no_election()
         {
             var node = new AuthorityDriver(voters: One, damaged: true);
             node.Written();
@@ -83,7 +83,7 @@ public class FewVotersSpecs
         }
 
         [Fact]
-        public void Whose_ballot_is_damaged_comes_back_by_force_and_not_by_readmission()
+        public void A_sole_voter_with_a_damaged_ballot_recovers_by_force_and_not_by_readmission()
         {
             var node = new AuthorityDriver(voters: One, damaged: true);
             node.Written();
@@ -101,7 +101,7 @@ public class FewVotersSpecs
     public class TwoVoters
     {
         [Fact]
-        public void Elect_nobody_while_one_is_gone()
+        public void Two_voters_elect_no_leader_while_one_is_down()
         {
             var node = Standing();
 
@@ -111,7 +111,7 @@ public class FewVotersSpecs
         }
 
         [Fact]
-        public void Have_a_holder_when_both_acknowledge_it()
+        public void With_two_voters_the_leader_may_act_only_after_both_acknowledge()
         {
             var node = Elected();
             node.Acknowledge("m0");
@@ -123,7 +123,7 @@ public class FewVotersSpecs
         }
 
         [Fact]
-        public void Have_none_when_one_is_gone_for_longer_than_the_holder_may_act()
+        public void With_two_voters_the_leader_steps_down_when_one_stops_acknowledging()
         {
             var node = Elected();
             node.Acknowledge("m0");
@@ -140,7 +140,7 @@ public class FewVotersSpecs
         }
 
         [Fact]
-        public void Readmit_nobody()
+        public void With_two_voters_readmission_is_refused()
         {
             var node = new AuthorityDriver(voters: Two);
             node.Written();

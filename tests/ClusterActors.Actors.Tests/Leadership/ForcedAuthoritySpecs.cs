@@ -8,7 +8,7 @@ public class ForcedAuthoritySpecs
     private const int Million = 1 << 20;
 
     [Fact]
-    public void The_version_and_the_epoch_jump_by_chance_and_are_on_disk_first()
+    public void Force_raises_the_version_and_the_epoch_randomly_and_writes_them_before_sending()
     {
         var voter = Voter(promised: 40, rank: 0);
 
@@ -23,7 +23,7 @@ public class ForcedAuthoritySpecs
     }
 
     [Fact]
-    public void It_is_silent_for_the_longest_lease_and_then_elected_as_usual()
+    public void A_forced_voter_waits_for_the_longest_lease_and_then_starts_a_normal_election()
     {
         var voter = Voter(promised: 40, rank: 0);
         voter.Give(new LeadershipInput.Force(["m0"]));
@@ -38,7 +38,7 @@ public class ForcedAuthoritySpecs
     }
 
     [Fact]
-    public void The_other_survivors_take_the_voters_over_and_need_not_be_told_by_hand()
+    public void A_forced_voter_announces_the_new_set_to_a_survivor_that_uses_the_old_set()
     {
         var voter = Voter(promised: 40, rank: 0);
         voter.Give(new LeadershipInput.Force(["m0", "m1", "m5"]));
@@ -50,7 +50,7 @@ public class ForcedAuthoritySpecs
     }
 
     [Fact]
-    public void A_holder_that_is_forced_holds_nothing_any_more()
+    public void Force_makes_a_leader_step_down()
     {
         var holder = Holder();
 
@@ -63,7 +63,7 @@ public class ForcedAuthoritySpecs
     [InlineData("m0,m1,m2,m3,m4,m5,m6,m7", "specify 1 to 7 different ones")]
     [InlineData("m0,m1,m1", "specify 1 to 7 different ones")]
     [InlineData("m1", "m0 is not one of the new voters")]
-    public void Voters_that_cannot_be_are_refused(string voters, string reason)
+    public void Force_with_an_invalid_voter_list_is_refused(string voters, string reason)
     {
         var voter = Voter();
 
@@ -74,7 +74,7 @@ public class ForcedAuthoritySpecs
     }
 
     [Fact]
-    public void Two_halves_that_are_forced_at_once_do_not_meet()
+    public void Two_voters_forced_independently_get_different_versions_and_epochs()
     {
         var one = Forced("m0", 1);
         var other = Forced("m1", 2);

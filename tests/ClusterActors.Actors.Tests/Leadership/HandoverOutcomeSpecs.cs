@@ -25,7 +25,7 @@ public class HandoverOutcomeSpecs
     }
 
     [Fact]
-    public void A_server_that_was_no_manager_takes_over_when_it_manages_and_knows_the_workers()
+    public void The_target_is_ready_when_it_is_a_manager_and_knows_all_workers()
     {
         Assert.False(Ordered.IsReady(null, Start));
         Assert.False(Ordered.IsReady(Target(role: 1, workers: 2), Start));
@@ -34,17 +34,17 @@ public class HandoverOutcomeSpecs
     }
 
     [Fact]
-    public void It_takes_over_after_three_seconds_all_the_same()
+    public void An_unprepared_target_counts_as_ready_after_three_seconds()
     {
         Assert.False(Ordered.IsReady(null, Start + TimeSpan.FromSeconds(2.999)));
         Assert.True(Ordered.IsReady(null, Start + TimeSpan.FromSeconds(3)));
     }
 
     [Fact]
-    public void What_is_released_is_not_released_again() => Assert.False(Released.IsReady(Target(3, 2), Start + TimeSpan.FromDays(1)));
+    public void A_released_handover_is_not_released_again() => Assert.False(Released.IsReady(Target(3, 2), Start + TimeSpan.FromDays(1)));
 
     [Fact]
-    public void There_is_no_outcome_before_the_release_or_while_nobody_newer_is_heard_of()
+    public void There_is_no_outcome_before_the_release_or_until_a_newer_leader_is_reported()
     {
         Assert.Null(Ordered.Outcome(Knowing("m2:1", 9), Start));
         Assert.Null(Released.Outcome(Knowing(null, 0), Start));
@@ -52,7 +52,7 @@ public class HandoverOutcomeSpecs
     }
 
     [Fact]
-    public void It_is_done_when_the_target_is_heard_of_as_the_newer_holder()
+    public void A_handover_succeeds_when_the_target_is_reported_as_the_newer_leader()
     {
         var reply = Released.Outcome(Knowing("m2:1", 5), Start + TimeSpan.FromMilliseconds(120.5))!;
 
@@ -63,7 +63,7 @@ public class HandoverOutcomeSpecs
     }
 
     [Fact]
-    public void It_has_failed_when_another_one_is()
+    public void A_handover_fails_when_another_server_becomes_the_leader()
     {
         var reply = Released.Outcome(Knowing("m9:1", 5), Start)!;
 
@@ -71,7 +71,7 @@ public class HandoverOutcomeSpecs
     }
 
     [Fact]
-    public void It_is_given_up_when_nobody_is_heard_of_for_longer_than_the_target_has()
+    public void A_handover_times_out_when_no_new_leader_is_reported_in_time()
     {
         // Twice the vote timeout and the vote lease, and another vote timeout for the news.
         var end = Start + TimeSpan.FromSeconds(3.6);

@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Leadership;
 public class HandoverSpecs
 {
     [Fact]
-    public void The_holder_stops_acting_and_renewing_before_the_target_is_told()
+    public void The_leader_stops_acting_and_renewing_before_it_notifies_the_target()
     {
         var holder = Holder();
 
@@ -22,7 +22,7 @@ public class HandoverSpecs
     }
 
     [Fact]
-    public void It_is_refused_by_who_does_not_hold_or_is_being_elected_and_for_oneself()
+    public void A_handover_is_refused_on_a_non_leader_or_during_an_election_or_to_the_leader_itself()
     {
         Assert.Contains("is not the leader", Refusal(Voter(rank: 0), "m1"), StringComparison.Ordinal);
         Assert.Contains("must be another server", Refusal(Holder(), "m0"), StringComparison.Ordinal);
@@ -33,7 +33,7 @@ public class HandoverSpecs
     }
 
     [Fact]
-    public void The_target_asks_for_votes_at_once_naming_what_was_released()
+    public void The_target_requests_votes_immediately_and_names_the_released_epoch()
     {
         var target = Voter(promised: 4);
 
@@ -59,7 +59,7 @@ public class HandoverSpecs
     }
 
     [Fact]
-    public void When_refused_the_target_asks_again_above_with_the_same_release_five_times_in_all()
+    public void A_refused_target_tries_up_to_five_times_with_higher_epochs_and_the_same_release()
     {
         var target = Voter(promised: 4);
         target.Receive(new Transfer(M1, Three.Id, 4));
@@ -79,7 +79,7 @@ public class HandoverSpecs
     }
 
     [Fact]
-    public void The_old_holder_stands_again_when_no_successor_is_heard_of()
+    public void The_old_leader_starts_an_election_when_no_successor_appears()
     {
         var holder = Holder();
         holder.Give(new LeadershipInput.HandOver("m2"));
@@ -95,7 +95,7 @@ public class HandoverSpecs
     }
 
     [Fact]
-    public void The_old_holder_rests_when_a_successor_renews()
+    public void The_old_leader_starts_no_election_when_a_successor_renews()
     {
         var holder = Holder();
         holder.Give(new LeadershipInput.HandOver("m2"));
@@ -109,7 +109,7 @@ public class HandoverSpecs
     }
 
     [Fact]
-    public void Its_own_late_renewals_are_no_successor()
+    public void A_late_renewal_from_the_old_leader_does_not_count_as_a_successor()
     {
         var holder = Holder();
         var self = holder.State.Self;

@@ -7,7 +7,7 @@ public class IncarnationTableSpecs
     private static readonly IncarnationTable Table = IncarnationTable.Empty.With("a", new Incarnation(2, "a2")).With("b", new Incarnation(1, "b1"));
 
     [Fact]
-    public void The_higher_number_of_each_voter_stays()
+    public void Merging_keeps_the_higher_incarnation_number_of_each_voter()
     {
         var merged = Table.Merge(IncarnationTable.Empty
             .With("a", new Incarnation(1, "a1")).With("b", new Incarnation(3, "b3")).With("c", new Incarnation(1, "c1")));
@@ -19,7 +19,7 @@ public class IncarnationTableSpecs
     }
 
     [Fact]
-    public void What_is_known_already_changes_nothing()
+    public void Merging_entries_that_are_not_newer_returns_the_same_table()
     {
         Assert.Same(Table, Table.Merge(Table));
         Assert.Same(Table, Table.Merge(IncarnationTable.Empty.With("a", new Incarnation(1, "a1"))));

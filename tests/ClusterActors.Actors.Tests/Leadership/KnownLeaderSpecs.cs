@@ -9,7 +9,7 @@ public class KnownLeaderSpecs
     private static void Hear(AuthorityDriver node, string holder, long epoch) => node.Give(new LeadershipInput.LeaderReported(holder, epoch));
 
     [Fact]
-    public void A_voter_hears_of_the_holder_by_its_renewals()
+    public void A_voter_learns_the_leader_from_its_renewals()
     {
         var voter = Voter();
         var first = voter.Now;
@@ -21,7 +21,7 @@ public class KnownLeaderSpecs
     }
 
     [Fact]
-    public void A_worker_hears_of_it_by_what_it_accepts_and_not_by_what_it_refuses()
+    public void A_worker_learns_the_leader_from_accepted_claims_and_not_from_refused_ones()
     {
         var worker = new AuthorityDriver(new ManagerRun("w0", "w0#1"), rank: null, isWorker: true, fence: new Fence(3, M1));
 
@@ -33,14 +33,14 @@ public class KnownLeaderSpecs
     }
 
     [Fact]
-    public void The_holder_knows_itself_once_it_may_act_and_not_when_it_has_only_won()
+    public void An_election_winner_counts_itself_as_the_leader_only_once_it_may_act()
     {
         Assert.Null(Winner().State.Leader);
         Assert.Equal("m0", Holder().State.Leader!.Node);
     }
 
     [Fact]
-    public void What_is_older_than_what_is_known_changes_nothing()
+    public void A_reported_leader_without_a_newer_epoch_is_ignored()
     {
         var node = Voter();
         Hear(node, "m1", 5);
@@ -54,7 +54,7 @@ public class KnownLeaderSpecs
     }
 
     [Fact]
-    public void A_newer_one_takes_its_place_and_is_not_stood_above_because_others_say_so()
+    public void A_reported_newer_leader_replaces_the_known_one_without_raising_the_highest_epoch_seen()
     {
         var node = Voter();
         Hear(node, "m1", 5);
@@ -66,7 +66,7 @@ public class KnownLeaderSpecs
     }
 
     [Fact]
-    public void What_a_node_knows_by_itself_takes_the_place_of_hearsay_of_any_epoch()
+    public void A_directly_observed_leader_overrides_a_reported_leader_of_any_epoch()
     {
         var voter = Voter();
         Hear(voter, "nobody", long.MaxValue);
@@ -79,7 +79,7 @@ public class KnownLeaderSpecs
     }
 
     [Fact]
-    public void News_of_a_successor_ends_the_wait_for_it_and_news_of_oneself_does_not()
+    public void A_reported_successor_ends_the_handover_wait_but_a_report_of_the_old_leader_does_not()
     {
         var holder = Holder();
         holder.Give(new LeadershipInput.HandOver("m9"));
@@ -95,7 +95,7 @@ public class KnownLeaderSpecs
     }
 
     [Fact]
-    public void Another_one_is_alive_for_a_lease_after_it_was_heard_of()
+    public void A_remote_leader_counts_as_alive_for_one_lease_after_its_last_renewal()
     {
         var voter = Voter();
         Assert.False(voter.State.HasLiveLeader(voter.Now));
@@ -106,7 +106,7 @@ public class KnownLeaderSpecs
     }
 
     [Fact]
-    public void Oneself_is_alive_as_long_as_one_may_act()
+    public void A_leader_counts_itself_as_alive_while_it_may_act()
     {
         var holder = Holder();
         var until = holder.State.LeaderState!.ValidUntil!.Value;

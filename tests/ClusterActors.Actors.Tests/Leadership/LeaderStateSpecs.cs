@@ -20,7 +20,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void It_may_act_for_f_from_when_the_renewal_was_sent_not_from_when_it_was_acknowledged()
+    public void The_validity_period_starts_when_the_renewal_is_sent_and_not_when_it_is_acknowledged()
     {
         var holder = Winner();
         var sentAt = holder.Now;
@@ -33,7 +33,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void The_majority_th_newest_acknowledgement_counts()
+    public void Validity_extends_only_when_a_majority_acknowledges_a_newer_renewal()
     {
         var holder = Holder();
         var first = holder.Now;
@@ -47,7 +47,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void A_late_acknowledgement_of_an_earlier_renewal_takes_nothing_back()
+    public void A_late_acknowledgement_of_an_earlier_renewal_does_not_shorten_the_validity()
     {
         var holder = Holder();
         holder.Advance(0.5);
@@ -63,7 +63,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void It_renews_ten_times_in_a_lease_each_time_under_another_seq()
+    public void The_leader_renews_every_tenth_of_a_lease_with_a_new_seq()
     {
         var holder = Holder();
         HashSet<long> seqs = [holder.State.LeaderState!.Renewals[^1].Seq];
@@ -80,7 +80,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void Once_it_lapsed_it_drops_the_epoch_for_ever_and_stands_once()
+    public void A_leader_whose_lease_expired_drops_its_epoch_permanently_and_starts_one_election()
     {
         var holder = Holder();
         var renewal = holder.State.LeaderState!.Renewals[^1].Seq;
@@ -98,7 +98,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void An_acknowledgement_that_comes_after_the_lapse_does_not_undo_it_even_when_nobody_looked_in_between()
+    public void An_acknowledgement_after_expiry_does_not_restore_leadership_even_before_the_next_tick()
     {
         var holder = Holder();
         holder.Advance(0.5);
@@ -111,7 +111,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void A_winner_that_nobody_acknowledges_drops_its_epoch_after_two_vote_timeouts()
+    public void An_unacknowledged_winner_drops_its_epoch_after_two_vote_timeouts()
     {
         var winner = Winner();
         winner.Advance(1.599);
@@ -124,7 +124,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void Refused_with_a_higher_epoch_it_stands_above_it_and_acts_on_meanwhile()
+    public void A_leader_refused_with_a_higher_epoch_starts_an_election_above_it_and_keeps_acting()
     {
         var holder = Holder();
 
@@ -153,7 +153,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void A_restart_holds_nothing()
+    public void A_restarted_node_is_not_the_leader()
     {
         var holder = new AuthorityDriver(ballot: BallotOf("m0", 1) with { VotedFor = M0 });
 
@@ -162,7 +162,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void A_worker_is_commanded_only_after_it_acknowledged_the_take_of_the_epoch()
+    public void A_worker_is_commanded_only_after_it_has_acknowledged_the_claim_of_the_epoch()
     {
         var holder = Holder("w0", "w1");
         Assert.Equal(OrderRefusal.NotClaimed, Refusal(holder, "w0"));
@@ -176,7 +176,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void Workers_are_taken_when_it_may_act_and_again_with_each_renewal_until_they_acknowledge()
+    public void The_leader_claims_workers_once_it_may_act_and_repeats_until_they_acknowledge()
     {
         var winner = Winner("w0", "w1");
         Assert.DoesNotContain(winner.Sent, sent => sent is WorkerRequest.Claim);
@@ -195,7 +195,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void Who_does_not_hold_sends_nothing()
+    public void A_non_leader_or_an_expired_leader_sends_no_commands()
     {
         Assert.Equal(OrderRefusal.NotLeader, Refusal(Voter(rank: 0), "w0"));
         var holder = Holder("w0");
@@ -205,7 +205,7 @@ public class LeaderStateSpecs
     }
 
     [Fact]
-    public void A_worker_that_knows_a_newer_epoch_makes_the_holder_stand_above_it()
+    public void A_worker_with_a_newer_epoch_makes_the_leader_start_an_election_above_it()
     {
         var holder = Holder("w0");
 

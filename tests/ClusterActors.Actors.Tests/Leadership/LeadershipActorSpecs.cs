@@ -36,7 +36,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
         new(name, "r", VoterSet.Create(["m:1"], TimeSpan.FromSeconds(30)).Id, $"n{name.Replace(':', '-')}", role, 0, null);
 
     [Fact]
-    public async Task Before_its_port_is_open_it_takes_no_part_and_what_comes_waits()
+    public async Task A_node_defers_requests_and_does_not_participate_until_its_port_is_open()
     {
         var node = _fleet.Start("m:1", Lone, opens: false);
         var asked = node.MoveAsync("nm-1");
@@ -49,7 +49,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task It_holds_an_epoch_that_is_on_disk_and_a_higher_one_after_a_restart()
+    public async Task A_sole_manager_leads_at_epoch_1_and_at_epoch_2_after_a_restart()
     {
         var first = await HolderAsync();
         var epoch = first.Gate.Epoch!.Value;
@@ -62,7 +62,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_manager_hears_who_holds_authority()
+    public async Task The_manager_actor_is_notified_of_the_new_leader()
     {
         var holder = await HolderAsync();
 
@@ -70,7 +70,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_order_is_refused_by_a_server_that_does_not_hold_authority()
+    public async Task A_non_leader_refuses_an_order()
     {
         var node = _fleet.Start("m:9", Lone);
         var link = new ScriptedActor(_fleet.System, "link");
@@ -83,7 +83,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_order_to_a_worker_that_has_not_acknowledged_waits_and_goes_out_with_the_epoch_once_it_has()
+    public async Task An_order_waits_until_the_worker_acknowledges_the_claim_and_is_then_sent_with_the_epoch()
     {
         var holder = await HolderAsync();
         await holder.Manager.NextAsync<LeadershipEvents.LeaderChanged>();
@@ -113,7 +113,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_link_that_goes_by_one_name_after_the_other_is_one_server()
+    public async Task A_link_that_changes_its_name_counts_as_one_server()
     {
         var holder = await HolderAsync();
         var link = new ScriptedActor(_fleet.System, "link");
@@ -127,7 +127,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_worker_whose_links_are_all_gone_is_no_worker_any_more()
+    public async Task A_worker_is_removed_when_its_last_link_closes()
     {
         var holder = await HolderAsync();
         var first = new ScriptedActor(_fleet.System, "first");
@@ -146,7 +146,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_leave_without_anybody_to_hand_over_to_waits_for_nothing()
+    public async Task A_leave_without_a_successor_completes_without_a_handover()
     {
         var holder = await HolderAsync();
 
@@ -156,7 +156,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task More_than_the_disk_keeps_up_with_is_dropped_and_harms_nobody_that_is_no_worker()
+    public async Task A_message_flood_that_outruns_the_disk_is_logged_and_the_node_keeps_replying()
     {
         var holder = await HolderAsync();
         var link = new ScriptedActor(_fleet.System, "link");
@@ -184,7 +184,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_refused_only_after_the_ballot_was_written_is_answered_all_the_same()
+    public async Task A_force_request_refused_after_a_pending_ballot_write_still_gets_a_reply()
     {
         var holder = await HolderAsync();
         var link = new ScriptedActor(_fleet.System, "link");
@@ -201,7 +201,7 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_ballot_that_cannot_be_written_is_said_and_a_force_is_not_done()
+    public async Task A_failed_ballot_write_is_logged_and_fails_the_force_request()
     {
         var holder = await HolderAsync();
         var before = holder.Gate.Newest!.State.Voters.Id;

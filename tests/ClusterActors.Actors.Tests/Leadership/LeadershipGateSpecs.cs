@@ -21,7 +21,7 @@ public class LeadershipGateSpecs
     }
 
     [Fact]
-    public void Before_the_node_takes_part_nothing_may_be_done_and_nobody_is_known()
+    public void A_new_gate_has_no_epoch_or_leader_and_permits_no_action()
     {
         Assert.Null(_gate.Epoch);
         Assert.Null(_gate.Leader);
@@ -30,7 +30,7 @@ public class LeadershipGateSpecs
     }
 
     [Fact]
-    public void The_right_to_act_ends_by_the_clock_alone()
+    public void Permission_to_act_expires_by_the_clock_without_a_new_snapshot()
     {
         var holder = Holder();
         Publish(holder);
@@ -44,7 +44,7 @@ public class LeadershipGateSpecs
     }
 
     [Fact]
-    public void It_is_a_right_to_act_at_one_epoch_only()
+    public void A_leader_may_not_act_at_another_epoch()
     {
         Publish(Holder());
 
@@ -54,7 +54,7 @@ public class LeadershipGateSpecs
     }
 
     [Fact]
-    public void Who_has_only_won_may_not_act()
+    public void An_unacknowledged_election_winner_has_no_epoch()
     {
         Publish(Winner());
 
@@ -62,7 +62,7 @@ public class LeadershipGateSpecs
     }
 
     [Fact]
-    public void A_command_may_run_as_long_as_its_holder_is_the_newest_that_took_the_worker()
+    public void A_command_may_run_only_if_its_epoch_and_sender_match_the_fence()
     {
         Publish(Worker(new Fence(3, M1)));
 
@@ -75,7 +75,7 @@ public class LeadershipGateSpecs
     }
 
     [Fact]
-    public void A_newer_holder_stops_it_before_its_take_is_on_disk()
+    public void A_newer_claim_blocks_older_commands_before_it_is_on_disk()
     {
         var worker = Worker(new Fence(3, M1));
         worker.Receive(new WorkerRequest.Claim(M2, Three.Id, 1, 4));
@@ -86,7 +86,7 @@ public class LeadershipGateSpecs
     }
 
     [Fact]
-    public void A_command_without_an_epoch_may_run_as_long_as_nobody_took_the_worker()
+    public void A_command_without_an_epoch_may_run_until_a_leader_claims_the_worker()
     {
         var command = new CommandRequest(new ServerCommand.Drain(true));
         Publish(Worker(new Fence(0, null)));

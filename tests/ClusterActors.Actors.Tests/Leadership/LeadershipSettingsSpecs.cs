@@ -21,7 +21,7 @@ public class LeadershipSettingsSpecs
     [InlineData(2)]
     [InlineData(5)]
     [InlineData(300)]
-    public void Clocks_may_be_a_fifth_wrong_and_a_vote_binds_less_than_a_lease(int lease)
+    public void Timeouts_tolerate_20_percent_clock_drift_and_the_vote_lease_is_shorter_than_the_lease(int lease)
     {
         var settings = LeadershipSettings.Of(TimeSpan.FromSeconds(lease));
 

@@ -13,7 +13,7 @@ public class LeavingSpecs
     }
 
     [Fact]
-    public void It_does_not_stand_any_more()
+    public void A_leaving_node_starts_no_election()
     {
         var (stays, leaves) = (Voter(rank: 0), Leaving(Voter(rank: 0)));
         foreach (var node in (AuthorityDriver[])[stays, leaves])
@@ -28,7 +28,7 @@ public class LeavingSpecs
     }
 
     [Fact]
-    public void It_votes_and_acknowledges_as_before()
+    public void A_leaving_node_still_votes_and_acknowledges_renewals()
     {
         var voter = Leaving(Voter());
 
@@ -37,7 +37,7 @@ public class LeavingSpecs
     }
 
     [Fact]
-    public void The_holder_goes_on_until_it_stops_if_nobody_can_take_over()
+    public void A_leaving_leader_without_a_successor_keeps_acting_and_renewing()
     {
         var holder = Leaving(Holder());
         holder.Advance(0.5);
@@ -49,7 +49,7 @@ public class LeavingSpecs
     }
 
     [Fact]
-    public void One_that_lapses_does_not_come_back()
+    public void A_leaving_leader_whose_lease_expires_starts_no_election()
     {
         var holder = Leaving(Holder());
         holder.Advance(Lease.TotalSeconds);
@@ -61,7 +61,7 @@ public class LeavingSpecs
     }
 
     [Fact]
-    public void Nothing_is_handed_to_it()
+    public void A_leaving_node_ignores_a_handover()
     {
         var target = Leaving(Voter(promised: 4));
 
@@ -71,7 +71,7 @@ public class LeavingSpecs
     }
 
     [Fact]
-    public void It_does_not_wait_for_a_missing_successor_for_ever_and_does_not_take_its_place()
+    public void A_leaving_node_stops_waiting_for_a_missing_successor_and_starts_no_election()
     {
         var holder = Holder();
         holder.Give(new LeadershipInput.HandOver("m2"));

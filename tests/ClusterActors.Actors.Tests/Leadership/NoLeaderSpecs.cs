@@ -32,7 +32,7 @@ public class NoLeaderSpecs
             Why(Voter(rank: 0), Server("m1", admitted: false), Server("m2", admitted: null)));
 
     [Fact]
-    public void Its_own_ballot_counts_too()
+    public void The_reason_names_the_local_node_when_it_is_not_admitted()
     {
         var node = new AuthorityDriver(ballot: BallotOf("m0", admitted: false));
 
@@ -40,11 +40,11 @@ public class NoLeaderSpecs
     }
 
     [Fact]
-    public void A_minority_that_may_not_vote_is_no_reason() =>
+    public void A_minority_that_may_not_vote_is_not_given_as_the_reason() =>
         Assert.Equal("an election is due", Why(Voter(), Server("m1"), Server("m2", admitted: false)));
 
     [Fact]
-    public void An_election_is_under_way()
+    public void The_reason_names_a_running_election()
     {
         var node = Voter(promised: 4, rank: 0);
         node.Give(LeadershipInput.TakeOver.Instance);
@@ -53,7 +53,7 @@ public class NoLeaderSpecs
     }
 
     [Fact]
-    public void The_voters_started_lately()
+    public void The_reason_names_the_remaining_wait_after_a_recent_start()
     {
         var node = new AuthorityDriver(ballot: BallotOf("m0"), rank: null);
         node.Advance(3.5);
@@ -62,7 +62,7 @@ public class NoLeaderSpecs
     }
 
     [Fact]
-    public void The_lease_of_the_last_one_has_not_ended()
+    public void The_reason_names_the_lease_of_the_previous_leader_until_it_expires()
     {
         var node = Voter();
         node.Renew(M1, 3);

@@ -8,7 +8,7 @@ public class ReadmittingSpecs
     private static readonly Incarnation Second = new(2, "fresh");
 
     [Fact]
-    public void The_operator_begins_it_and_the_others_are_asked_for_a_higher_number()
+    public void Readmit_asks_the_other_voters_for_a_higher_incarnation_number()
     {
         var voter = Wiped();
 
@@ -19,7 +19,7 @@ public class ReadmittingSpecs
     }
 
     [Fact]
-    public void A_majority_made_of_others_is_needed_and_the_highest_of_each_is_kept()
+    public void Readmission_needs_a_majority_of_other_voters_and_keeps_their_highest_epoch_and_lease()
     {
         var voter = Readmitting();
         voter.Receive(Answer(M1, promised: 7, longest: 1));
@@ -35,7 +35,7 @@ public class ReadmittingSpecs
     }
 
     [Fact]
-    public void It_is_admitted_after_the_longest_lease_and_votes_above_what_the_others_promised()
+    public void A_readmitted_voter_waits_for_the_longest_lease_and_votes_only_above_the_promised_epochs()
     {
         var voter = Readmitting();
         voter.Receive(Answer(M1, promised: 7, longest: 3));
@@ -66,7 +66,7 @@ public class ReadmittingSpecs
     }
 
     [Fact]
-    public void A_number_that_is_taken_makes_it_begin_again_above()
+    public void An_incarnation_number_in_use_restarts_the_readmission_with_a_higher_number()
     {
         var voter = Readmitting();
         voter.Receive(Answer(M1, promised: 7));
@@ -78,7 +78,7 @@ public class ReadmittingSpecs
     }
 
     [Fact]
-    public void Who_helps_writes_the_entry_before_it_answers_and_then_counts_by_it()
+    public void A_voter_writes_a_readmitted_incarnation_before_it_replies_and_then_keeps_it()
     {
         var helper = Voter(promised: 9);
         var ask = new IncarnationMessage.Readmit(M1, Three.Id, new Incarnation(2, "m1@2"));
@@ -98,7 +98,7 @@ public class ReadmittingSpecs
     }
 
     [Fact]
-    public void One_that_is_not_admitted_cannot_help()
+    public void A_voter_that_is_not_admitted_ignores_a_readmission_request()
     {
         var helper = Wiped();
 
@@ -108,7 +108,7 @@ public class ReadmittingSpecs
     }
 
     [Fact]
-    public void Who_votes_already_or_is_no_voter_is_not_readmitted()
+    public void Readmit_is_refused_on_an_admitted_voter_and_on_a_non_voter()
     {
         var voter = Voter();
         voter.Give(LeadershipInput.Readmit.Instance);

@@ -7,7 +7,7 @@ namespace ClusterActors.Actors.Tests.Leadership;
 public class TakeOverSpecs
 {
     [Fact]
-    public void It_stands_at_once_without_waiting_for_its_turn_and_by_pre_votes()
+    public void A_takeover_requests_pre_votes_immediately_regardless_of_rank()
     {
         var node = Voter(promised: 6, rank: 2);
         Assert.Null(node.State.CandidateState);
@@ -19,7 +19,7 @@ public class TakeOverSpecs
     }
 
     [Fact]
-    public void One_that_never_stands_by_itself_does_when_it_is_told_to()
+    public void A_takeover_can_elect_a_node_that_never_starts_an_election_on_its_own()
     {
         var node = new AuthorityDriver(new ManagerRun("m7", "m7#1"), rank: null);
 
@@ -33,7 +33,7 @@ public class TakeOverSpecs
     }
 
     [Fact]
-    public void A_lease_still_forbids_it()
+    public void A_voter_with_an_active_lease_refuses_a_pre_vote_for_another_candidate()
     {
         var voter = Voter();
         voter.Renew(M1, 3);
@@ -42,7 +42,7 @@ public class TakeOverSpecs
     }
 
     [Fact]
-    public void It_is_refused_by_one_that_holds_or_stands_or_leaves()
+    public void A_takeover_is_refused_on_a_leader_or_a_candidate_or_a_leaving_node()
     {
         Assert.Contains("is already the leader", Refusal(Holder()), StringComparison.Ordinal);
         var standing = Voter(rank: 0);
@@ -54,7 +54,7 @@ public class TakeOverSpecs
     }
 
     [Fact]
-    public void Whoever_handed_over_and_is_asked_back_waits_no_longer_for_the_successor()
+    public void A_takeover_after_a_handover_ends_the_wait_for_the_successor()
     {
         var node = Holder();
         node.Give(new LeadershipInput.HandOver("m2"));

@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Leadership;
 public class VoterRequestHandlerSpecs
 {
     [Fact]
-    public void A_vote_leaves_when_it_is_on_disk_and_not_before()
+    public void A_vote_is_sent_only_after_it_is_on_disk()
     {
         var voter = Voter();
 
@@ -19,7 +19,7 @@ public class VoterRequestHandlerSpecs
     }
 
     [Fact]
-    public void An_adopted_epoch_is_on_disk_before_the_acknowledgement_leaves()
+    public void An_adopted_epoch_is_on_disk_before_the_acknowledgement_is_sent()
     {
         var voter = Voter();
 
@@ -40,7 +40,7 @@ public class VoterRequestHandlerSpecs
     }
 
     [Fact]
-    public void What_comes_while_it_writes_waits_and_is_judged_by_what_is_written()
+    public void A_request_during_a_ballot_write_waits_and_is_checked_against_the_written_ballot()
     {
         var voter = Voter();
         voter.Receive(new VoterRequest.Vote(M1, Three.Id, 1, 4, null));
@@ -56,7 +56,7 @@ public class VoterRequestHandlerSpecs
     }
 
     [Fact]
-    public void No_more_waits_than_there_is_room_for()
+    public void A_request_beyond_the_waiting_limit_is_dropped_and_logged()
     {
         var voter = Voter();
         voter.Receive(new VoterRequest.Vote(M1, Three.Id, 1, 4, null));
@@ -75,7 +75,7 @@ public class VoterRequestHandlerSpecs
     [Theory]
     [InlineData(0)]
     [InlineData(4)] // it got there all the same
-    public void When_writing_fails_nothing_is_said_and_the_file_counts(long onDisk)
+    public void A_failed_ballot_write_sends_no_reply_and_keeps_the_ballot_on_disk(long onDisk)
     {
         var voter = Voter();
         voter.Receive(new VoterRequest.Vote(M1, Three.Id, 1, 4, null));
@@ -88,7 +88,7 @@ public class VoterRequestHandlerSpecs
     }
 
     [Fact]
-    public void When_the_file_is_gone_after_a_failure_it_begins_anew_and_does_not_vote()
+    public void A_ballot_lost_in_a_failed_write_starts_a_new_incarnation_that_may_not_vote()
     {
         var voter = Voter();
         voter.Receive(new VoterRequest.Vote(M1, Three.Id, 1, 4, null));
@@ -105,7 +105,7 @@ public class VoterRequestHandlerSpecs
     }
 
     [Fact]
-    public void The_end_of_a_write_that_was_given_up_means_nothing()
+    public void A_stale_or_duplicate_write_result_is_ignored()
     {
         var voter = Voter();
         voter.Receive(new VoterRequest.Vote(M1, Three.Id, 1, 4, null));

@@ -14,7 +14,7 @@ public class VoterSetSpecs
         Assert.Equal(majority, VoterSet.Create(Enumerable.Range(0, voters).Select(voter => $"m{voter}"), Lease).Majority);
 
     [Fact]
-    public void The_hash_is_that_of_the_voters_in_any_order_and_of_the_lease()
+    public void The_set_id_depends_on_the_voters_and_lease_and_version_but_not_on_the_order()
     {
         var set = VoterSet.Create(["a", "b", "c"], Lease).Id;
 
@@ -25,7 +25,7 @@ public class VoterSetSpecs
     }
 
     [Fact]
-    public void The_hash_is_what_the_protocol_says() =>
+    public void The_hash_matches_the_protocol_test_vector() =>
         Assert.Equal(new VoterSetId(7, "6cb74ae6d4839d8c"), VoterSet.Create(["a:1", "b:2", "[::1]:3"], Lease, 7).Id);
 
     [Fact]
@@ -35,7 +35,7 @@ public class VoterSetSpecs
     [Theory]
     [InlineData("a,b,c,d,e,f,g,h", "there are 8 voters (a, b, c, d, e, f, g, h); there must be 1 to 7")]
     [InlineData("a,b,a", "a voter is named twice (a, a, b); each must be named once")]
-    public void A_set_that_cannot_be_is_refused(string voters, string message)
+    public void Too_many_or_duplicate_voters_are_refused(string voters, string message)
     {
         var error = Assert.Throws<ArgumentException>(() => VoterSet.Create(voters.Split(','), Lease));
 
@@ -43,6 +43,6 @@ public class VoterSetSpecs
     }
 
     [Fact]
-    public void A_lease_that_cannot_be_is_refused() =>
+    public void A_lease_below_the_minimum_is_refused() =>
         Assert.Throws<ArgumentOutOfRangeException>(() => VoterSet.Create(["a"], TimeSpan.FromSeconds(1)));
 }

@@ -20,7 +20,7 @@ public class VoterSpecs
     }
 
     [Fact]
-    public void A_reply_says_who_asked_what_and_which_incarnation_answers()
+    public void A_reply_echoes_the_request_and_names_the_incarnation_of_the_voter()
     {
         var reply = Voter().Reply<VoterReply>(new VoterRequest.Vote(M1, Three.Id, 42, 7, null));
 
@@ -40,7 +40,7 @@ public class VoterSpecs
     }
 
     [Fact]
-    public void A_renewal_binds_for_a_lease_by_the_voters_clock()
+    public void A_renewal_blocks_votes_for_other_candidates_for_one_lease()
     {
         var voter = Voter();
         Assert.True(voter.Renew(M1, 1).Granted);
@@ -55,7 +55,7 @@ public class VoterSpecs
     }
 
     [Fact]
-    public void The_one_it_is_bound_to_may_stand_but_not_in_another_run()
+    public void During_a_lease_only_the_same_run_of_the_leader_gets_a_vote()
     {
         var voter = Voter();
         voter.Renew(M1, 1);
@@ -81,7 +81,7 @@ public class VoterSpecs
     }
 
     [Fact]
-    public void A_voter_that_promised_nothing_has_nothing_that_was_released()
+    public void A_release_of_epoch_0_does_not_lift_the_startup_wait()
     {
         var voter = new AuthorityDriver(ballot: BallotOf("m0"));
 
@@ -89,7 +89,7 @@ public class VoterSpecs
     }
 
     [Fact]
-    public void A_vote_binds_for_the_vote_lease()
+    public void A_vote_blocks_other_candidates_for_the_vote_lease()
     {
         var voter = Voter();
         voter.Vote(M1, 1);
@@ -101,7 +101,7 @@ public class VoterSpecs
     }
 
     [Fact]
-    public void A_vote_for_the_holder_does_not_shorten_its_lease()
+    public void A_vote_for_the_leader_does_not_shorten_its_lease()
     {
         var voter = Voter();
         voter.Renew(M1, 1);
@@ -112,7 +112,7 @@ public class VoterSpecs
     }
 
     [Fact]
-    public void A_vote_for_the_one_it_was_released_to_replaces_the_lease()
+    public void A_vote_for_the_handover_target_replaces_the_lease_with_a_vote_lease()
     {
         var voter = Voter();
         voter.Renew(M1, 1);
@@ -123,7 +123,7 @@ public class VoterSpecs
     }
 
     [Fact]
-    public void A_renewal_of_the_promised_epoch_is_acknowledged_whoever_got_the_vote()
+    public void A_renewal_of_the_promised_epoch_is_granted_even_if_another_candidate_got_the_vote()
     {
         var voter = Voter();
         voter.Vote(M1, 4);
@@ -144,7 +144,7 @@ public class VoterSpecs
     }
 
     [Fact]
-    public void After_a_start_it_votes_for_nobody_for_one_lease_but_acknowledges()
+    public void A_restarted_voter_refuses_votes_for_one_lease_but_grants_renewals()
     {
         var voter = new AuthorityDriver(ballot: BallotOf("m0", 3), rank: null);
 
@@ -157,7 +157,7 @@ public class VoterSpecs
     }
 
     [Fact]
-    public void It_is_silent_for_the_longest_lease_it_ever_granted()
+    public void A_restarted_voter_refuses_votes_for_the_longest_lease_it_ever_granted()
     {
         var voter = new AuthorityDriver(ballot: BallotOf("m0") with { LongestLease = Lease * 3 }, rank: null);
 
@@ -178,7 +178,7 @@ public class VoterSpecs
     }
 
     [Fact]
-    public void One_that_is_not_admitted_says_no_to_everything()
+    public void A_voter_that_is_not_admitted_refuses_every_request()
     {
         var voter = new AuthorityDriver(ballot: BallotOf("m0", admitted: false), rank: null);
         voter.Advance(10);
@@ -191,7 +191,7 @@ public class VoterSpecs
     }
 
     [Fact]
-    public void It_tells_what_it_promised()
+    public void GetPromised_returns_the_promised_epoch()
     {
         var reply = Voter(promised: 12).Reply<VoterReply>(new VoterRequest.GetPromised(new ManagerRun("w0", "w0#1"), Three.Id, 5));
 

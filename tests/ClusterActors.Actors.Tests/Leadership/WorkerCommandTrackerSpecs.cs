@@ -19,7 +19,7 @@ public sealed class WorkerCommandTrackerSpecs : TestKit
     public WorkerCommandTrackerSpecs() => _gate = new LeadershipGate(_clock);
 
     [Fact]
-    public void One_for_a_worker_that_has_not_acknowledged_yet_is_decided_again_and_sent()
+    public void An_order_for_an_unclaimed_worker_is_retried_and_sent()
     {
         var input = Add(worker: null);
         _orders.Refuse(new LeadershipEffect.RefuseOrder(input, OrderRefusal.NotClaimed), _gate);
@@ -34,7 +34,7 @@ public sealed class WorkerCommandTrackerSpecs : TestKit
     }
 
     [Fact]
-    public void One_that_has_waited_long_enough_is_refused()
+    public void An_order_for_a_worker_still_unclaimed_after_three_seconds_fails_as_unreachable()
     {
         var input = Add("w:1");
         _clock.Advance(TimeSpan.FromSeconds(3));
@@ -46,7 +46,7 @@ public sealed class WorkerCommandTrackerSpecs : TestKit
     }
 
     [Fact]
-    public void One_is_refused_at_once_by_a_server_that_holds_nothing()
+    public void An_order_on_a_non_leader_is_refused_immediately()
     {
         _orders.Refuse(new LeadershipEffect.RefuseOrder(Add("w:1"), OrderRefusal.NotLeader), _gate);
 

@@ -29,7 +29,7 @@ public class JsonLoggerSpecs
     }
 
     [Fact]
-    public void A_line_says_when_where_and_what_with_its_values()
+    public void A_line_contains_the_time_level_source_message_and_values()
     {
         var log = new Catcher();
         log.Warning("server {Node} on link {Link} left after {Time}", "worker-1", 7, TimeSpan.FromSeconds(1.5));
@@ -47,10 +47,10 @@ public class JsonLoggerSpecs
     }
 
     [Fact]
-    public void An_exception_stays_on_the_line() =>
+    public void A_multiline_exception_is_escaped_into_one_JSON_line() =>
         Assert.Contains("\nno", Read(new Error(new InvalidOperationException("yes\nno"), "x", typeof(object), "it failed")).GetProperty("exception").GetString(), StringComparison.Ordinal);
 
     [Fact]
-    public void A_line_without_values_has_none() =>
+    public void A_message_without_arguments_has_no_values_property() =>
         Assert.False(Read(new Info(null, "x", typeof(object), "all is well")).TryGetProperty("values", out _));
 }

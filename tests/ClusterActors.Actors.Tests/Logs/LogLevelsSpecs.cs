@@ -32,7 +32,7 @@ public class LogLevelsSpecs() : TestKit("akka.loglevel = INFO")
         FishForMessage<LogEvent>(entry => entry.LogSource.Contains(talker.Path.Name, StringComparison.Ordinal)).Message.ToString()!;
 
     [Fact]
-    public void A_part_logs_in_detail_while_it_is_asked_to()
+    public void A_part_logs_debug_messages_only_while_its_level_is_Debug()
     {
         var (talker, levels) = (Talk("manager"), LogLevels.Of(Sys));
         talker.Tell(1);
@@ -50,7 +50,7 @@ public class LogLevelsSpecs() : TestKit("akka.loglevel = INFO")
     }
 
     [Fact]
-    public void Other_parts_log_as_before()
+    public void Changing_the_level_of_one_part_does_not_affect_other_parts()
     {
         var (talker, other, levels) = (Talk("manager"), Talk("worker"), LogLevels.Of(Sys));
         talker.Tell(1);
@@ -64,5 +64,5 @@ public class LogLevelsSpecs() : TestKit("akka.loglevel = INFO")
     }
 
     [Fact]
-    public void A_part_that_there_is_not_cannot_be_asked() => Assert.False(LogLevels.Of(Sys).TrySet("kitchen", PartLogLevel.Debug, out _));
+    public void Setting_the_level_of_an_unknown_part_fails() => Assert.False(LogLevels.Of(Sys).TrySet("kitchen", PartLogLevel.Debug, out _));
 }

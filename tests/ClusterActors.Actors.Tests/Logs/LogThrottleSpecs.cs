@@ -19,7 +19,7 @@ public sealed class LogThrottleSpecs : TestKit
     }
 
     [Fact]
-    public void The_first_of_a_kind_is_logged_at_once_and_the_others_once_a_minute_with_their_number()
+    public void The_first_message_of_a_kind_is_logged_immediately_and_repeats_are_summarized_each_minute()
     {
         Refuse("full", from: 1, to: 4);
         Assert.Equal("refused 1: full", Next());
@@ -39,7 +39,7 @@ public sealed class LogThrottleSpecs : TestKit
     }
 
     [Fact]
-    public void Each_kind_is_logged_by_itself()
+    public void Each_kind_of_message_is_throttled_separately()
     {
         Refuse("full", from: 1, to: 2);
         Refuse("foreign", from: 3, to: 3);
@@ -51,7 +51,7 @@ public sealed class LogThrottleSpecs : TestKit
     }
 
     [Fact]
-    public void Who_thinks_of_new_kinds_fills_neither_the_log_nor_the_memory()
+    public void Kinds_beyond_the_limit_are_throttled_together()
     {
         for (var i = 0; i < 10_000; i++)
             Refuse($"reason {i}", from: i, to: i);
@@ -64,7 +64,7 @@ public sealed class LogThrottleSpecs : TestKit
     }
 
     [Fact]
-    public void None_is_lost_or_told_twice_when_many_threads_log_at_once()
+    public void Messages_from_concurrent_threads_are_counted_exactly_once()
     {
         Parallel.For(0, 4, _ => Refuse("full", from: 1, to: 5_000));
 

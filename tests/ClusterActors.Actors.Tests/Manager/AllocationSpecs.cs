@@ -11,7 +11,7 @@ public class AllocationSpecs
         private readonly ManagerDriver _manager = new();
 
         [Fact]
-        public void The_less_loaded_one_is_taken()
+        public void The_less_loaded_worker_is_chosen()
         {
             _manager.Report(1, AWorker("a", clients: 20));
             _manager.Report(2, AWorker("b", clients: 6));
@@ -50,7 +50,7 @@ public class AllocationSpecs
         }
 
         [Fact]
-        public void Equal_load_and_unknown_CPU_is_decided_by_lot()
+        public void Equal_load_with_unknown_CPU_is_decided_randomly()
         {
             var taken = new HashSet<string>();
             for (var seed = 0; seed < 40; seed++)
@@ -70,7 +70,7 @@ public class AllocationSpecs
         private readonly ManagerDriver _manager = new();
 
         [Fact]
-        public void Gets_clients_only_when_the_others_are_full_and_only_up_to_its_limit()
+        public void A_starting_worker_gets_clients_only_when_the_others_are_full_and_only_up_to_its_limit()
         {
             _manager.Report(1, AWorker("ready", clients: 49));
             _manager.Report(2, Starting("new", max: 1));
@@ -82,7 +82,7 @@ public class AllocationSpecs
         }
 
         [Fact]
-        public void Gets_the_keys_that_it_will_have_when_all_are_ready()
+        public void Keys_map_to_the_same_workers_before_and_after_the_workers_are_ready()
         {
             string[] keys = [.. Enumerable.Range(0, 10).Select(number => $"key-{number}")];
             _manager.Report(1, Starting("a"));
@@ -103,7 +103,7 @@ public class AllocationSpecs
         private readonly ManagerDriver _manager = new();
 
         [Fact]
-        public void Names_address_port_lease_and_how_long_it_holds()
+        public void An_allocation_contains_the_address_and_port_and_lease_and_expiry()
         {
             _manager.Report(7, AWorker("a", port: 8080));
 
@@ -124,7 +124,7 @@ public class AllocationSpecs
         }
 
         [Fact]
-        public void Keeps_to_the_ports_that_are_left_when_one_closes()
+        public void A_closed_port_is_no_longer_allocated()
         {
             _manager.Report(1, AWorker("a") with { Ports = [8080, 8081] });
             _manager.Grant();
@@ -134,7 +134,7 @@ public class AllocationSpecs
         }
 
         [Fact]
-        public void Takes_the_limit_for_Java_servers_from_the_settings()
+        public void The_client_limit_of_a_Java_server_is_read_from_the_settings()
         {
             _manager.Report(1, new ServerReport { ClientCount = 199, Port = 7074 }, PeerKind.CshBBrain);
 
@@ -161,7 +161,7 @@ public class AllocationSpecs
 
         [Theory]
         [MemberData(nameof(Reasons))]
-        public void Is_left_out_and_the_refusal_says_why(string situation, string sentence)
+        public void An_ineligible_worker_is_skipped_and_the_refusal_gives_the_reason(string situation, string sentence)
         {
             var manager = InSituation(situation);
 
@@ -175,7 +175,7 @@ public class AllocationSpecs
 
         [Theory]
         [MemberData(nameof(Reasons))]
-        public void Does_not_keep_others_from_being_taken(string situation, string sentence)
+        public void An_ineligible_worker_does_not_block_allocation_to_other_workers(string situation, string sentence)
         {
             Assert.NotEmpty(sentence);
             var manager = InSituation(situation);
@@ -211,7 +211,7 @@ public class AllocationSpecs
     public class A_refusal
     {
         [Fact]
-        public void Counts_each_reason()
+        public void A_refusal_counts_the_workers_for_each_reason()
         {
             var manager = new ManagerDriver();
             manager.Report(1, AWorker("a"));
@@ -230,7 +230,7 @@ public class AllocationSpecs
         [Theory]
         [InlineData(256, false)]
         [InlineData(257, true)]
-        public void Meets_a_key_that_is_too_long(int length, bool refused)
+        public void A_key_longer_than_256_characters_is_a_bad_request(int length, bool refused)
         {
             var manager = new ManagerDriver();
             manager.Report(1, AWorker("a"));
@@ -245,7 +245,7 @@ public class AllocationSpecs
     public class A_burst
     {
         [Fact]
-        public void Of_1000_requests_on_10_workers_of_50_gives_exactly_500()
+        public void A_burst_of_1000_requests_on_10_workers_with_50_slots_each_grants_exactly_500()
         {
             var manager = new ManagerDriver();
             for (var link = 1; link <= 10; link++)
@@ -276,7 +276,7 @@ public class AllocationSpecs
         }
 
         [Fact]
-        public void Does_not_all_go_to_the_least_loaded()
+        public void A_burst_is_not_allocated_entirely_to_the_least_loaded_worker()
         {
             var manager = new ManagerDriver();
             for (var link = 1; link <= 20; link++)

@@ -41,7 +41,7 @@ public class BalanceSpecs
     }
 
     [Fact]
-    public void While_a_worker_moves_clients_they_all_go_to_the_emptiest_of_twenty()
+    public void During_a_rebalance_all_clients_are_allocated_to_the_emptiest_of_twenty_workers()
     {
         Plan([Worker(0, 0), Worker(1, 500) with { Moving = 25 }, .. Enumerable.Range(2, 18).Select(number => Worker(number, 500))]);
         Assert.All(Enumerable.Range(0, 100), _ => Assert.Equal("w-0", _manager.Grant().Node));

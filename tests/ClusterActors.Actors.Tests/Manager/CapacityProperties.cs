@@ -10,7 +10,7 @@ namespace ClusterActors.Actors.Tests.Manager;
 public class CapacityProperties
 {
     [Property(MaxTest = 400, EndSize = 300)]
-    public void No_worker_is_overshot_and_no_client_is_refused_in_vain(byte[] script)
+    public void No_worker_exceeds_its_limit_and_no_client_is_refused_while_a_slot_is_free(byte[] script)
     {
         var fleet = new NaiveFleet();
         foreach (var step in script)

@@ -25,11 +25,11 @@ public sealed class ClaimWatchSpecs
     }
 
     [Fact]
-    public void One_that_could_reach_none_is_given_one_all_the_same() =>
+    public void A_client_that_avoids_all_workers_still_gets_an_allocation() =>
         Assert.IsType<ManagerQueries.AllocationGranted>(_manager.Ask(avoid: ["far", "near"]));
 
     [Fact]
-    public void A_client_that_does_not_say_so_gets_another_one_once_its_lease_should_have_been_claimed()
+    public void A_client_whose_lease_stays_unclaimed_gets_another_worker_on_its_next_request()
     {
         Assert.Equal("far", _manager.Grant(from: "10.1.1.1").Node);
         Pass(4);
@@ -82,7 +82,7 @@ public sealed class ClaimWatchSpecs
     }
 
     [Fact]
-    public void The_last_free_place_is_found_by_clients_that_only_ask_again()
+    public void Clients_that_only_retry_find_the_last_free_connection_slot()
     {
         // The case that was reported: twenty clients that try again each second, one place, and a worker behind a firewall.
         (_near, _places) = (49, 50);
@@ -104,7 +104,7 @@ public sealed class ClaimWatchSpecs
     }
 
     [Fact]
-    public void A_worker_whose_leases_nobody_claims_while_others_are_claimed_gets_few_clients_and_status_says_so()
+    public void A_worker_whose_leases_stay_unclaimed_gets_few_clients_and_a_status_note()
     {
         BringIntoDoubt();
 
@@ -119,7 +119,7 @@ public sealed class ClaimWatchSpecs
     }
 
     [Fact]
-    public void Status_asks_about_a_worker_to_which_no_client_has_ever_come_as_soon_as_one_did_not_get_there()
+    public void Status_flags_a_worker_that_never_had_a_client_after_one_unclaimed_lease()
     {
         Assert.False(Connect("10.1.1.1"));
         Pass(4);
@@ -136,7 +136,7 @@ public sealed class ClaimWatchSpecs
     }
 
     [Fact]
-    public void It_is_tried_again_and_again()
+    public void A_worker_suspected_to_be_unreachable_still_gets_occasional_clients()
     {
         BringIntoDoubt();
         var tried = 0;
@@ -155,7 +155,7 @@ public sealed class ClaimWatchSpecs
     [InlineData("client without a lease")]
     [InlineData("client that left again")]
     [InlineData("restart")]
-    public void One_client_that_gets_there_makes_it_good_again(string sign)
+    public void A_connected_client_or_a_restart_clears_the_suspicion_that_a_worker_is_unreachable(string sign)
     {
         BringIntoDoubt();
         _manager.TakeNotices();
@@ -177,7 +177,7 @@ public sealed class ClaimWatchSpecs
     }
 
     [Fact]
-    public void Requests_that_nobody_means_put_no_worker_out()
+    public void No_worker_is_marked_unreachable_when_no_lease_is_claimed_anywhere()
     {
         // 'allocate --count 100' on the console of a fleet without clients, and a key that is asked for again and again.
         var home = _manager.Grant("user-5").Node;
@@ -194,7 +194,7 @@ public sealed class ClaimWatchSpecs
     }
 
     [Fact]
-    public void Clients_that_have_only_workers_in_doubt_are_given_those_as_before()
+    public void A_worker_suspected_to_be_unreachable_gets_all_clients_when_it_is_the_only_one()
     {
         BringIntoDoubt();
         _manager.Close(2);
@@ -204,7 +204,7 @@ public sealed class ClaimWatchSpecs
     }
 
     [Fact]
-    public void Keys_of_a_worker_in_doubt_move_to_the_next_one_and_return()
+    public void Keys_move_away_from_a_worker_suspected_to_be_unreachable_and_return_when_it_recovers()
     {
         var key = Enumerable.Range(0, 100).Select(n => $"key-{n}").First(key => _manager.Grant(key).Node == "far");
         Pass(11);
@@ -217,7 +217,7 @@ public sealed class ClaimWatchSpecs
     }
 
     [Fact]
-    public void Nothing_is_concluded_about_a_server_that_never_tells_of_leases()
+    public void A_server_that_never_reports_leases_is_not_marked_unreachable()
     {
         _manager.Close(1, left: true);
         _manager.Report(3, new ServerReport { Port = 7074 }, PeerKind.CshBBrain);

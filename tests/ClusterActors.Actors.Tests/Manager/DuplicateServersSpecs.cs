@@ -12,7 +12,7 @@ public sealed class DuplicateServersSpecs
     public DuplicateServersSpecs() => First();
 
     [Fact]
-    public void The_second_gets_no_place_and_both_are_told_once_both_are_known_to_live()
+    public void A_duplicate_node_id_is_not_registered_and_both_servers_are_warned_once_both_are_alive()
     {
         Assert.Null(Second().Warning);
         Assert.Equal("10.0.0.1", Assert.Single(_manager.View().Servers).Ip);
@@ -32,7 +32,7 @@ public sealed class DuplicateServersSpecs
     }
 
     [Fact]
-    public void It_is_said_once_a_minute()
+    public void The_duplicate_warning_is_repeated_once_a_minute()
     {
         var told = 0;
         for (var second = 0; second < 121; second++)
@@ -47,7 +47,7 @@ public sealed class DuplicateServersSpecs
     }
 
     [Fact]
-    public void A_server_that_has_started_anew_takes_its_place_as_soon_as_the_old_start_is_late()
+    public void A_restarted_server_replaces_its_old_run_as_soon_as_that_run_is_late()
     {
         Second();
         _manager.Advance(3.1);
@@ -59,7 +59,7 @@ public sealed class DuplicateServersSpecs
     }
 
     [Fact]
-    public void And_at_once_when_its_link_was_closed()
+    public void A_restarted_server_replaces_its_old_run_immediately_when_the_old_link_closes()
     {
         Second();
         _manager.Advance(1);
@@ -74,7 +74,7 @@ public sealed class DuplicateServersSpecs
     }
 
     [Fact]
-    public void When_the_second_has_got_another_name_nothing_is_said_any_more()
+    public void The_duplicate_note_disappears_when_the_second_server_stops_reporting()
     {
         Second();
         _manager.Advance(1);
@@ -90,7 +90,7 @@ public sealed class DuplicateServersSpecs
     }
 
     [Fact]
-    public void One_server_that_reports_on_two_links_is_no_double()
+    public void One_server_on_two_links_is_not_a_duplicate()
     {
         for (var second = 0; second < 10; second++)
         {
@@ -103,7 +103,7 @@ public sealed class DuplicateServersSpecs
     }
 
     [Fact]
-    public void The_manager_itself_keeps_its_name_whoever_came_first()
+    public void The_manager_keeps_its_node_id_even_if_another_server_reported_it_first()
     {
         _manager.Report(5, AWorker("ubuntu") with { Run = "manager" });
         Assert.Equal("10.0.0.5", Assert.Single(_manager.View().Servers).Ip);

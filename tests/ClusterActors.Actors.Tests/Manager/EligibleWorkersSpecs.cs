@@ -7,7 +7,7 @@ public class EligibleWorkersSpecs
 {
     /// <summary>Even numbers add, odd ones remove, one of eight workers.</summary>
     [Property(MaxTest = 300, EndSize = 100)]
-    public void Are_the_same_as_a_set_after_any_adding_and_removing(byte[] script)
+    public void The_collection_matches_a_set_after_any_sequence_of_adds_and_removes(byte[] script)
     {
         var workers = EligibleWorkers.Empty;
         var expected = new HashSet<string>();
@@ -32,7 +32,7 @@ public class EligibleWorkersSpecs
     }
 
     [Fact]
-    public void Do_not_change_under_the_feet_of_one_who_holds_them()
+    public void Remove_does_not_change_the_original_collection()
     {
         var before = EligibleWorkers.Empty.Add("a", 1).Add("b", 2);
 

@@ -10,7 +10,7 @@ public class ExplanationSpecs
         private readonly ManagerDriver _manager = new();
 
         [Fact]
-        public void By_load_shows_both_loads()
+        public void A_choice_by_load_is_explained_with_both_loads()
         {
             _manager.Report(1, AWorker("a", clients: 6));
             _manager.Report(2, AWorker("b", clients: 20));
@@ -24,7 +24,7 @@ public class ExplanationSpecs
         }
 
         [Fact]
-        public void By_CPU_shows_both_CPUs()
+        public void A_choice_by_CPU_is_explained_with_both_CPU_values()
         {
             _manager.Report(1, AWorker("a", cpu: 70.25));
             _manager.Report(2, AWorker("b", cpu: 3));
@@ -38,7 +38,7 @@ public class ExplanationSpecs
         }
 
         [Fact]
-        public void By_lot_says_so()
+        public void A_random_choice_is_explained_as_a_tie_break()
         {
             _manager.Report(1, AWorker("a"));
             _manager.Report(2, AWorker("b"));
@@ -49,7 +49,7 @@ public class ExplanationSpecs
         }
 
         [Fact]
-        public void From_many_tells_who_was_not_picked()
+        public void The_explanation_marks_the_workers_that_were_not_drawn()
         {
             for (var link = 1; link <= 6; link++)
                 _manager.Report(link, AWorker($"node-{link}", clients: link));
@@ -61,7 +61,7 @@ public class ExplanationSpecs
         }
 
         [Fact]
-        public void By_key_tells_that_the_key_moved_on_because_its_worker_is_full()
+        public void A_choice_by_key_explains_that_the_preferred_worker_is_full()
         {
             for (var link = 1; link <= 3; link++)
                 _manager.Report(link, AWorker($"node-{link}", max: 1));
@@ -79,7 +79,7 @@ public class ExplanationSpecs
     public class Of_a_server_that_cannot_be_chosen
     {
         [Fact]
-        public void Gives_the_reason_in_words()
+        public void Each_ineligible_server_has_a_human_readable_reason()
         {
             var manager = new ManagerDriver();
             manager.Report(1, AWorker("a-late"));
@@ -110,7 +110,7 @@ public class ExplanationSpecs
         }
 
         [Fact]
-        public void Comes_with_a_refusal_too()
+        public void A_refusal_includes_the_explanation()
         {
             var manager = new ManagerDriver();
             manager.Report(1, AWorker("a", max: 1));
@@ -125,7 +125,7 @@ public class ExplanationSpecs
     public class Asked_for
     {
         [Fact]
-        public void Does_not_change_the_choice()
+        public void Requesting_an_explanation_does_not_change_the_choice()
         {
             var plain = Fleet();
             var explained = Fleet();

@@ -17,7 +17,7 @@ public class FleetEventsSpecs
     private static ServerReport With(ServerReport report, params OriginView[] origins) => report with { Origins = origins };
 
     [Fact]
-    public void A_server_is_followed_from_its_first_report_to_its_end()
+    public void Each_state_change_of_a_server_is_recorded_as_an_event()
     {
         _manager.Report(1, AWorker("w-1"));
         _manager.Report(1, AWorker("w-1"));
@@ -43,7 +43,7 @@ public class FleetEventsSpecs
     }
 
     [Fact]
-    public void What_a_worker_tells_of_commands_is_remembered_in_its_name_and_not_shown_as_its_report()
+    public void Command_events_from_a_worker_are_recorded_under_its_node_id_and_removed_from_its_report()
     {
         _manager.Report(1, AWorker("w-1") with
         {
@@ -60,7 +60,7 @@ public class FleetEventsSpecs
     }
 
     [Fact]
-    public void Data_that_lacks_copies_or_is_adopted_is_an_event_when_that_is_new()
+    public void A_store_event_is_recorded_only_when_the_state_of_the_store_changes()
     {
         _manager.Report(1, With(AWorker("w-1"), new OriginView("w-1", OriginState.Degraded)));
         _manager.Report(1, With(AWorker("w-1"), new OriginView("w-1", OriginState.Serving)));
@@ -79,7 +79,7 @@ public class FleetEventsSpecs
     }
 
     [Fact]
-    public void Only_the_newest_are_remembered_and_only_so_many_told_as_are_wanted()
+    public void Only_the_newest_events_are_stored_and_a_query_returns_at_most_the_requested_number()
     {
         for (var i = 0; i < FleetEvents.MaxEvents + 50; i++)
             _manager.Report(i, AWorker($"w-{i}"));
@@ -90,7 +90,7 @@ public class FleetEventsSpecs
     }
 
     [Fact]
-    public void A_change_of_management_authority_is_told_once_and_its_loss_with_the_reason()
+    public void A_new_leader_is_recorded_once_and_its_loss_is_recorded_with_the_reason()
     {
         var (clock, holder) = (new SetClock(), AuthorityDriver.Holder());
         var gate = new LeadershipGate(clock);

@@ -21,7 +21,7 @@ public class KeySpecs
     public class A_key
     {
         [Fact]
-        public void Sticks_to_its_worker_whatever_the_load_and_the_draw()
+        public void A_key_maps_to_the_same_worker_regardless_of_load_and_random_seed()
         {
             var homes = Homes(Fleet());
             var other = Fleet(seed: 77);
@@ -31,7 +31,7 @@ public class KeySpecs
         }
 
         [Fact]
-        public void Has_the_same_worker_at_a_manager_that_learnt_of_the_fleet_in_another_order()
+        public void A_key_maps_to_the_same_worker_regardless_of_report_order()
         {
             var other = new ManagerDriver();
             for (var link = 10; link >= 1; link--)
@@ -41,7 +41,7 @@ public class KeySpecs
         }
 
         [Fact]
-        public void Is_one_of_many_that_use_every_worker_about_equally()
+        public void Keys_spread_about_evenly_over_the_workers()
         {
             var counts = Homes(Fleet()).GroupBy(home => home.Value).Select(worker => worker.Count()).ToArray();
 
@@ -55,7 +55,7 @@ public class KeySpecs
         [InlineData("draining")]
         [InlineData("full")]
         [InlineData("late")]
-        public void Moves_only_when_its_own_worker_goes(string how)
+        public void A_key_moves_only_when_its_own_worker_becomes_ineligible(string how)
         {
             var manager = Fleet();
             var before = Homes(manager);
@@ -86,7 +86,7 @@ public class KeySpecs
         }
 
         [Fact]
-        public void That_is_empty_is_no_key()
+        public void An_empty_key_is_treated_as_no_key()
         {
             var manager = Fleet();
 
@@ -127,7 +127,7 @@ public class KeySpecs
             Assert.Equal(expected, Rendezvous.Hash(text));
 
         [Fact]
-        public void Looks_at_both_bytes_of_a_character() =>
+        public void The_hash_uses_both_bytes_of_a_character() =>
             Assert.NotEqual(Rendezvous.Hash("\u0141"), Rendezvous.Hash("\u0241"));
     }
 }

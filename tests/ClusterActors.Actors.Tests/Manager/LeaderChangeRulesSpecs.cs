@@ -21,16 +21,16 @@ public class LeaderChangeRulesSpecs
         LeaderChangeRules.Of(manager.State, changed).Cast<ManagerNotice.CannotFollow>();
 
     [Fact]
-    public void Existing_CshBBrain_servers_cannot_follow_another_holder_and_are_named() =>
+    public void A_change_to_another_leader_reports_the_CshBBrain_servers_that_cannot_follow() =>
         Assert.Equal(
             [("10.0.0.2:7074", 2L, "10.0.0.2:9292"), ("10.0.0.3:7075", 3L, "10.0.0.2:9292")],
             News(Fleet(), Other).Select(news => (news.Node, news.Link.Value, news.Leader)));
 
     [Fact]
-    public void When_it_is_this_server_they_need_not() => Assert.Empty(News(Fleet(), Other with { IsSelf = true }));
+    public void No_CshBBrain_server_is_reported_when_this_server_becomes_the_leader() => Assert.Empty(News(Fleet(), Other with { IsSelf = true }));
 
     [Fact]
-    public void Those_that_are_gone_are_not_named()
+    public void Disconnected_CshBBrain_servers_are_not_reported()
     {
         var fleet = Fleet();
         fleet.Close(2);

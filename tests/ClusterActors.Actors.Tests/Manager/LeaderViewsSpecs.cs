@@ -23,11 +23,11 @@ public class LeaderViewsSpecs
     }
 
     [Fact]
-    public void Before_the_node_takes_part_nothing_is_known() =>
+    public void The_view_is_empty_before_the_first_snapshot() =>
         Assert.Equal(("", 0L, ManagerQueries.HolderView.None), LeaderViews.Of(_gate));
 
     [Fact]
-    public void The_holder_is_shown_with_its_id_its_epoch_and_since_when()
+    public void The_leader_is_shown_with_its_id_and_epoch_and_time_as_leader()
     {
         var holder = Holder();
         Publish(holder);
@@ -39,7 +39,7 @@ public class LeaderViewsSpecs
     }
 
     [Fact]
-    public void A_holder_that_may_not_act_any_more_is_none_and_the_reason_is_given()
+    public void An_expired_leader_is_shown_as_no_leader_with_the_reason()
     {
         var holder = Holder();
         Publish(holder);
@@ -52,7 +52,7 @@ public class LeaderViewsSpecs
     }
 
     [Fact]
-    public void Another_one_is_shown_for_a_lease_after_it_was_heard_of()
+    public void A_remote_leader_is_shown_for_one_lease_after_its_last_renewal()
     {
         var voter = Voter();
         voter.Renew(M1, 3);
@@ -64,7 +64,7 @@ public class LeaderViewsSpecs
     }
 
     [Fact]
-    public void Every_voter_is_shown_as_it_told_of_itself()
+    public void Each_voter_is_shown_with_its_last_reported_state()
     {
         var voter = Voter(promised: 3);
         voter.Renew(M1, 3);
@@ -84,7 +84,7 @@ public class LeaderViewsSpecs
     }
 
     [Fact]
-    public void A_voter_that_is_lost_stays_in_view_with_when_it_was_seen()
+    public void A_disconnected_voter_stays_in_the_view_with_its_last_seen_time()
     {
         var voter = Voter();
         Publish(voter, Server("m1", voter.Now) with { IsLinked = false });

@@ -14,7 +14,7 @@ public class LeaseSpecs
         [Theory]
         [InlineData(9.999, false)]
         [InlineData(10, true)]
-        public void Gives_its_place_back_when_it_expires(double age, bool free)
+        public void An_expired_lease_frees_its_connection_slot(double age, bool free)
         {
             _manager.Grant();
             _manager.Advance(age);
@@ -37,7 +37,7 @@ public class LeaseSpecs
         }
 
         [Fact]
-        public void That_is_claimed_does_not_come_back_by_expiring()
+        public void A_claimed_lease_does_not_free_a_slot_when_it_expires()
         {
             var lease = _manager.Grant().Lease;
             _manager.Report(1, AWorker("a", clients: 1, max: 1) with { Leases = [lease] });
@@ -76,7 +76,7 @@ public class LeaseSpecs
         }
 
         [Fact]
-        public void Is_forgotten_by_the_queue_once_it_has_expired()
+        public void An_expired_lease_is_removed_from_the_expiry_queue()
         {
             _manager.Grant();
             _manager.Advance(10);
@@ -87,7 +87,7 @@ public class LeaseSpecs
         }
 
         [Fact]
-        public void Of_a_worker_that_was_dropped_and_came_back_frees_nothing_of_the_new_one()
+        public void An_expired_lease_of_a_dropped_worker_frees_no_slot_after_the_worker_returns()
         {
             var manager = new ManagerDriver(Settings with { MaxServers = 1 });
             manager.Report(1, AWorker("a", max: 1));
@@ -108,7 +108,7 @@ public class LeaseSpecs
     public class A_token
     {
         [Fact]
-        public void Is_22_characters_that_a_parameter_can_hold_as_they_are()
+        public void A_token_has_22_URL_safe_characters()
         {
             for (var n = 0; n < 200; n++)
                 Assert.Matches("^[A-Za-z0-9_-]{22}$", Lease.NewToken());

@@ -16,7 +16,7 @@ public class LiveWorkersSpecs
     private string[] Nodes(string origin = "x") => [.. List(origin).Living.Select(worker => worker.Key)];
 
     [Fact]
-    public void Those_that_are_up_late_or_draining_live()
+    public void Workers_that_are_up_or_late_or_draining_are_listed_as_live()
     {
         _manager.Report(1, ManagerDriver.AWorker("late"));
         _manager.Report(2, ManagerDriver.AWorker("lost"));
@@ -34,7 +34,7 @@ public class LiveWorkersSpecs
     }
 
     [Fact]
-    public void They_are_named_by_what_they_call_themselves()
+    public void Live_workers_are_listed_with_the_address_they_announce()
     {
         _manager.Report(1, ManagerDriver.AWorker("w-1"));
         _manager.Report(2, ManagerDriver.AWorker("w-2"));
@@ -49,7 +49,7 @@ public class LiveWorkersSpecs
     }
 
     [Fact]
-    public void Of_two_of_one_node_id_the_one_that_keeps_its_place_is_told()
+    public void A_duplicate_node_id_is_listed_with_the_address_of_the_registered_worker()
     {
         _manager.Report(1, ManagerDriver.AWorker("w-1"));
         var newest = _gate.Newest!;
@@ -65,7 +65,7 @@ public class LiveWorkersSpecs
     }
 
     [Fact]
-    public void Of_very_many_each_origin_is_told_others_and_always_the_same()
+    public void In_a_large_fleet_each_store_gets_its_own_stable_subset_of_workers()
     {
         for (var i = 0; i < 1000; i++)
             _manager.Report(i + 1, ManagerDriver.AWorker($"w-{i}"));
@@ -78,7 +78,7 @@ public class LiveWorkersSpecs
     }
 
     [Fact]
-    public void The_registry_is_settled_when_everybody_has_had_the_time_to_link()
+    public void The_registry_is_settled_ten_seconds_after_the_start()
     {
         _manager.Advance(9.9);
         Assert.False(List().Settled);

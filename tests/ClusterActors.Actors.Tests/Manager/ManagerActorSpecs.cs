@@ -17,7 +17,7 @@ public class ManagerActorSpecs
     public class A_report : ManagerActorKit
     {
         [Fact]
-        public async Task Is_receipted_to_whoever_sent_it()
+        public async Task A_report_is_acknowledged_to_its_sender()
         {
             var link = CreateTestProbe();
             Manager.Tell(Reported(5, AWorker("a")), link);
@@ -26,7 +26,7 @@ public class ManagerActorSpecs
         }
 
         [Fact]
-        public async Task Among_gathered_ones_is_receipted_to_its_own_link_whatever_becomes_of_the_others()
+        public async Task Each_report_of_a_batch_is_acknowledged_to_its_link_even_if_another_one_fails()
         {
             var (first, last) = (CreateTestProbe(), CreateTestProbe());
             var broken = new ServerReported(null!, AWorker("b"));
@@ -37,7 +37,7 @@ public class ManagerActorSpecs
         }
 
         [Fact]
-        public async Task That_cannot_be_taken_is_answered_with_the_refusal()
+        public async Task An_invalid_report_is_refused_as_a_bad_request()
         {
             Manager.Tell(Reported(5, AWorker(new string('n', 1000))), TestActor);
 
@@ -45,14 +45,14 @@ public class ManagerActorSpecs
         }
 
         [Fact]
-        public async Task Of_a_new_server_is_logged_with_node_link_and_state()
+        public async Task A_new_server_is_logged_with_its_node_and_link_and_state()
         {
             await EventFilter.Info(message: "server a is new on link 5: Up, reports on time and has room")
                 .ExpectOneAsync(() => Report(5, AWorker("a")));
         }
 
         [Fact]
-        public async Task Of_one_node_id_from_two_links_is_warned_about()
+        public async Task One_node_id_on_two_links_logs_a_warning()
         {
             await Report(1, AWorker("a"));
             await Report(2, AWorker("a"));
@@ -85,7 +85,7 @@ public class ManagerActorSpecs
         }
 
         [Fact]
-        public async Task Judges_lateness_itself_and_does_not_wait_for_a_tick()
+        public async Task An_allocation_detects_a_late_worker_without_waiting_for_a_tick()
         {
             await Report(1, AWorker("a"));
             Advance(TimeSpan.FromSeconds(3));
@@ -112,7 +112,7 @@ public class ManagerActorSpecs
         }
     }
 
-    public class The_passing_of_time : ManagerActorKit
+    public class Timeouts : ManagerActorKit
     {
         [Fact]
         public async Task Logs_that_a_server_is_late()
@@ -147,7 +147,7 @@ public class ManagerActorSpecs
     public class A_view : ManagerActorKit
     {
         [Fact]
-        public async Task Names_this_manager_and_no_authority()
+        public async Task The_view_names_this_manager_and_its_servers_and_no_leader()
         {
             await Report(1, AWorker("b"));
             await Report(2, AWorker("a"));
@@ -191,7 +191,7 @@ public class ManagerActorSpecs
         }
 
         [Fact]
-        public async Task Loses_the_message_that_failed_and_not_the_registry()
+        public async Task A_resumed_manager_drops_the_failed_message_and_keeps_the_registry()
         {
             var manager = ManagerActor.Props(ManagerDriver.Settings, new FakeTimeProvider(), new BrokenRandom(), Gates.Open(), ActorRefs.Nobody);
             var parent = Sys.ActorOf(Akka.Actor.Props.Create(() => new Parent(manager)));

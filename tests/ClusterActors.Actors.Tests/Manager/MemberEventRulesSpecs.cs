@@ -31,7 +31,7 @@ public class MemberEventRulesSpecs
     }
 
     [Fact]
-    public void A_member_that_cannot_be_reached_is_unreachable_at_once_although_its_link_is_open()
+    public void An_unreachable_member_is_unreachable_immediately_although_its_link_is_open()
     {
         _manager.Report(1, AWorker("a"));
         _manager.Hear(new MemberReachable("a"));
@@ -46,7 +46,7 @@ public class MemberEventRulesSpecs
     }
 
     [Fact]
-    public void It_is_up_again_as_soon_as_it_is_reachable()
+    public void A_server_is_up_again_as_soon_as_its_member_is_reachable()
     {
         _manager.Report(1, AWorker("a"));
         _manager.Hear(new MemberUnreachable("a"));
@@ -58,7 +58,7 @@ public class MemberEventRulesSpecs
     }
 
     [Fact]
-    public void A_report_alone_does_not_make_it_up()
+    public void Three_intervals_of_reports_do_not_mark_an_unreachable_member_as_up()
     {
         _manager.Report(1, AWorker("a"));
         _manager.Hear(new MemberUnreachable("a"));
@@ -69,7 +69,7 @@ public class MemberEventRulesSpecs
     }
 
     [Fact]
-    public void Reports_for_longer_than_three_intervals_do()
+    public void More_than_three_intervals_of_reports_mark_an_unreachable_member_as_up()
     {
         _manager.Report(1, AWorker("a"));
         _manager.Hear(new MemberUnreachable("a"));
@@ -81,7 +81,7 @@ public class MemberEventRulesSpecs
     }
 
     [Fact]
-    public void Reports_that_stopped_in_between_begin_to_count_anew()
+    public void A_gap_in_the_reports_restarts_the_count_of_intervals()
     {
         _manager.Report(1, AWorker("a"));
         _manager.Hear(new MemberUnreachable("a"));
@@ -96,7 +96,7 @@ public class MemberEventRulesSpecs
     }
 
     [Fact]
-    public void What_was_heard_before_its_first_report_holds_for_it()
+    public void Member_state_received_before_the_first_report_applies_to_the_server()
     {
         _manager.Hear(new MemberUnreachable("a"));
         Assert.Empty(_manager.View().Servers);
@@ -107,7 +107,7 @@ public class MemberEventRulesSpecs
     }
 
     [Fact]
-    public void A_lost_link_weighs_more_than_a_member_that_can_be_reached()
+    public void A_server_with_a_lost_link_is_unreachable_even_if_its_member_is_reachable()
     {
         _manager.Report(1, AWorker("a"));
         _manager.Hear(new MemberReachable("a"));
@@ -119,7 +119,7 @@ public class MemberEventRulesSpecs
     }
 
     [Fact]
-    public void A_member_that_leaves_is_shown_so_and_serves_on()
+    public void A_leaving_member_is_shown_as_leaving_and_its_server_stays_up()
     {
         _manager.Report(1, AWorker("a"));
 
@@ -142,7 +142,7 @@ public class MemberEventRulesSpecs
     }
 
     [Fact]
-    public void Members_that_never_report_are_forgotten_when_they_go()
+    public void Members_that_never_report_are_forgotten_when_they_are_removed()
     {
         for (var i = 0; i < 100; i++)
         {

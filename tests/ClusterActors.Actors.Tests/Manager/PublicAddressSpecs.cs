@@ -18,7 +18,7 @@ public class PublicAddressSpecs
     };
 
     [Fact]
-    public void Each_port_has_the_URL_in_its_place()
+    public void An_allocation_returns_the_URL_that_matches_its_port()
     {
         _manager.Report(1, Mixed("a"));
 
@@ -29,7 +29,7 @@ public class PublicAddressSpecs
     }
 
     [Fact]
-    public void Who_must_come_over_TLS_gets_only_a_port_that_has_it()
+    public void A_client_that_requires_TLS_gets_only_TLS_ports()
     {
         _manager.Report(1, Mixed("a"));
         _manager.Report(2, AWorker("b"));
@@ -42,7 +42,7 @@ public class PublicAddressSpecs
     }
 
     [Fact]
-    public void Where_nobody_has_TLS_the_refusal_names_the_settings()
+    public void The_refusal_names_the_settings_when_no_worker_has_TLS()
     {
         _manager.Report(1, AWorker("a"));
 
@@ -52,7 +52,7 @@ public class PublicAddressSpecs
     }
 
     [Fact]
-    public void The_owner_of_data_is_not_given_where_it_has_no_TLS()
+    public void A_TLS_request_for_a_store_is_refused_when_its_primary_has_no_TLS()
     {
         _manager.Report(1, AWorker("a") with { Origins = [new OriginView("a", OriginState.Serving)] });
 
@@ -60,7 +60,7 @@ public class PublicAddressSpecs
     }
 
     [Fact]
-    public void A_report_whose_URLs_do_not_match_its_ports_is_taken_without_them()
+    public void URLs_that_do_not_match_the_reported_ports_are_ignored()
     {
         _manager.Report(1, AWorker("a") with { Ports = [7070, 7071], Urls = ["wss://chat.example.com/"] });
 

@@ -13,11 +13,11 @@ public class ReportIntakeSpecs
         private readonly ManagerDriver _manager = new();
 
         [Fact]
-        public void Is_receipted_with_its_link() =>
+        public void A_report_is_acknowledged_with_its_link_id() =>
             Assert.Equal(new ReportTaken(new LinkId(7)), _manager.Report(7, AWorker("a")));
 
         [Fact]
-        public void Without_a_node_id_is_listed_under_address_and_port()
+        public void A_report_without_a_node_id_is_listed_under_its_address_and_port()
         {
             _manager.Report(7, AWorker(null, port: 7074), PeerKind.CshBBrain);
 
@@ -41,7 +41,7 @@ public class ReportIntakeSpecs
         [Theory]
         [InlineData(128, true)]
         [InlineData(129, false)]
-        public void With_a_node_id_that_is_too_long_is_refused(int length, bool taken)
+        public void A_report_with_a_node_id_over_128_characters_is_refused(int length, bool taken)
         {
             var receipt = _manager.Report(1, AWorker(new string('n', length)));
 
@@ -50,7 +50,7 @@ public class ReportIntakeSpecs
         }
 
         [Fact]
-        public void With_a_line_end_in_its_node_id_is_refused()
+        public void A_report_with_a_line_break_in_its_node_id_is_refused()
         {
             var refused = Assert.IsType<ReportRefused>(_manager.Report(1, AWorker("a\nserver b is gone")));
 
@@ -58,7 +58,7 @@ public class ReportIntakeSpecs
         }
 
         [Fact]
-        public void Under_another_node_id_than_before_leaves_the_old_one_gone()
+        public void A_report_with_a_new_node_id_marks_the_old_id_as_gone()
         {
             _manager.Report(1, AWorker("a"));
             _manager.Report(1, AWorker("b"));
@@ -70,7 +70,7 @@ public class ReportIntakeSpecs
         }
 
         [Fact]
-        public void That_is_the_first_after_silence_is_noted_as_a_change()
+        public void The_first_report_of_a_late_server_is_noted_as_a_state_change()
         {
             _manager.Report(1, AWorker("a"));
             _manager.Advance(4);
@@ -105,7 +105,7 @@ public class ReportIntakeSpecs
         }
 
         [Fact]
-        public void Is_noted_as_taken_over_and_not_yet_as_contested()
+        public void A_second_link_is_noted_as_a_takeover_and_not_as_a_conflict()
         {
             var notices = _manager.TakeNotices();
 
@@ -122,7 +122,7 @@ public class ReportIntakeSpecs
         }
 
         [Fact]
-        public void Is_unreachable_when_the_owning_link_closes()
+        public void The_server_is_unreachable_when_its_current_link_closes()
         {
             _manager.Close(2);
 
@@ -130,7 +130,7 @@ public class ReportIntakeSpecs
         }
 
         [Fact]
-        public void Is_taken_back_by_the_older_link_with_a_warning_that_names_both()
+        public void A_report_on_the_older_link_reclaims_the_node_id_with_a_warning_that_names_both_links()
         {
             _manager.Report(1, AWorker("a"));
 
@@ -152,7 +152,7 @@ public class ReportIntakeSpecs
         }
 
         [Fact]
-        public void Is_not_contested_when_the_owner_was_lost_before_the_older_link_reports()
+        public void No_conflict_is_noted_when_the_newer_link_closed_before_the_older_one_reports()
         {
             _manager.Close(2);
             _manager.Report(1, AWorker("a"));
@@ -173,7 +173,7 @@ public class ReportIntakeSpecs
         }
 
         [Fact]
-        public void Refuses_one_more_and_says_so()
+        public void A_full_registry_refuses_a_new_server_with_no_capacity()
         {
             var refused = Assert.IsType<ReportRefused>(_manager.Report(4, AWorker("node-4")));
 
@@ -195,11 +195,11 @@ public class ReportIntakeSpecs
         }
 
         [Fact]
-        public void Still_takes_the_reports_of_those_it_holds() =>
+        public void A_full_registry_still_accepts_reports_from_registered_servers() =>
             Assert.IsType<ReportTaken>(_manager.Report(2, AWorker("node-2", clients: 9)));
 
         [Fact]
-        public void Drops_the_one_that_is_gone_the_longest()
+        public void A_full_registry_evicts_the_server_that_has_been_gone_the_longest()
         {
             _manager.Close(2, left: true);
             _manager.Advance(1);
@@ -210,7 +210,7 @@ public class ReportIntakeSpecs
         }
 
         [Fact]
-        public void Does_not_drop_one_that_is_only_unreachable()
+        public void A_full_registry_does_not_evict_a_server_that_is_only_unreachable()
         {
             _manager.Close(2);
 
@@ -218,7 +218,7 @@ public class ReportIntakeSpecs
         }
 
         [Fact]
-        public void Drops_one_that_is_unreachable_for_too_long_without_waiting_for_a_tick()
+        public void A_full_registry_evicts_a_long_unreachable_server_without_waiting_for_a_tick()
         {
             _manager.Close(2);
             _manager.Advance(61);

@@ -58,7 +58,7 @@ public class ScaleSpecs
     }
 
     [Fact]
-    public void Workers_found_late_are_looked_at_once_and_not_by_every_request()
+    public void Late_workers_are_processed_once_and_not_on_every_request()
     {
         var manager = Fleet(2000);
         manager.Advance(5);
@@ -74,7 +74,7 @@ public class ScaleSpecs
     }
 
     [Fact]
-    public void The_queue_of_leases_is_no_longer_than_what_was_given_in_one_lease_time()
+    public void The_lease_queue_holds_only_the_leases_of_one_lease_time()
     {
         var manager = Fleet(10);
         for (var second = 0; second < 100; second++)

@@ -25,7 +25,7 @@ public class ServerStateSpecs
         [Theory]
         [InlineData(90, ServerState.Up)]
         [InlineData(90.001, ServerState.Late)]
-        public void Of_the_Java_kind_is_late_after_90_seconds(double silence, ServerState expected)
+        public void A_Java_server_is_late_after_90_seconds(double silence, ServerState expected)
         {
             _manager.Report(1, AWorker("a"), PeerKind.CshBBrain);
             _manager.Advance(silence);
@@ -44,7 +44,7 @@ public class ServerStateSpecs
         }
 
         [Fact]
-        public void Is_draining_when_its_report_says_so_and_up_when_it_no_longer_does()
+        public void The_draining_state_follows_the_latest_report()
         {
             _manager.Report(1, AWorker("a") with { Draining = true });
             Assert.Equal(ServerState.Draining, _manager.StateOf("a"));
@@ -54,7 +54,7 @@ public class ServerStateSpecs
         }
 
         [Fact]
-        public void That_drained_and_fell_silent_is_late()
+        public void A_draining_server_that_stops_reporting_is_late()
         {
             _manager.Report(1, AWorker("a") with { Draining = true });
             _manager.Advance(4);
@@ -70,7 +70,7 @@ public class ServerStateSpecs
         public A_server_whose_link_closed() => _manager.Report(1, AWorker("a"));
 
         [Fact]
-        public void Is_gone_at_once_when_it_said_goodbye()
+        public void A_server_is_gone_immediately_after_a_graceful_close()
         {
             _manager.Close(1, left: true);
 
@@ -90,7 +90,7 @@ public class ServerStateSpecs
         }
 
         [Fact]
-        public void Comes_back_with_a_report_on_a_new_link()
+        public void A_server_is_up_again_after_a_report_on_a_new_link()
         {
             _manager.Close(1, left: true);
             _manager.Report(2, AWorker("a"));
@@ -100,7 +100,7 @@ public class ServerStateSpecs
         }
 
         [Fact]
-        public void That_never_reported_is_not_listed()
+        public void A_closed_link_that_never_reported_adds_no_server()
         {
             _manager.Close(77);
 

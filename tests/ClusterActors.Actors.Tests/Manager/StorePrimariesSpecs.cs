@@ -12,7 +12,7 @@ public class StorePrimariesSpecs
         report with { Origins = [.. report.Origins, new OriginView(origin, state) { Owner = owner, Why = why }] };
 
     [Fact]
-    public void Are_sent_to_the_worker_that_owns_it_whatever_load_and_key_say()
+    public void Clients_of_a_store_are_sent_to_its_primary_regardless_of_load_and_key()
     {
         _manager.Report(1, With(AWorker("w-1"), OriginState.Elsewhere, owner: "w-2"));
         _manager.Report(2, With(With(AWorker("w-2", clients: 40), OriginState.Serving, "w-2"), OriginState.Degraded));
@@ -27,7 +27,7 @@ public class StorePrimariesSpecs
     }
 
     [Fact]
-    public void Are_sent_to_an_owner_that_takes_no_writes_but_rather_to_one_that_does()
+    public void A_primary_that_rejects_writes_is_chosen_only_when_no_writable_primary_exists()
     {
         _manager.Report(1, With(AWorker("w-1"), OriginState.Waiting, owner: "w-1"));
         Assert.Equal("w-1", _manager.Grant(origin: "w-1").Node);
@@ -38,7 +38,7 @@ public class StorePrimariesSpecs
     }
 
     [Fact]
-    public void Are_sent_to_a_worker_that_drains_only_because_its_own_data_is_elsewhere()
+    public void Clients_of_a_store_reach_a_primary_that_drains_only_because_its_own_store_has_moved()
     {
         _manager.Report(2, With(With(AWorker("w-2"), OriginState.Serving, "w-2"), OriginState.Serving) with { Draining = true });
         Refuses("w-2 has the data of w-1 but accepts no clients now: draining: accepts no new clients");
@@ -49,7 +49,7 @@ public class StorePrimariesSpecs
     }
 
     [Fact]
-    public void Are_told_why_there_is_no_worker_for_them()
+    public void The_refusal_explains_why_no_primary_is_available()
     {
         Refuses("this manager knows of no store named w-1; 'backup status' lists the stores");
 

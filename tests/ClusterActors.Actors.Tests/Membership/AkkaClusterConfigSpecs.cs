@@ -11,7 +11,7 @@ public class AkkaClusterConfigSpecs
     [InlineData("127.0.0.1", "127.0.0.1")]
     [InlineData("::1", "host=\"::1\"")]
     [InlineData("::", "host=10.0.0.7", "security.insecure=on")]
-    public void The_port_is_open_where_the_cluster_port_is(string address, params string[] sets)
+    public void The_Akka_port_binds_to_the_same_address_as_the_cluster_port(string address, params string[] sets)
     {
         var tcp = AkkaClusterConfig.Of(Loading.Sets([.. sets.Where(set => set.Contains('=', StringComparison.Ordinal))])).GetConfig("akka.remote.dot-netty.tcp");
 
@@ -22,7 +22,7 @@ public class AkkaClusterConfigSpecs
     [Theory]
     [InlineData(true, "off")]
     [InlineData(false, "on")]
-    public void Members_prove_who_they_are_where_there_is_a_secret_and_nobody_said_insecure(bool prove, string insecure)
+    public void Members_authenticate_when_a_secret_is_set_and_insecure_is_off(bool prove, string insecure)
     {
         using var files = new TemporaryFiles();
         var settings = Loading.Sets($"security.secretFile=\"{files.Write("secret", "sixteen bytes and more")}\"", $"security.insecure={insecure}");
@@ -32,7 +32,7 @@ public class AkkaClusterConfigSpecs
     }
 
     [Fact]
-    public void Others_are_told_the_host() => Assert.Equal(
+    public void The_host_setting_is_the_public_hostname() => Assert.Equal(
         "box.example.org",
         AkkaClusterConfig.Of(Loading.Sets("host=box.example.org", "akkaPort=0")).GetString("akka.remote.dot-netty.tcp.public-hostname"));
 
@@ -60,7 +60,7 @@ public class AkkaClusterConfigSpecs
     public void A_member_of_another_program_has_no_node_id() => Assert.Null(AkkaClusterConfig.NodeOf(["role:1", "nodes"]));
 
     [Fact]
-    public void What_a_file_says_of_the_cluster_is_for_the_membership_and_the_rest_for_the_node()
+    public void Cluster_settings_in_a_file_apply_to_the_membership_system_and_the_rest_to_the_node()
     {
         var file = ConfigurationLoader.Load(null, ["akka.loglevel=DEBUG", "akka.remote.dot-netty.tcp.public-port=1234", "akka.cluster.gossip-interval=2s", "akka.actor.provider=cluster"]);
 
@@ -76,7 +76,7 @@ public class AkkaClusterConfigSpecs
     }
 
     [Fact]
-    public async Task What_a_program_sets_in_code_for_the_cluster_is_for_the_membership_too()
+    public async Task Cluster_settings_made_in_code_apply_to_the_membership_system()
     {
         using var system = Akka.Actor.ActorSystem.Create("shop", "akka { stdout-loglevel = OFF, loglevel = OFF, remote.dot-netty.tcp.public-port = 1234 }");
 
@@ -85,7 +85,7 @@ public class AkkaClusterConfigSpecs
     }
 
     [Fact]
-    public void A_file_without_a_section_of_Akka_says_nothing()
+    public void A_configuration_without_an_Akka_section_yields_empty_Akka_settings()
     {
         var (node, membership) = AkkaClusterConfig.Divide(ConfigurationLoader.Load(null, []).Akka);
 
@@ -94,7 +94,7 @@ public class AkkaClusterConfigSpecs
     }
 
     [Fact]
-    public void The_larger_part_of_a_split_cluster_lives_on_whatever_its_roles_are()
+    public void The_split_brain_resolver_keeps_the_majority_regardless_of_roles()
     {
         var cluster = AkkaClusterConfig.Of(Loading.Sets()).GetConfig("akka.cluster");
 

@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Membership;
 /// <summary>Which Akka.Cluster a node joins, and when it forms one.</summary>
 public class JoiningSpecs
 {
-    public class A_node_without_authority
+    public class A_node_that_is_not_the_leader
     {
         private readonly JoiningDriver _node = new();
 
@@ -14,13 +14,13 @@ public class JoiningSpecs
         public void Never_forms_a_cluster() => Assert.Empty(_node.Pass(1000).TakeMoves());
 
         [Fact]
-        public void Joins_the_cluster_it_is_told_at_once() => Assert.Equal(["join a,b"], _node.Pass(1, First).Answer(First, "a", "b").TakeMoves());
+        public void Joins_a_reported_cluster_immediately() => Assert.Equal(["join a,b"], _node.Pass(1, First).Answer(First, "a", "b").TakeMoves());
 
         [Fact]
-        public void Asks_every_second_and_tells_nothing() => Assert.Equal(["", "", ""], _node.Pass(3, First).TakeQuestions());
+        public void Queries_every_second_and_reports_no_members() => Assert.Equal(["", "", ""], _node.Pass(3, First).TakeQuestions());
 
         [Fact]
-        public void Gives_Akka_five_seconds_before_it_tries_another_way()
+        public void Waits_five_seconds_before_it_tries_other_addresses()
         {
             _node.Pass(1, First).Answer(First, "a").TakeMoves();
             for (var i = 0; i < 4; i++)
@@ -30,11 +30,11 @@ public class JoiningSpecs
         }
 
         [Fact]
-        public void Tries_again_by_itself_with_what_was_told_lately() =>
+        public void Retries_the_join_with_the_most_recently_reported_addresses() =>
             Assert.Equal(["join a", "join b"], _node.Pass(1, First).Answer(First, "a").Pass(3, First).Answer(First, "b").Pass(2, First).TakeMoves());
 
         [Fact]
-        public void Forgets_what_was_told_long_ago() =>
+        public void Does_not_retry_with_expired_reports() =>
             Assert.Empty(_node.Pass(1, First).Answer(First, "a").Pass(5, First).Skip().Pass(100, First).TakeMoves());
     }
 
@@ -43,10 +43,10 @@ public class JoiningSpecs
         private readonly JoiningDriver _node = new();
 
         [Fact]
-        public void Of_this_node_itself_are_never_joined_through() => Assert.Equal(["join a"], _node.Pass(1, First).Answer(First, "m", "a").TakeMoves());
+        public void The_own_address_is_excluded_from_the_join_addresses() => Assert.Equal(["join a"], _node.Pass(1, First).Answer(First, "m", "a").TakeMoves());
 
         [Fact]
-        public void Of_this_node_alone_are_no_cluster_to_join() => Assert.Empty(_node.Pass(1, First).Answer(First, "m").TakeMoves());
+        public void A_list_with_only_the_own_address_is_not_joined() => Assert.Empty(_node.Pass(1, First).Answer(First, "m").TakeMoves());
 
         [Theory]
         [InlineData("")]
@@ -54,7 +54,7 @@ public class JoiningSpecs
         [InlineData("akka.tcp://other@a:9393")] // another system would drop every message
         [InlineData("akka.ssl.tcp://fleet@a:9393")]
         [InlineData("akka://fleet")]
-        public void That_cannot_be_of_this_fleet_are_passed_over(string address)
+        public void Invalid_or_foreign_addresses_are_ignored(string address)
         {
             var (state, effect) = Joining.HandleReport(_node.State, "x", [address], forming: false, TimeSpan.Zero);
 
@@ -63,13 +63,13 @@ public class JoiningSpecs
         }
 
         [Fact]
-        public void Beyond_ten_are_left_out() =>
+        public void At_most_ten_addresses_are_used_to_join() =>
             Assert.Equal(
                 ["join n0,n1,n2,n3,n4,n5,n6,n7,n8,n9"],
                 _node.Pass(1, First).Answer(First, [.. Enumerable.Range(0, 20).Select(i => $"n{i}")]).TakeMoves());
     }
 
-    public class The_holder_of_authority
+    public class The_leader
     {
         private readonly JoiningDriver _node = new JoiningDriver().Holding();
 
@@ -81,7 +81,7 @@ public class JoiningSpecs
         }
 
         [Fact]
-        public void Forms_one_when_every_manager_knows_none()
+        public void Forms_a_cluster_when_no_manager_knows_of_one()
         {
             _node.Pass(5, First, Second).Answer(First).Answer(Second);
 
@@ -89,7 +89,7 @@ public class JoiningSpecs
         }
 
         [Fact]
-        public void Forms_none_while_a_linked_manager_has_not_answered_the_newest_question()
+        public void Forms_no_cluster_while_a_linked_manager_has_not_replied_to_the_latest_query()
         {
             _node.Pass(5, First, Second).Answer(Second).Pass(1, First, Second).Answer(First);
 
@@ -101,11 +101,11 @@ public class JoiningSpecs
             Assert.Equal(["join a"], _node.Pass(5, First, Second).Answer(First).Answer(Second, "a").TakeMoves());
 
         [Fact]
-        public void Joins_the_cluster_that_a_worker_tells_it() =>
+        public void Joins_a_cluster_that_a_worker_reports() =>
             Assert.Equal(["join w,x"], _node.Pass(2).Hear("link 7", forming: false, "w", "x").TakeMoves());
 
         [Fact]
-        public void Forms_none_while_another_manager_may_form_one()
+        public void Forms_no_cluster_while_another_manager_may_be_forming_one()
         {
             for (var i = 0; i < 20; i++)
                 Assert.Empty(_node.Pass(1, First).Hear(First.ToString(), forming: true).TakeMoves());
@@ -115,13 +115,13 @@ public class JoiningSpecs
         }
 
         [Fact]
-        public void Forms_none_once_it_has_lost_authority() => Assert.Empty(_node.Pass(2).Holding(false).Pass(20).TakeMoves());
+        public void Forms_no_cluster_after_losing_leadership() => Assert.Empty(_node.Pass(2).Holding(false).Pass(20).TakeMoves());
 
         [Fact]
-        public void Tries_again_when_forming_came_to_nothing() => Assert.Equal(["form", "form"], _node.Pass(9).TakeMoves());
+        public void Retries_when_forming_a_cluster_did_not_succeed() => Assert.Equal(["form", "form"], _node.Pass(9).TakeMoves());
 
         [Fact]
-        public void Says_that_it_may_form_one_until_it_is_a_member()
+        public void Reports_Forming_until_it_is_a_member()
         {
             Assert.True(_node.State.Answer.Forming);
             Assert.False(_node.BecomesMember().State.Answer.Forming);
@@ -137,17 +137,17 @@ public class JoiningSpecs
         public void Neither_forms_nor_joins() => Assert.Empty(_node.Pass(20, First).Answer(First, "m", "a").TakeMoves());
 
         [Fact]
-        public void Asks_every_other_second_and_tells_its_cluster() =>
+        public void Queries_every_two_seconds_and_reports_its_members() =>
             Assert.Equal(
                 [$"{AddressOf("m")},{AddressOf("a")},{AddressOf("b")}", $"{AddressOf("m")},{AddressOf("a")},{AddressOf("b")}"],
                 _node.Pass(4, First).TakeQuestions());
 
         [Fact]
-        public void Tells_only_members_that_live() =>
+        public void Reports_only_reachable_members() =>
             Assert.Equal([AddressOf("m"), AddressOf("b")], _node.Change(book => book.Mark("a#1", isReachable: false)).State.Answer.Members);
 
         [Fact]
-        public void That_leaves_joins_no_other_and_asks_no_more()
+        public void A_member_that_has_left_neither_joins_nor_queries_again()
         {
             _node.Change(book => book.Put("m#1", AddressOf("m"), "m", MemberPhase.Leaving)).Change(book => book.Remove("m#1"));
 
@@ -168,7 +168,7 @@ public class JoiningSpecs
         }
 
         [Fact]
-        public void Are_found_after_thirty_seconds_and_the_smaller_one_gives_way()
+        public void The_smaller_cluster_yields_after_thirty_seconds()
         {
             var node = Told(new JoiningDriver().BecomesMember(), 30, "a", "b");
             Assert.Empty(node.TakeMoves());
@@ -177,17 +177,17 @@ public class JoiningSpecs
         }
 
         [Fact]
-        public void Are_nothing_to_the_larger_one() =>
+        public void The_larger_cluster_does_not_yield() =>
             Assert.Empty(Told(new JoiningDriver().BecomesMember("p", "q"), 100, "a", "b").TakeMoves());
 
         [Theory]
         [InlineData("a", 1)] // a comes before m
         [InlineData("z", 0)]
-        public void Of_one_size_are_told_apart_by_the_lowest_address(string other, int moves) =>
+        public void Of_two_equal_clusters_the_one_with_the_lowest_address_survives(string other, int moves) =>
             Assert.Equal(moves, Told(new JoiningDriver().BecomesMember(), 40, other).TakeMoves().Count);
 
         [Fact]
-        public void Are_one_as_soon_as_this_node_stands_in_the_other_list()
+        public void A_report_that_includes_this_node_resets_the_split_timer()
         {
             var node = Told(new JoiningDriver().BecomesMember(), 25, "a", "b");
             node.Hear("x", forming: false, "a", "b", "m");
@@ -196,7 +196,7 @@ public class JoiningSpecs
         }
 
         [Fact]
-        public void Are_no_news_when_nobody_has_said_so_for_a_while()
+        public void A_pause_in_the_reports_resets_the_split_timer()
         {
             var node = Told(new JoiningDriver().BecomesMember(), 25, "a", "b").Pass(10);
 

@@ -40,7 +40,7 @@ public sealed class LogRelayActorSpecs : IDisposable
     private static readonly Error Trace = new(new InvalidOperationException("x"), "akka://cluster-actors/system/endpointManager/writer-1", typeof(string), "Disassociated");
 
     [Fact]
-    public async Task What_Akka_Remote_repeats_about_a_dead_server_is_one_line_for_each() =>
+    public async Task Repeated_Akka_Remote_warnings_are_logged_once_per_dead_server() =>
         Assert.Equal(
             ["Tried to associate with a", "Tried to associate with b", "the end"],
             await HearsAsync("INFO", Unreachable("a"), Trace, Unreachable("a"), Unreachable("b"), Trace, Unreachable("a")));
@@ -52,6 +52,6 @@ public sealed class LogRelayActorSpecs : IDisposable
             await HearsAsync("DEBUG", Unreachable("a"), Trace, Unreachable("a")));
 
     [Fact]
-    public async Task The_end_of_the_membership_is_not_told_as_that_of_the_node() =>
+    public async Task The_shutdown_of_the_membership_system_is_not_relayed_to_the_node_log() =>
         Assert.Equal(["the end"], await HearsAsync("INFO", new Info("CoordinatedShutdown", typeof(CoordinatedShutdown), "invoked")));
 }

@@ -10,7 +10,7 @@ public class MemberTableSpecs
         .Put("b#1", "b", "node-b", MemberPhase.Up);
 
     [Fact]
-    public void Members_that_are_up_stand_first_then_in_the_order_they_came()
+    public void Up_members_are_listed_first_and_then_in_join_order()
     {
         Assert.Equal(["b", "a"], Two.SeedAddresses);
         Assert.Equal(["a", "b"], Two.Put("a#1", "a", "node-a", MemberPhase.Up).SeedAddresses);
@@ -21,14 +21,14 @@ public class MemberTableSpecs
     [InlineData(nameof(MemberPhase.Up), MemberState.Up)]
     [InlineData(nameof(MemberPhase.Leaving), MemberState.Leaving)]
     [InlineData(nameof(MemberPhase.Down), MemberState.Unreachable)]
-    public void A_node_is_shown_as_its_member_is(string phase, MemberState state) =>
+    public void The_state_of_a_node_follows_the_phase_of_its_member(string phase, MemberState state) =>
         Assert.Equal(state, Two.Put("a#1", "a", "node-a", Enum.Parse<MemberPhase>(phase)).StateOf("node-a"));
 
     [Fact]
-    public void A_node_that_is_no_member_is_none() => Assert.Equal(MemberState.None, Two.StateOf("node-c"));
+    public void A_node_without_a_member_has_the_state_None() => Assert.Equal(MemberState.None, Two.StateOf("node-c"));
 
     [Fact]
-    public void A_member_that_cannot_be_reached_is_not_living_until_it_can()
+    public void An_unreachable_member_is_not_listed_as_live_until_it_is_reachable()
     {
         var cut = Two.Mark("b#1", isReachable: false);
 
@@ -38,18 +38,18 @@ public class MemberTableSpecs
     }
 
     [Fact]
-    public void A_change_of_phase_does_not_make_it_reachable() =>
+    public void A_phase_change_does_not_make_a_member_reachable() =>
         Assert.Equal(MemberState.Unreachable, Two.Mark("b#1", isReachable: false).Put("b#1", "b", "node-b", MemberPhase.Leaving).StateOf("node-b"));
 
     [Fact]
-    public void One_that_leaves_or_was_put_out_is_not_living()
+    public void A_leaving_or_downed_member_is_not_listed_as_live()
     {
         Assert.Equal(["a"], Two.Put("b#1", "b", "node-b", MemberPhase.Leaving).SeedAddresses);
         Assert.Equal(["a"], Two.Put("b#1", "b", "node-b", MemberPhase.Down).SeedAddresses);
     }
 
     [Fact]
-    public void The_newest_incarnation_of_a_node_counts_whatever_becomes_of_the_old_one()
+    public void The_newest_incarnation_determines_the_state_of_a_node()
     {
         var both = Two.Mark("b#1", isReachable: false).Put("c#2", "c", "node-b", MemberPhase.Up);
 

@@ -11,7 +11,7 @@ public static class MembershipActorSpecs
     public class A_node_in_no_cluster : MembershipKit
     {
         [Fact]
-        public async Task Asks_again_and_again_and_knows_nobody()
+        public async Task Queries_repeatedly_and_publishes_no_members()
         {
             for (var i = 0; i < 2; i++)
                 Assert.Empty((await Gateway.ExpectMsgAsync<GatewayCommands.AskCluster>(Eventually.Limit)).Known);
@@ -20,7 +20,7 @@ public static class MembershipActorSpecs
         }
 
         [Fact]
-        public async Task Forms_one_when_it_holds_authority_and_tells_its_manager()
+        public async Task The_leader_forms_a_cluster_and_notifies_its_manager()
         {
             Duty.Begin();
 
@@ -31,7 +31,7 @@ public static class MembershipActorSpecs
         }
 
         [Fact]
-        public async Task Says_that_it_may_form_one_while_it_waits()
+        public async Task The_leader_publishes_Forming_while_it_waits_to_form_a_cluster()
         {
             Hold();
 
@@ -39,7 +39,7 @@ public static class MembershipActorSpecs
         }
 
         [Fact]
-        public async Task Joins_the_one_that_a_manager_names()
+        public async Task Joins_a_cluster_that_a_manager_reports()
         {
             var other = Akka.Cluster.Cluster.Get(Another("other"));
             other.Join(other.SelfAddress);
@@ -52,7 +52,7 @@ public static class MembershipActorSpecs
         }
 
         [Fact]
-        public async Task Joins_the_one_that_a_server_tells()
+        public async Task Joins_a_cluster_that_a_linked_server_reports()
         {
             var other = Akka.Cluster.Cluster.Get(Another("other"));
             other.Join(other.SelfAddress);
@@ -63,7 +63,7 @@ public static class MembershipActorSpecs
         }
 
         [Fact]
-        public async Task Says_once_that_it_cannot_join_one_whose_members_prove_who_they_are() =>
+        public async Task Warns_once_that_it_cannot_join_a_cluster_with_a_secured_transport() =>
             await EventFilter.Warning(start: "link 7 is in an Akka.Cluster with akka.ssl.tcp://fleet@127.0.0.1:1, which akka.tcp://fleet@").ExpectOneAsync(async () =>
             {
                 for (var i = 0; i < 3; i++)
@@ -75,7 +75,7 @@ public static class MembershipActorSpecs
     public class A_member : MembershipKit
     {
         [Fact]
-        public async Task Hears_of_one_that_comes_and_of_one_that_leaves()
+        public async Task Notifies_the_manager_when_a_member_joins_and_leaves()
         {
             Duty.Begin();
             await Form();
@@ -91,7 +91,7 @@ public static class MembershipActorSpecs
         }
 
         [Fact]
-        public async Task Hears_of_one_that_is_silent_and_no_longer_names_it()
+        public async Task A_silent_member_is_reported_as_unreachable_and_no_longer_published()
         {
             Duty.Begin();
             await Form();
@@ -106,7 +106,7 @@ public static class MembershipActorSpecs
         }
 
         [Fact]
-        public async Task Tells_a_manager_that_begins_later_of_every_member()
+        public async Task A_manager_that_starts_later_is_notified_of_existing_members()
         {
             await Form();
             Akka.Cluster.Cluster.Get(Another("other")).Join(Akka.Cluster.Cluster.Get(Sys).SelfAddress);
@@ -118,7 +118,7 @@ public static class MembershipActorSpecs
         }
 
         [Fact]
-        public async Task Tells_whom_it_asks_which_cluster_it_is_in()
+        public async Task Includes_its_cluster_members_in_its_queries()
         {
             await Form();
 
@@ -127,7 +127,7 @@ public static class MembershipActorSpecs
         }
 
         [Fact]
-        public async Task Ends_its_actor_system_when_its_cluster_gives_way_to_a_larger_one()
+        public async Task Terminates_its_actor_system_when_its_cluster_yields_to_a_larger_one()
         {
             await Form();
             string[] larger = ["akka.tcp://fleet@127.0.0.1:1", "akka.tcp://fleet@127.0.0.1:2"];

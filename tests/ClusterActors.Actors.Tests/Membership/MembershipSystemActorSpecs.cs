@@ -50,7 +50,7 @@ public sealed class MembershipSystemActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task It_begins_once_the_ports_are_open()
+    public async Task The_membership_system_starts_once_the_ports_are_open()
     {
         await _membership.Ask<ActorIdentity>(new Identify(null), Eventually.Limit);
         Assert.Empty(_systems);
@@ -61,7 +61,7 @@ public sealed class MembershipSystemActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task It_does_not_wait_for_data_that_comes_from_other_servers()
+    public async Task The_membership_system_starts_while_the_node_still_waits_for_its_data()
     {
         _startup.WaitsFor = "its data";
 
@@ -69,7 +69,7 @@ public sealed class MembershipSystemActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task One_that_was_put_out_begins_anew_and_the_node_goes_on()
+    public async Task A_downed_membership_system_restarts_and_the_node_keeps_running()
     {
         _startup.ClusterPortOpened(9292);
         await Lives(1);
@@ -82,7 +82,7 @@ public sealed class MembershipSystemActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task One_that_cannot_start_is_tried_again()
+    public async Task A_failed_start_of_the_membership_system_is_retried()
     {
         _reason = "the port is in use";
         await EventFilter.Warning(contains: "This server cannot join the Akka.Cluster: the port is in use; rejoining in").ExpectOneAsync(() =>
@@ -97,7 +97,7 @@ public sealed class MembershipSystemActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task One_that_leaves_ends_its_system_and_begins_no_other()
+    public async Task Leave_terminates_the_membership_system_and_starts_no_new_one()
     {
         _startup.ClusterPortOpened(9292);
         await Lives(1);
@@ -111,7 +111,7 @@ public sealed class MembershipSystemActorSpecs : TestKit
     }
 
     [Fact]
-    public async Task One_that_has_not_begun_has_nothing_to_leave()
+    public async Task Leave_before_the_start_completes_and_prevents_the_start()
     {
         await LeaveAsync();
 

@@ -51,7 +51,7 @@ public sealed class CgroupSpecs
         [InlineData("100000 0")]
         [InlineData("-1 100000")]
         [InlineData("")]
-        public void Cpu_is_that_of_the_machine_where_no_quota_bites(string quota)
+        public void Machine_CPU_is_reported_when_no_quota_limits_the_cgroup(string quota)
         {
             Cpu("", quota, usedMicroseconds: 0);
             var sampler = _machine.Sampler();
@@ -62,7 +62,7 @@ public sealed class CgroupSpecs
         }
 
         [Fact]
-        public void The_tightest_quota_above_counts_with_what_was_used_under_it()
+        public void CPU_uses_the_tightest_ancestor_quota_and_the_usage_of_that_cgroup()
         {
             _machine.Write("/proc/self/cgroup", "0::/pod/app\n");
             Cpu("/pod", "100000 100000", usedMicroseconds: 0);
@@ -91,7 +91,7 @@ public sealed class CgroupSpecs
         }
 
         [Fact]
-        public void Memory_is_the_limit_and_what_is_used_of_it_without_idle_cache()
+        public void Memory_total_is_the_limit_and_usage_excludes_inactive_file_cache()
         {
             Memory("", 512 * MiB, 300 * MiB, inactiveFile: 100 * MiB);
 
@@ -102,7 +102,7 @@ public sealed class CgroupSpecs
         }
 
         [Fact]
-        public void The_tightest_memory_limit_above_counts()
+        public void Memory_uses_the_tightest_ancestor_limit()
         {
             _machine.Write("/proc/self/cgroup", "0::/pod/app\n");
             Memory("/pod", 256 * MiB, 200 * MiB, inactiveFile: 0);
@@ -114,7 +114,7 @@ public sealed class CgroupSpecs
         }
 
         [Fact]
-        public void A_memory_limit_above_the_machine_is_none()
+        public void A_memory_limit_above_the_machine_total_is_ignored()
         {
             Memory("", 32_000 * MiB, 1 * MiB, inactiveFile: 0);
 
@@ -122,7 +122,7 @@ public sealed class CgroupSpecs
         }
 
         [Fact]
-        public void The_limits_are_said_in_words()
+        public void The_limits_have_a_human_readable_description()
         {
             Cpu("", "150000 100000", usedMicroseconds: 0);
             Memory("", 512 * MiB, 300 * MiB, inactiveFile: 0);
@@ -136,7 +136,7 @@ public sealed class CgroupSpecs
         [InlineData("0::/gone\n")] // the part of the host's tree that is not mounted here
         [InlineData("not a line\n")]
         [InlineData("")]
-        public void A_path_that_leads_nowhere_leaves_the_mounted_root(string cgroup)
+        public void An_unresolvable_cgroup_path_falls_back_to_the_mounted_root(string cgroup)
         {
             _machine.Write("/proc/self/cgroup", cgroup);
             Memory("", 512 * MiB, 300 * MiB, inactiveFile: 0);
@@ -196,7 +196,7 @@ public sealed class CgroupSpecs
         }
 
         [Fact]
-        public void No_quota_and_no_limit_leave_the_machine()
+        public void Machine_values_are_used_without_a_quota_or_a_limit()
         {
             _machine.Write("/sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n");
             _machine.Write("/sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");

@@ -23,7 +23,7 @@ public sealed class LinuxMachineSamplerSpecs
         [InlineData("1001 0 1000 8002 0 0 0 0 0 0", 33.33)] // two decimals
         [InlineData("1000 0 1000 8000 0 0 0 0 0 0", null)] // the counters did not move
         [InlineData("0 0 0 0 0 0 0 0 0 0", null)] // the counters went back
-        public void Cpu_is_what_the_cores_did_since_the_sample_before(string stat, double? percent)
+        public void Cpu_usage_is_the_busy_share_of_the_cores_since_the_previous_sample(string stat, double? percent)
         {
             var sampler = _machine.Sampler();
             _machine.PassSecond();
@@ -62,7 +62,7 @@ public sealed class LinuxMachineSamplerSpecs
         }
 
         [Fact]
-        public void A_sample_at_once_after_another_repeats_its_cpu()
+        public void A_sample_immediately_after_another_repeats_its_cpu_usage()
         {
             var sampler = _machine.Sampler();
             _machine.PassSecond(processCpuSeconds: 1);
@@ -73,7 +73,7 @@ public sealed class LinuxMachineSamplerSpecs
         }
 
         [Fact]
-        public void Memory_in_use_is_what_cannot_be_given_to_anybody()
+        public void Used_memory_is_total_minus_available_memory()
         {
             var sample = _machine.Sampler().Sample();
 
@@ -84,7 +84,7 @@ public sealed class LinuxMachineSamplerSpecs
         }
 
         [Fact]
-        public void The_figures_are_said_to_be_those_of_the_machine()
+        public void The_limits_description_names_the_whole_machine()
         {
             var sampler = _machine.Sampler();
 
@@ -102,7 +102,7 @@ public sealed class LinuxMachineSamplerSpecs
         [Theory]
         [InlineData("/proc/stat", "/proc and /sys do not report CPU usage.")]
         [InlineData("/proc/meminfo", "/proc and /sys do not report memory usage.")]
-        public void What_is_missing_is_said_in_words(string path, string sentence)
+        public void A_missing_proc_file_is_described_in_human_readable_text(string path, string sentence)
         {
             _machine.Remove(path);
 
@@ -110,7 +110,7 @@ public sealed class LinuxMachineSamplerSpecs
         }
 
         [Fact]
-        public void Nothing_at_all_leaves_the_process()
+        public void Only_process_values_are_reported_when_all_files_are_missing()
         {
             var sampler = _machine.Sampler();
             _machine.RemoveAll();
@@ -130,7 +130,7 @@ public sealed class LinuxMachineSamplerSpecs
         [InlineData("MemTotal:\n")]
         [InlineData("MemTotal: 100 kB\nMemAvailable: 200 kB\n")] // more available than there is
         [InlineData("MemTotal: 100 kB\n")]
-        public void Memory_that_makes_no_sense_is_unknown(string meminfo)
+        public void Invalid_meminfo_content_makes_memory_usage_unknown(string meminfo)
         {
             _machine.Write("/proc/meminfo", meminfo);
 
@@ -138,7 +138,7 @@ public sealed class LinuxMachineSamplerSpecs
         }
 
         [Property(MaxTest = 100)]
-        public void No_content_whatever_makes_it_throw(string? stat, string? meminfo, string? cgroup, string? any)
+        public void Arbitrary_file_content_never_makes_the_sampler_throw(string? stat, string? meminfo, string? cgroup, string? any)
         {
             _machine.Write("/proc/stat", "cpu " + stat + "\ncpu0 1\n");
             _machine.Write("/proc/meminfo", "MemTotal: " + meminfo);

@@ -25,7 +25,7 @@ public class MachineSamplerSpecs
     }
 
     [Fact]
-    public void Only_linux_tells_everything()
+    public void Only_Linux_provides_all_machine_values()
     {
         if (OperatingSystem.IsLinux())
         {

@@ -48,7 +48,7 @@ public sealed class MetricsReporterActorSpecs : IAsyncLifetime
     public Task DisposeAsync() => _system.Terminate().WaitAsync(Eventually.Limit);
 
     [Fact]
-    public async Task It_asks_to_hear_of_managers_and_then_only_waits()
+    public async Task The_reporter_subscribes_to_the_gateway_and_sends_nothing_else_at_start()
     {
         Start(TimeSpan.FromHours(1));
 
@@ -57,7 +57,7 @@ public sealed class MetricsReporterActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_manager_that_is_linked_gets_a_report_at_once_with_everything_in_it()
+    public async Task A_newly_linked_manager_gets_a_complete_report_immediately()
     {
         var reporter = Start(TimeSpan.FromHours(1));
         await _gateway.NextAsync<GatewayCommands.Subscribe>();
@@ -83,7 +83,7 @@ public sealed class MetricsReporterActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_command_that_changed_the_worker_is_reported_at_once()
+    public async Task A_command_that_changed_the_worker_triggers_an_immediate_report()
     {
         var reporter = Start(TimeSpan.FromHours(1));
         await _gateway.NextAsync<GatewayCommands.Subscribe>();
@@ -99,7 +99,7 @@ public sealed class MetricsReporterActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_became_of_commands_is_in_one_report()
+    public async Task The_newest_32_command_events_are_included_in_exactly_one_report()
     {
         var reporter = Start(TimeSpan.FromHours(1));
         await _gateway.NextAsync<GatewayCommands.Subscribe>();
@@ -115,7 +115,7 @@ public sealed class MetricsReporterActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_an_open_port_it_reports_none()
+    public async Task A_worker_without_an_open_port_reports_no_ports()
     {
         var reporter = Start(TimeSpan.FromHours(1));
         reporter.Tell(new WorkerQueries.Status(0, 100, 1, 0, [], []), _worker.Ref);
@@ -128,7 +128,7 @@ public sealed class MetricsReporterActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task It_reports_again_and_again_by_itself()
+    public async Task The_reporter_polls_the_gateway_at_every_interval()
     {
         var reporter = Start(TimeSpan.FromMilliseconds(10));
         await _gateway.NextAsync<GatewayCommands.Subscribe>();

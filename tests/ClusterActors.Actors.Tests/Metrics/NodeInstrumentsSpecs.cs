@@ -12,7 +12,7 @@ public sealed class NodeInstrumentsSpecs
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Clients_and_what_they_say_are_counted(bool neverBlocks)
+    public async Task Clients_and_their_messages_are_counted(bool neverBlocks)
     {
         await using var node = await TestNode.StartAsync("worker { maxClientCount = 7, threads = 2, readerWriters = 2 }", new ScriptedHandler(neverBlocks));
         using var reader = new MeterReader(node.System);
@@ -45,7 +45,7 @@ public sealed class NodeInstrumentsSpecs
     }
 
     [Fact]
-    public async Task A_message_to_all_counts_for_each_client_and_one_that_is_pushed_once()
+    public async Task A_broadcast_counts_once_per_client_and_a_direct_send_counts_once()
     {
         var handler = new ScriptedHandler(neverBlocks: true);
         await using var node = await TestNode.StartAsync(handler: handler);
@@ -81,7 +81,7 @@ public sealed class NodeInstrumentsSpecs
     }
 
     [Fact]
-    public async Task Failures_of_business_code_are_counted_by_handler_and_type()
+    public async Task Handler_failures_are_counted_by_handler_and_exception_type()
     {
         var handler = new ScriptedHandler(neverBlocks: false) { Message = (_, _) => throw new InvalidOperationException("no") };
         await using var node = await TestNode.StartAsync(handler: handler);
@@ -95,7 +95,7 @@ public sealed class NodeInstrumentsSpecs
     }
 
     [Fact]
-    public async Task A_manager_shows_its_fleet_and_its_authority_and_a_worker_no_fleet()
+    public async Task A_manager_exposes_fleet_and_leadership_metrics_and_a_worker_no_fleet_metrics()
     {
         await using var manager = await TestNode.StartManagerAsync("node = manager");
         await using var worker = await TestNode.StartWorkerAsync([manager.ClusterPort], "node = worker, worker.maxClientCount = 50");
@@ -118,7 +118,7 @@ public sealed class NodeInstrumentsSpecs
     }
 
     [Fact]
-    public async Task Data_shows_its_state_its_disk_and_how_long_that_takes()
+    public async Task Store_metrics_show_state_and_free_disk_space_and_sync_duration()
     {
         var handler = new ScriptedHandler(neverBlocks: false) { UsesData = true };
         await using var node = await TestNode.StartAsync("clustersSwitch = off, store.reserve = 0", handler);
@@ -133,7 +133,7 @@ public sealed class NodeInstrumentsSpecs
     }
 
     [Fact]
-    public async Task Nodes_of_one_process_are_told_apart_and_leave_nothing_behind()
+    public async Task Nodes_in_one_process_have_separate_meters_that_are_removed_on_shutdown()
     {
         await using var one = await TestNode.StartAsync("node = one");
         await using var two = await TestNode.StartAsync("node = two");
@@ -165,6 +165,6 @@ public sealed class NodeInstrumentsSpecs
     [InlineData(ConnectionEnd.ClosedHere, CloseCode.TooBig, false, false, "violation")]
     [InlineData(ConnectionEnd.ClosedHere, CloseCode.GoingAway, true, false, "leaving")]
     [InlineData(null, null, false, false, "leaving")] // the time of a port that was drained is over
-    public void The_first_cause_of_an_end_counts(ConnectionEnd? end, int? code, bool hasFarEndClosed, bool isLost, string why) =>
+    public void A_closed_connection_is_counted_under_its_first_cause(ConnectionEnd? end, int? code, bool hasFarEndClosed, bool isLost, string why) =>
         Assert.EndsWith(why, $"{ClientCloseReasons.CountOf(end, code, hasFarEndClosed, isLost)}", StringComparison.OrdinalIgnoreCase);
 }

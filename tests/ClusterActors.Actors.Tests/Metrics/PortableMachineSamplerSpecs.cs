@@ -9,7 +9,7 @@ public class PortableMachineSamplerSpecs
     private TimeSpan _cpu = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public void The_process_and_the_memory_there_is_are_known()
+    public void A_sample_contains_process_usage_and_total_memory()
     {
         var sampler = Sampler(memoryTotal: 4096);
         _time.Advance(TimeSpan.FromSeconds(2));
@@ -20,10 +20,10 @@ public class PortableMachineSamplerSpecs
     }
 
     [Fact]
-    public void Memory_the_runtime_does_not_know_is_unknown() => Assert.Null(Sampler(memoryTotal: 0).Sample().MemoryTotal);
+    public void Total_memory_is_unknown_when_the_runtime_reports_zero() => Assert.Null(Sampler(memoryTotal: 0).Sample().MemoryTotal);
 
     [Fact]
-    public void What_is_missing_is_said_in_words() => Assert.Equal(
+    public void Missing_machine_values_are_described_in_human_readable_text() => Assert.Equal(
         "On this platform, CPU and memory usage are measured for this process only, not for the machine.",
         Sampler(memoryTotal: 1).Missing);
 

@@ -8,7 +8,7 @@ public sealed class ReportOfANodeSpecs
     private const string Hocon = "node = reporter-1, port = [0, 0], worker { readerWriters = 3, threads = 5, maxClientCount = 77, handler = echo }";
 
     [Fact]
-    public async Task Every_name_of_the_protocol_is_there_and_true()
+    public async Task A_report_contains_the_protocol_fields_with_the_actual_values()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], Hocon);
@@ -36,7 +36,7 @@ public sealed class ReportOfANodeSpecs
     }
 
     [Fact]
-    public async Task The_clients_are_counted_as_they_come_and_go()
+    public async Task The_client_count_follows_connects_and_disconnects()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], Hocon);

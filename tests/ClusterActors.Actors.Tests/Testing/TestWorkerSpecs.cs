@@ -61,7 +61,7 @@ public class TestWorkerSpecs
     }
 
     [Fact]
-    public async Task A_handler_is_tested_in_ten_lines()
+    public async Task A_test_client_gets_the_reply_of_the_handler()
     {
         await using var worker = await TestWorker.StartAsync(new EchoHandler());
         await using var client = await worker.ConnectAsync();
@@ -70,7 +70,7 @@ public class TestWorkerSpecs
     }
 
     [Fact]
-    public async Task The_clock_stands_still_until_the_test_moves_it()
+    public async Task The_clock_advances_only_when_the_test_advances_it()
     {
         var clock = new FakeTimeProvider(new DateTimeOffset(2030, 1, 1, 12, 0, 0, TimeSpan.Zero));
         await using var worker = await TestWorker.StartAsync(new Shop(clock), clock);
@@ -82,7 +82,7 @@ public class TestWorkerSpecs
     }
 
     [Fact]
-    public async Task A_handler_keeps_entries_and_sends_bytes()
+    public async Task A_handler_can_store_entries_and_send_binary_messages()
     {
         await using var worker = await TestWorker.StartAsync(new Shop(TimeProvider.System));
         await using var client = await worker.ConnectAsync();
@@ -95,7 +95,7 @@ public class TestWorkerSpecs
     }
 
     [Fact]
-    public async Task What_the_handler_throws_fails_the_test()
+    public async Task A_handler_exception_reaches_the_test_as_the_inner_exception_of_the_close()
     {
         await using var worker = await TestWorker.StartAsync(new Shop(TimeProvider.System));
         await using var client = await worker.ConnectAsync();
@@ -108,7 +108,7 @@ public class TestWorkerSpecs
     }
 
     [Fact]
-    public async Task A_close_says_why_and_silence_is_told()
+    public async Task A_receive_times_out_on_silence_and_throws_with_the_reason_on_a_close()
     {
         await using var worker = await TestWorker.StartAsync(new Shop(TimeProvider.System));
         await using var client = await worker.ConnectAsync();
@@ -120,7 +120,7 @@ public class TestWorkerSpecs
     }
 
     [Fact]
-    public async Task A_handler_gets_services_from_the_test_over_those_of_its_assembly()
+    public async Task Services_from_the_test_override_the_services_of_the_handler_assembly()
     {
         var clock = new FakeTimeProvider(new DateTimeOffset(2030, 1, 1, 12, 0, 0, TimeSpan.Zero));
         await using var worker = await TestWorker.StartAsync<Clerk>(services => services.AddSingleton<IGreetings>(new Curt()), clock);
@@ -131,7 +131,7 @@ public class TestWorkerSpecs
     }
 
     [Fact]
-    public async Task Without_any_from_the_test_it_has_those_of_its_assembly()
+    public async Task Without_test_services_a_handler_gets_the_services_of_its_assembly()
     {
         await using var worker = await TestWorker.StartAsync<Greeter>();
         await using var client = await worker.ConnectAsync();
@@ -140,7 +140,7 @@ public class TestWorkerSpecs
     }
 
     [Fact]
-    public async Task A_service_that_is_missing_is_named_with_how_the_test_registers_it()
+    public async Task The_error_for_a_missing_service_names_it_and_shows_how_to_register_it()
     {
         var failure = await Assert.ThrowsAsync<StartupException>(() => TestWorker.StartAsync<Incomplete>());
 
@@ -149,6 +149,6 @@ public class TestWorkerSpecs
     }
 
     [Fact]
-    public async Task Wrong_settings_are_named() =>
+    public async Task An_unknown_setting_fails_startup_with_its_name() =>
         Assert.Contains("worker.threds", (await Assert.ThrowsAnyAsync<Exception>(() => TestWorker.StartAsync(new EchoHandler(), null, "worker.threds=1"))).Message, StringComparison.Ordinal);
 }

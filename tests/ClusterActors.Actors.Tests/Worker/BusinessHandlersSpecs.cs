@@ -31,7 +31,7 @@ public class BusinessHandlersSpecs
     private static IBusinessHandler Create(string name) => BusinessHandlers.Create(name, new OriginStores("worker-1", TimeProvider.System));
 
     [Fact]
-    public void The_built_in_ones_have_short_names()
+    public void Built_in_handlers_are_found_by_short_name()
     {
         Assert.IsType<DataHandler>(Create("data"));
         Assert.IsType<EchoHandler>(Create("echo"));
@@ -39,11 +39,11 @@ public class BusinessHandlersSpecs
     }
 
     [Fact]
-    public void The_users_own_is_found_by_the_name_of_its_type() =>
+    public void A_custom_handler_is_found_by_its_type_name() =>
         Assert.IsType<Mine>(Create(typeof(Mine).AssemblyQualifiedName!));
 
     [Fact]
-    public void An_assembly_elsewhere_is_named_by_its_path() =>
+    public void A_handler_assembly_can_be_given_by_path() =>
         Assert.IsType<Mine>(Create($"{typeof(Mine).FullName}, {typeof(Mine).Assembly.Location}"));
 
     [Theory]
@@ -51,7 +51,7 @@ public class BusinessHandlersSpecs
     [InlineData("Shop.Orders, lib/Shop.dll", "looked for Shop.Orders in /", "lib/Shop.dll, which does not exist")]
     [InlineData("Shop.Orders, ClusterActors.Actors", "looked for Shop.Orders in ", "ClusterActors.Actors.dll, which has no such type")]
     [InlineData("Shop.Orders", "looked for Shop.Orders only in this program", "because no assembly follows")]
-    public void What_was_looked_for_and_where_is_told(string name, string what, string where)
+    public void The_error_for_a_missing_handler_names_the_type_and_the_searched_location(string name, string what, string where)
     {
         var failure = Assert.Throws<ArgumentException>(() => Create(name));
 
@@ -60,7 +60,7 @@ public class BusinessHandlersSpecs
     }
 
     [Fact]
-    public void A_handler_may_block_unless_it_says_otherwise() =>
+    public void NeverBlocks_is_false_by_default() =>
         Assert.False(((IBusinessHandler)new Mine()).NeverBlocks);
 
     [Theory]
@@ -71,7 +71,7 @@ public class BusinessHandlersSpecs
     [InlineData("a, b, c, d, e", "no such type")] // no name of a type at all
     [InlineData("[", "no such type")]
     [InlineData("", "no such type")]
-    public void What_is_no_handler_is_refused_with_what_would_be_right(string name, string why)
+    public void An_invalid_handler_name_is_refused_with_the_valid_choices(string name, string why)
     {
         var failure = Assert.Throws<ArgumentException>(() => Create(name));
 
@@ -84,7 +84,7 @@ public class BusinessHandlersSpecs
     [InlineData(typeof(NeedsArguments), "cannot be created")]
     [InlineData(typeof(Unfinished), "cannot be created")]
     [InlineData(typeof(Fails), "no database")]
-    public void One_that_cannot_be_created_is_refused_with_the_reason(Type type, string why)
+    public void A_handler_that_cannot_be_created_is_refused_with_the_reason(Type type, string why)
     {
         var failure = Assert.Throws<ArgumentException>(() => Create(type.AssemblyQualifiedName!));
 

@@ -11,7 +11,7 @@ public class AuthorityOrderSpecs
     public class Handing_over
     {
         [Fact]
-        public async Task It_goes_to_the_holder_and_tells_who_holds_it_now()
+        public async Task A_handover_is_redirected_to_the_leader_and_returns_the_new_leader()
         {
             await using var holder = ScriptedServer.Start(connection => AnswerAsync(connection, "^action=6&seq=[0-9a-f]{24}&node=w-2&by=alice$", Moved));
             await using var other = ScriptedServer.Start(connection => AnswerAsync(
@@ -24,7 +24,7 @@ public class AuthorityOrderSpecs
         }
 
         [Fact]
-        public async Task While_there_is_no_holder_it_is_asked_for_again()
+        public async Task A_handover_is_retried_while_there_is_no_leader()
         {
             await using var server = ScriptedServer.Start(
                 connection => Managers.Reply(connection, "action=2000&code=not-authority&msg=no holder"), connection => Managers.Reply(connection, Moved));
@@ -34,7 +34,7 @@ public class AuthorityOrderSpecs
         }
 
         [Fact]
-        public async Task An_order_whose_answer_was_lost_is_sent_again_with_its_seq()
+        public async Task A_handover_whose_reply_was_lost_is_resent_with_the_same_seq()
         {
             var seen = new List<string>();
             await using var server = ScriptedServer.Start(connection => BreakAsync(connection, seen), connection => AnswerAsync(connection, seen, Moved));
@@ -47,7 +47,7 @@ public class AuthorityOrderSpecs
         }
 
         [Fact]
-        public async Task In_the_end_it_says_that_authority_may_have_moved()
+        public async Task A_handover_that_gets_no_reply_reports_that_the_leader_may_have_changed()
         {
             await using var server = ScriptedServer.Start(connection => BreakAsync(connection, []), connection => BreakAsync(connection, []));
             await using var client = new ManagerClient([server.Address]);
@@ -64,7 +64,7 @@ public class AuthorityOrderSpecs
         [InlineData("ip=127.0.0.1&port=9294&epoch=8", "the leader's id is missing")]
         [InlineData("node=w-2&ip=127.0.0.1&port=0&epoch=8", "the leader's address is missing")]
         [InlineData("node=w-2&ip=127.0.0.1&port=9294&epoch=x", "the epoch is missing")]
-        public async Task A_reply_that_does_not_say_who_holds_it_is_none(string values, string words)
+        public async Task A_reply_without_the_leaders_id_address_or_epoch_is_invalid(string values, string words)
         {
             Task Script(ScriptedConnection connection) => AnswerAsync(connection, [], "action=1000&" + values);
             await using var server = ScriptedServer.Start(Script, Script);
@@ -79,7 +79,7 @@ public class AuthorityOrderSpecs
         [InlineData("", "a")]
         [InlineData("w\n2", "a")]
         [InlineData("w-2", "")]
-        public async Task What_no_server_takes_is_not_sent(string node, string by)
+        public async Task A_request_with_invalid_arguments_is_not_sent(string node, string by)
         {
             var client = new ManagerClient([ScriptedServer.Nobody()]);
 
@@ -112,7 +112,7 @@ public class AuthorityOrderSpecs
         }
 
         [Fact]
-        public async Task They_go_to_the_first_manager_and_to_no_other()
+        public async Task A_force_request_is_sent_only_to_the_first_manager_and_follows_no_redirect()
         {
             // The second would be asked if this were any other request: by the order, by the redirect, and by the link that is kept.
             await using var second = ScriptedServer.Start(async connection =>
@@ -134,7 +134,7 @@ public class AuthorityOrderSpecs
         }
 
         [Fact]
-        public async Task They_are_sent_once_and_may_have_been_carried_out()
+        public async Task Force_and_readmit_are_not_resent_after_a_lost_reply_and_report_an_uncertain_outcome()
         {
             var seen = new List<string>();
             await using var server = ScriptedServer.Start(
@@ -150,7 +150,7 @@ public class AuthorityOrderSpecs
         }
 
         [Fact]
-        public async Task A_server_that_took_no_connection_has_done_nothing()
+        public async Task A_refused_connection_is_reported_as_unreachable_and_not_as_uncertain()
         {
             var client = new ManagerClient([ScriptedServer.Nobody()]);
 
@@ -161,7 +161,7 @@ public class AuthorityOrderSpecs
         [InlineData(0)]
         [InlineData(6)]
         [InlineData(-1)] // one twice
-        public async Task What_cannot_be_a_set_of_voters_is_not_sent(int count)
+        public async Task An_invalid_set_of_voters_is_not_sent(int count)
         {
             var client = new ManagerClient([ScriptedServer.Nobody()]);
             ServerAddress[] voters = count < 0 ? [Voters[0], Voters[0]] : [.. Enumerable.Range(1, count).Select(port => new ServerAddress("a", port))];

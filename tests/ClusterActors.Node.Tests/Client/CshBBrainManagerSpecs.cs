@@ -13,7 +13,7 @@ public class CshBBrainManagerSpecs
     private static readonly byte[] NoAction = [0x81, 0x3f, .. "没有指明的请求操作，请求中必须指明action类型"u8];
 
     [Fact]
-    public async Task One_that_ignores_our_handshake_is_dialed_again_in_its_own_form_and_allocates()
+    public async Task A_manager_that_ignores_the_handshake_is_redialed_in_the_CshBBrain_form_and_allocates()
     {
         var time = new FakeTimeProvider();
         var requests = new List<Dictionary<string, string>>();
@@ -51,7 +51,7 @@ public class CshBBrainManagerSpecs
     [Theory]
     [InlineData(true, "the CshBBrain server could not process the request")]
     [InlineData(false, "the CshBBrain server found no action in the request")]
-    public async Task Its_two_failures_are_understood(bool failed, string reason)
+    public async Task Both_CshBBrain_error_replies_are_reported_as_refusals(bool failed, string reason)
     {
         await using var server = Java(failed ? Failed : NoAction);
         var client = new ManagerClient([server.Address]);
@@ -63,7 +63,7 @@ public class CshBBrainManagerSpecs
     }
 
     [Fact]
-    public async Task A_view_is_not_even_asked_for_and_the_sentence_says_why()
+    public async Task A_view_request_to_a_CshBBrain_manager_fails_as_unsupported_without_being_sent()
     {
         byte[] rest = [1];
         await using var server = ScriptedServer.Start(Hangup, async connection =>
@@ -83,7 +83,7 @@ public class CshBBrainManagerSpecs
     }
 
     [Fact]
-    public async Task A_slow_manager_of_ours_that_was_dialed_in_their_form_is_asked_over_the_first_link_since_they_may_not_command()
+    public async Task A_slow_native_manager_gets_the_request_over_the_first_link_and_not_the_CshBBrain_one()
     {
         var time = new FakeTimeProvider();
         var awake = new TaskCompletionSource();
@@ -108,7 +108,7 @@ public class CshBBrainManagerSpecs
     }
 
     [Fact]
-    public async Task A_manager_of_ours_that_hung_up_at_first_is_dialed_in_our_form_again()
+    public async Task A_native_manager_that_closed_the_first_link_is_redialed_with_the_native_handshake()
     {
         await using var server = ScriptedServer.Start(
             Hangup,

@@ -59,7 +59,7 @@ public class DataClientSpecs
         });
 
     [Fact]
-    public async Task Data_that_was_asked_for_by_its_name_is_what_every_request_means()
+    public async Task Every_request_names_the_local_store_that_the_client_connected_to()
     {
         await using var worker = ScriptedServer.Start(async connection =>
         {
@@ -105,7 +105,7 @@ public class DataClientSpecs
         });
 
     [Fact]
-    public Task Pushes_come_beside_the_replies() => PlayAsync(
+    public Task Pushes_are_received_between_replies() => PlayAsync(
         async connection =>
         {
             await AnswerAsync(connection, "op=watch&seq=1&prefix=a/", "event=put&key=a/b&version=1.1.17\nx");
@@ -127,7 +127,7 @@ public class DataClientSpecs
         });
 
     [Fact]
-    public Task What_is_refused_says_why() => PlayAsync(
+    public Task A_refused_request_throws_with_its_code_and_reason() => PlayAsync(
         async connection =>
         {
             await AnswerAsync(connection, "op=put&seq=1&key=k&if=none\nv", "ok=0&seq=1&code=conflict&version=1.1.17&msg=it is there");
@@ -144,7 +144,7 @@ public class DataClientSpecs
         });
 
     [Fact]
-    public Task A_worker_that_closes_fails_what_waits_and_what_comes() => PlayAsync(
+    public Task Pending_and_later_calls_fail_when_the_worker_closes_the_connection() => PlayAsync(
         async connection =>
         {
             Assert.Equal((0x82, "op=get&seq=1&key=a"), await connection.ReadFrameAsync());
@@ -164,7 +164,7 @@ public class DataClientSpecs
     [Theory]
     [InlineData("ok=1&seq=2", "sent a reply with seq '2', which is out of order")]
     [InlineData("nonsense", "sent an invalid message")]
-    public Task A_worker_that_answers_wrongly_is_left(string reply, string reason) => PlayAsync(
+    public Task An_invalid_reply_closes_the_connection(string reply, string reason) => PlayAsync(
         async connection =>
         {
             await connection.ReadFrameAsync();
@@ -175,7 +175,7 @@ public class DataClientSpecs
             reason, (await Assert.ThrowsAsync<ConnectionLostException>(() => data.GetAsync("a"))).Message, StringComparison.Ordinal));
 
     [Fact]
-    public async Task Left_by_this_side_nothing_waits_for_ever()
+    public async Task Pending_calls_fail_when_they_are_canceled_or_the_client_is_disposed()
     {
         Task<StoredEntry?>? read = null;
         await PlayAsync(
@@ -197,7 +197,7 @@ public class DataClientSpecs
     }
 
     [Fact]
-    public Task Pushes_that_nobody_reads_end_the_connection() => PlayAsync(
+    public Task Too_many_unread_pushes_close_the_connection() => PlayAsync(
         async connection =>
         {
             await connection.ReadFrameAsync();

@@ -8,7 +8,7 @@ namespace ClusterActors.Node.Tests.Client;
 public class FleetClientSpecs
 {
     [Fact]
-    public async Task It_claims_the_lease_at_the_worker_and_exchanges_messages()
+    public async Task The_client_claims_its_lease_at_the_worker_and_exchanges_messages()
     {
         await using var worker = ScriptedServer.Start(async connection =>
         {
@@ -61,7 +61,7 @@ public class FleetClientSpecs
     }
 
     [Fact]
-    public async Task A_worker_that_is_full_says_so()
+    public async Task The_refusal_of_a_full_worker_is_reported_with_its_reason()
     {
         await using var worker = ScriptedServer.Start(async connection =>
         {
@@ -96,7 +96,7 @@ public class FleetClientSpecs
     }
 
     [Fact]
-    public async Task A_worker_that_took_no_connection_is_named_to_the_manager_until_it_takes_one()
+    public async Task The_client_asks_the_manager_to_avoid_an_unreachable_worker_until_it_accepts_a_connection()
     {
         var (nobody, asked) = (ScriptedServer.Nobody(), new List<string>());
         await using var worker = ScriptedServer.Start(Accept, Accept);
@@ -126,7 +126,7 @@ public class FleetClientSpecs
     }
 
     [Fact]
-    public async Task A_worker_that_speaks_WebSocket_only_is_spoken_to_like_that_and_at_once_the_next_time()
+    public async Task The_client_falls_back_to_WebSocket_and_uses_it_first_for_that_worker_next_time()
     {
         var closes = new List<byte[]>();
         async Task Serve(ScriptedConnection connection)
@@ -157,7 +157,7 @@ public class FleetClientSpecs
     }
 
     [Fact]
-    public async Task A_connection_that_the_worker_ends_is_lost_with_its_reason()
+    public async Task A_connection_that_the_worker_closes_is_reported_as_lost_with_the_reason()
     {
         await using var worker = ScriptedServer.Start(async connection =>
         {

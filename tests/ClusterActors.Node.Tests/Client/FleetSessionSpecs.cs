@@ -7,7 +7,7 @@ namespace ClusterActors.Node.Tests.Client;
 public class FleetSessionSpecs
 {
     [Fact]
-    public async Task It_tells_of_a_worker_that_leaves_goes_to_another_one_and_sends_nothing_again()
+    public async Task A_session_reports_a_lost_worker_reconnects_to_another_and_resends_nothing()
     {
         await using var first = ScriptedServer.Start(async connection =>
         {
@@ -58,7 +58,7 @@ public class FleetSessionSpecs
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task It_leaves_a_silent_worker_when_that_takes_no_other_connection_within_a_minute(bool isFrozen)
+    public async Task A_session_leaves_a_silent_worker_within_a_minute_only_if_a_probe_connection_also_fails(bool isFrozen)
     {
         var (time, tried) = (new FakeTimeProvider(), new TaskCompletionSource());
         await using var worker = ScriptedServer.Start(
@@ -113,7 +113,7 @@ public class FleetSessionSpecs
     [InlineData(int.MaxValue, 0, 1, 10)]
     [InlineData(0, 25, 0.5, 12.5)]
     [InlineData(9, 25, 0, 0)]
-    public void Clients_come_back_over_2_s_that_double_up_to_10_or_over_as_long_as_the_worker_wanted(int failures, int spread, double random, double seconds) =>
+    public void The_reconnect_window_doubles_from_2_s_to_10_s_unless_the_worker_sets_it(int failures, int spread, double random, double seconds) =>
         Assert.Equal(seconds, ReconnectPause.Of(failures, TimeSpan.FromSeconds(spread), random).TotalSeconds);
 
     private static string Allocation(ServerAddress worker) =>

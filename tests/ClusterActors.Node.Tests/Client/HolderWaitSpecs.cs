@@ -12,7 +12,7 @@ public class HolderWaitSpecs
     private const string Allocated = "action=1000&ip=10.0.0.7&port=9090&node=alpha&lease=tok_1&expires=10&epoch=8";
 
     [Fact]
-    public async Task It_goes_round_until_one_of_the_managers_is_the_holder()
+    public async Task The_client_retries_the_managers_in_turn_until_one_is_the_leader()
     {
         await using var first = ScriptedServer.Start(Answering(Unknown, Unknown, Unknown));
         await using var second = ScriptedServer.Start(Answering(Unknown, Unknown, Allocated));
@@ -24,7 +24,7 @@ public class HolderWaitSpecs
     }
 
     [Fact]
-    public async Task It_asks_again_when_the_holder_that_is_named_is_dead()
+    public async Task The_client_retries_when_it_is_redirected_to_a_dead_leader()
     {
         var dead = ScriptedServer.Nobody();
         await using var server = ScriptedServer.Start(Answering(NotMe(dead), NotMe(dead), Allocated));
@@ -34,7 +34,7 @@ public class HolderWaitSpecs
     }
 
     [Fact]
-    public async Task A_holder_that_died_under_a_kept_link_is_replaced_by_the_one_that_takes_over()
+    public async Task The_client_finds_the_new_leader_when_the_connected_leader_dies()
     {
         var holder = ScriptedServer.Start(async connection =>
         {
@@ -75,7 +75,7 @@ public class HolderWaitSpecs
     }
 
     [Fact]
-    public async Task At_the_limit_it_gives_up_and_says_why_there_is_none()
+    public async Task The_client_gives_up_after_the_timeout_and_reports_why_there_is_no_leader()
     {
         var time = new FakeTimeProvider();
         await using var server = ScriptedServer.Start([.. Enumerable.Repeat(Answering(Unknown)[0], 100)]);
@@ -96,7 +96,7 @@ public class HolderWaitSpecs
     }
 
     [Fact]
-    public async Task Ctrl_C_ends_the_wait_at_once()
+    public async Task Cancellation_stops_the_wait_for_a_leader_immediately()
     {
         using var stop = new CancellationTokenSource();
         await using var server = ScriptedServer.Start(async connection =>
@@ -110,7 +110,7 @@ public class HolderWaitSpecs
     }
 
     [Fact]
-    public async Task Nobody_is_waited_for_when_no_manager_answers_at_all()
+    public async Task The_client_does_not_wait_for_a_leader_when_no_manager_is_reachable()
     {
         // With this clock a pause would never end.
         await using var client = new ManagerClient([ScriptedServer.Nobody()], time: new FakeTimeProvider());
@@ -119,7 +119,7 @@ public class HolderWaitSpecs
     }
 
     [Fact]
-    public async Task A_view_does_not_wait()
+    public async Task A_view_request_does_not_wait_for_a_leader()
     {
         await using var server = ScriptedServer.Start(Answering(Unknown));
         await using var client = new ManagerClient([server.Address], time: new FakeTimeProvider());

@@ -18,7 +18,7 @@ public class HostilePeerSpecs
         [InlineData("HTTP/1.1 400 Bad Request\r\n\r\n",
             "did not accept the handshake: the first line is 'HTTP/1.1 400 Bad Request'; it must be CshBBrain")]
         [InlineData("CshBBrain\r\nHo", "closed the connection during the handshake")]
-        public async Task A_wrong_answer_is_named(string answer, string reason)
+        public async Task An_invalid_handshake_reply_is_reported_with_its_cause(string answer, string reason)
         {
             await using var server = ScriptedServer.Start(async connection =>
             {
@@ -33,7 +33,7 @@ public class HostilePeerSpecs
         }
 
         [Fact]
-        public async Task Silence_to_both_forms_ends_after_the_whole_timeout()
+        public async Task The_client_times_out_when_neither_handshake_form_gets_a_reply()
         {
             var time = new FakeTimeProvider();
             var settings = new ClientSettings();
@@ -53,7 +53,7 @@ public class HostilePeerSpecs
         }
 
         [Fact]
-        public async Task A_slow_answer_is_taken_as_long_as_the_timeout_lasts()
+        public async Task A_slow_handshake_reply_is_accepted_within_the_timeout()
         {
             var time = new FakeTimeProvider();
             var settings = new ClientSettings();
@@ -82,7 +82,7 @@ public class HostilePeerSpecs
         }
 
         [Fact]
-        public async Task A_port_that_closes_every_connection_without_a_word_is_another_one()
+        public async Task A_port_that_closes_every_connection_without_a_reply_is_reported_as_possibly_wrong()
         {
             static Task Close(ScriptedConnection connection) => connection.ReadHandshakeAsync();
             await using var server = ScriptedServer.Start(Close, Close);
@@ -111,7 +111,7 @@ public class HostilePeerSpecs
 
         [Theory]
         [MemberData(nameof(Answers))]
-        public async Task What_came_is_named(string what, byte[] answer, string reason)
+        public async Task An_invalid_or_missing_reply_is_reported_with_its_cause(string what, byte[] answer, string reason)
         {
             Assert.NotEmpty(what);
             await using var server = ScriptedServer.Start(async connection =>
@@ -147,7 +147,7 @@ public class HostilePeerSpecs
         }
 
         [Fact]
-        public async Task Silence_ends_after_the_timeout_and_the_next_manager_is_asked()
+        public async Task A_request_without_a_reply_times_out_and_the_next_manager_is_tried()
         {
             var time = new FakeTimeProvider();
             await using var silent = ScriptedServer.Start(async connection =>
@@ -167,7 +167,7 @@ public class HostilePeerSpecs
         }
 
         [Fact]
-        public async Task Whoever_gives_up_may_ask_again_and_gets_no_late_reply()
+        public async Task The_request_after_a_canceled_request_succeeds_on_a_new_link()
         {
             using var giveUp = new CancellationTokenSource();
             await using var server = ScriptedServer.Start(

@@ -6,7 +6,7 @@ namespace ClusterActors.Node.Tests.Client;
 public class JavaScriptClientSpecs
 {
     [SkippableFact]
-    public async Task It_does_what_its_specs_say()
+    public async Task The_JavaScript_client_passes_its_own_specs()
     {
         Skip.IfNot(Tools.Has("node"), "needs node");
 
@@ -17,7 +17,7 @@ public class JavaScriptClientSpecs
     }
 
     [SkippableFact]
-    public async Task It_is_an_ES_module_too()
+    public async Task The_JavaScript_client_can_be_imported_as_an_ES_module()
     {
         Skip.IfNot(Tools.Has("node"), "needs node");
         const string Script = "import('./clusteractors.mjs').then(({ FleetClient }) => { const fleet = new FleetClient({ worker: 'w:1', webSocket: class {} }); fleet.close(); console.log(fleet.send('x')); })";

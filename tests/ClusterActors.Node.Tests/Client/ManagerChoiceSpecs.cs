@@ -14,7 +14,7 @@ public class ManagerChoiceSpecs
     public class With_several_managers
     {
         [Fact]
-        public async Task One_that_is_dead_is_skipped()
+        public async Task A_dead_manager_is_skipped()
         {
             await using var server = ScriptedServer.Start(AllocateOnce);
             var client = new ManagerClient([ScriptedServer.Nobody(), server.Address]);
@@ -23,7 +23,7 @@ public class ManagerChoiceSpecs
         }
 
         [Fact]
-        public async Task The_next_is_dialed_beside_one_that_is_slow()
+        public async Task The_next_manager_is_dialed_concurrently_when_the_first_is_slow()
         {
             var time = new FakeTimeProvider();
             var settings = new ClientSettings();
@@ -41,7 +41,7 @@ public class ManagerChoiceSpecs
         }
 
         [Fact]
-        public async Task The_link_that_answered_is_kept()
+        public async Task A_working_link_is_reused_for_later_requests()
         {
             await using var server = ScriptedServer.Start(async connection =>
             {
@@ -59,7 +59,7 @@ public class ManagerChoiceSpecs
         }
 
         [Fact]
-        public async Task A_kept_link_that_was_closed_meanwhile_is_dialed_anew()
+        public async Task An_idle_link_that_was_closed_is_redialed()
         {
             await using var server = ScriptedServer.Start(AllocateOnce, AllocateOnce);
             var client = new ManagerClient([server.Address]);
@@ -70,7 +70,7 @@ public class ManagerChoiceSpecs
         }
 
         [Fact]
-        public async Task When_all_are_dead_each_is_named_with_its_reason()
+        public async Task When_all_managers_are_dead_the_error_lists_each_with_its_reason()
         {
             var (first, second) = (ScriptedServer.Nobody(), ScriptedServer.Nobody());
             var client = new ManagerClient([first, second]);
@@ -85,7 +85,7 @@ public class ManagerChoiceSpecs
         }
 
         [Fact]
-        public async Task It_asks_one_thing_at_a_time()
+        public async Task A_second_concurrent_request_throws()
         {
             var asked = new TaskCompletionSource();
             var go = new TaskCompletionSource();
@@ -118,7 +118,7 @@ public class ManagerChoiceSpecs
     public class Sent_to_another_manager
     {
         [Fact]
-        public async Task It_follows_to_the_authority()
+        public async Task The_client_follows_a_redirect_to_the_leader()
         {
             await using var holder = ScriptedServer.Start(async connection =>
             {
@@ -133,7 +133,7 @@ public class ManagerChoiceSpecs
         }
 
         [Fact]
-        public async Task It_does_not_follow_in_circles()
+        public async Task The_client_follows_at_most_two_redirects()
         {
             var asked = 0;
             ScriptedServer? server = null;
@@ -154,7 +154,7 @@ public class ManagerChoiceSpecs
         }
 
         [Fact]
-        public async Task A_holder_that_is_dead_is_named()
+        public async Task The_error_names_a_dead_leader()
         {
             var nobody = ScriptedServer.Nobody();
             await using var server = ScriptedServer.Start(connection => SendOn(connection, nobody));
@@ -171,7 +171,7 @@ public class ManagerChoiceSpecs
         [InlineData("&ip=127.0.0.1")]
         [InlineData("&ip=127.0.0.1&port=0")]
         [InlineData("&ip=127.0.0.1&port=65536")]
-        public async Task Without_the_holders_address_the_next_of_the_list_is_asked(string holder)
+        public async Task The_next_manager_is_tried_when_a_redirect_has_no_valid_address(string holder)
         {
             await using var other = ScriptedServer.Start(async connection =>
             {
@@ -191,7 +191,7 @@ public class ManagerChoiceSpecs
         }
 
         [Fact]
-        public async Task A_holder_that_was_found_dead_is_not_dialed_again()
+        public async Task A_leader_that_was_found_dead_is_not_dialed_again()
         {
             var nobody = ScriptedServer.Nobody();
             await using var server = ScriptedServer.Start(connection => SendOn(connection, nobody));
@@ -203,7 +203,7 @@ public class ManagerChoiceSpecs
         }
 
         [Fact]
-        public async Task Managers_that_name_no_holder_use_up_no_redirect()
+        public async Task Replies_that_name_no_leader_do_not_count_as_redirects()
         {
             await using var holder = ScriptedServer.Start(connection => Managers.Reply(connection, $"action=1000&{Allocated}"));
             await using var fourth = ScriptedServer.Start(connection => SendOn(connection, holder.Address));
@@ -216,7 +216,7 @@ public class ManagerChoiceSpecs
         }
 
         [Fact]
-        public async Task Without_a_holder_the_reason_is_told_although_another_manager_is_dead()
+        public async Task A_missing_leader_is_reported_even_if_another_manager_is_dead()
         {
             await using var server = ScriptedServer.Start(Unknowing);
             var client = new ManagerClient([ScriptedServer.Nobody(), server.Address], Impatient);

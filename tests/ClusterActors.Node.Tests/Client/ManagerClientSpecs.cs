@@ -13,7 +13,7 @@ public class ManagerClientSpecs
     public class Asked_for_a_worker
     {
         [Fact]
-        public async Task It_shakes_hands_asks_and_reads_the_worker()
+        public async Task The_client_completes_the_handshake_and_returns_the_allocated_worker()
         {
             await using var server = ScriptedServer.Start(async connection =>
             {
@@ -40,7 +40,7 @@ public class ManagerClientSpecs
         }
 
         [Fact]
-        public async Task It_reads_the_explanation_it_asked_for()
+        public async Task An_allocation_includes_the_requested_explanation()
         {
             await using var server = ScriptedServer.Start(async connection =>
             {
@@ -57,7 +57,7 @@ public class ManagerClientSpecs
         }
 
         [Fact]
-        public async Task A_refusal_carries_code_sentence_and_explanation()
+        public async Task A_refusal_carries_its_code_reason_and_explanation()
         {
             await using var server = ScriptedServer.Start(async connection =>
             {
@@ -89,7 +89,7 @@ public class ManagerClientSpecs
     public class Asked_for_a_view
     {
         [Fact]
-        public async Task It_reads_more_than_a_mebibyte()
+        public async Task A_view_larger_than_one_mebibyte_is_read()
         {
             await using var server = ScriptedServer.Start(async connection =>
             {
@@ -160,7 +160,7 @@ public class ManagerClientSpecs
         }
 
         [Fact]
-        public async Task Pings_are_answered_and_what_is_no_reply_is_refused_while_it_waits()
+        public async Task A_client_that_waits_for_a_reply_answers_pings_and_refuses_requests()
         {
             await using var server = ScriptedServer.Start(async connection =>
             {
@@ -188,7 +188,7 @@ public class ManagerClientSpecs
     public class Over_IPv6
     {
         [SkippableFact]
-        public async Task It_names_itself_in_brackets()
+        public async Task The_handshake_has_the_IPv6_host_in_brackets()
         {
             Skip.IfNot(Socket.OSSupportsIPv6);
             var host = "";

@@ -14,7 +14,7 @@ public class ManagerCommandSpecs
     public class Executed
     {
         [Fact]
-        public async Task It_tells_the_worker_the_values_and_the_time()
+        public async Task The_outcome_has_the_worker_the_old_and_new_values_and_the_duration()
         {
             await using var server = ScriptedServer.Start(connection => AnswerAsync(connection, Done));
             await using var client = new ManagerClient([server.Address]);
@@ -36,7 +36,7 @@ public class ManagerCommandSpecs
         }
 
         [Fact]
-        public async Task It_tells_what_else_the_worker_says()
+        public async Task The_outcome_has_the_optional_fields_of_the_reply()
         {
             await using var server = ScriptedServer.Start(connection => AnswerAsync(connection, "action=1000&seq=t_1&clients=3&finishing=1&kept=0&took=x"));
             await using var client = new ManagerClient([server.Address]);
@@ -47,7 +47,7 @@ public class ManagerCommandSpecs
         }
 
         [Fact]
-        public async Task Without_a_seq_it_gets_a_new_one_each_time()
+        public async Task Each_command_without_a_seq_gets_a_new_one()
         {
             var seqs = new List<string>();
             await using var server = ScriptedServer.Start(async connection =>
@@ -73,7 +73,7 @@ public class ManagerCommandSpecs
     public class Refused
     {
         [Fact]
-        public async Task It_says_who_and_why()
+        public async Task A_refused_command_throws_with_its_code_and_reason()
         {
             await using var server = ScriptedServer.Start(connection => AnswerAsync(connection, "action=2000&seq=t_1&code=timeout&msg=w-1 did not answer"));
             var client = new ManagerClient([server.Address]);
@@ -84,7 +84,7 @@ public class ManagerCommandSpecs
         }
 
         [Fact]
-        public async Task It_follows_to_the_authority_with_the_same_seq()
+        public async Task A_command_follows_a_redirect_to_the_leader_with_the_same_seq()
         {
             await using var holder = ScriptedServer.Start(connection => AnswerAsync(connection, Done));
             await using var other = ScriptedServer.Start(async connection =>
@@ -104,7 +104,7 @@ public class ManagerCommandSpecs
         [InlineData("w-1", "", "a")]
         [InlineData("w-1", "123456789012345678901234567890123", "a")]
         [InlineData("w-1", "t", "")]
-        public async Task What_no_server_takes_is_not_sent(string node, string seq, string by)
+        public async Task A_request_with_invalid_arguments_is_not_sent(string node, string seq, string by)
         {
             var client = new ManagerClient([ScriptedServer.Nobody()]);
 
@@ -115,7 +115,7 @@ public class ManagerCommandSpecs
     public class When_the_answer_is_lost
     {
         [Fact]
-        public async Task The_same_is_sent_again_on_a_new_link()
+        public async Task The_same_command_is_resent_on_a_new_link()
         {
             await using var server = ScriptedServer.Start(BreakAsync, connection => AnswerAsync(connection, Done));
             var client = new ManagerClient([server.Address]);
@@ -126,7 +126,7 @@ public class ManagerCommandSpecs
         }
 
         [Fact]
-        public async Task The_same_is_sent_to_the_next_manager()
+        public async Task The_same_command_is_resent_to_the_next_manager()
         {
             await using var first = ScriptedServer.Start(BreakAsync, BreakAsync);
             await using var second = ScriptedServer.Start(connection => AnswerAsync(connection, Done));
@@ -136,7 +136,7 @@ public class ManagerCommandSpecs
         }
 
         [Fact]
-        public async Task In_the_end_it_says_that_the_command_may_have_been_executed()
+        public async Task The_final_error_reports_that_the_command_may_have_been_executed()
         {
             await using var server = ScriptedServer.Start(BreakAsync, BreakAsync);
             var client = new ManagerClient([server.Address]);
@@ -151,7 +151,7 @@ public class ManagerCommandSpecs
         }
 
         [Fact]
-        public async Task By_a_link_that_was_kept_it_is_sent_again_too()
+        public async Task A_command_is_also_resent_when_a_reused_link_breaks()
         {
             await using var server = ScriptedServer.Start(
                 async connection =>
@@ -169,7 +169,7 @@ public class ManagerCommandSpecs
         }
 
         [Fact]
-        public async Task A_manager_that_took_no_connection_has_executed_nothing()
+        public async Task A_refused_connection_is_reported_as_unreachable_and_not_as_uncertain()
         {
             var client = new ManagerClient([ScriptedServer.Nobody()]);
 

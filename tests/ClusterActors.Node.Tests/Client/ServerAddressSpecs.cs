@@ -12,7 +12,7 @@ public class ServerAddressSpecs
     [InlineData("localhost:65535", "localhost", 65535)]
     [InlineData("[::1]:9292", "::1", 9292)]
     [InlineData("[fe80::1%2]:9292", "fe80::1%2", 9292)]
-    public void A_good_one_is_read(string text, string host, int port)
+    public void A_valid_address_is_parsed(string text, string host, int port)
     {
         Assert.True(ServerAddress.TryParse(text, out var address, out var reason));
 
@@ -36,7 +36,7 @@ public class ServerAddressSpecs
     [InlineData("a:0", "'a:0' has port '0', which is not a number from 1 to 65535")]
     [InlineData("a:65536", "'a:65536' has port '65536', which is not a number from 1 to 65535")]
     [InlineData("a:+5", "'a:+5' has port '+5', which is not a number from 1 to 65535")]
-    public void A_bad_one_gets_a_sentence_that_says_what_would_be_right(string text, string reason)
+    public void An_invalid_address_is_refused_with_the_expected_format(string text, string reason)
     {
         Assert.False(ServerAddress.TryParse(text, out _, out var said));
 
@@ -44,10 +44,10 @@ public class ServerAddressSpecs
     }
 
     [Property]
-    public bool What_is_no_address_has_a_reason(string? text) => ServerAddress.TryParse(text ?? "", out _, out var reason) == (reason is null);
+    public bool TryParse_returns_a_reason_exactly_when_it_fails(string? text) => ServerAddress.TryParse(text ?? "", out _, out var reason) == (reason is null);
 
     [Property]
-    public bool What_it_prints_it_reads(System.Net.IPAddress ip, PositiveInt port)
+    public bool A_formatted_address_parses_to_the_same_address(System.Net.IPAddress ip, PositiveInt port)
     {
         ArgumentNullException.ThrowIfNull(ip);
         var address = new ServerAddress(ip.ToString(), (port.Get % 65535) + 1);

@@ -116,7 +116,7 @@ public sealed class PodHooksSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_manager_that_has_no_majority_anyway_stops_at_once()
+    public async Task A_manager_stops_immediately_if_there_is_already_no_majority()
     {
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Voters(silent: 0, areLinked: false)));
         await using var client = new ManagerClient([manager.Address]);
@@ -130,7 +130,7 @@ public sealed class PodHooksSpecs : IDisposable
     [InlineData("worker")]
     [InlineData("../secrets/chat-0")]
     [InlineData("chat-worker-99999999999")]
-    public async Task A_name_that_no_StatefulSet_gives_is_refused(string pod)
+    public async Task An_invalid_StatefulSet_pod_name_is_refused(string pod)
     {
         Assert.Equal(2, await _console.RunAsync("kubernetes", "pre-stop", pod, "--manager", ScriptedServer.Nobody().ToString()));
 

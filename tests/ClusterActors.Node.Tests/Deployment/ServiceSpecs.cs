@@ -75,7 +75,7 @@ public sealed class ServiceSpecs : IDisposable
     [SkippableTheory]
     [InlineData("hocon/docker.hocon")]
     [InlineData("deploy/helm/clusteractors/templates/settings.yaml")]
-    public async Task The_HTTP_port_of_a_container_takes_IPv4_and_IPv6(string file)
+    public async Task The_HTTP_port_of_a_container_accepts_IPv4_and_IPv6(string file)
     {
         Skip.IfNot(File.Exists("/proc/net/if_inet6") && File.ReadAllText("/proc/net/if_inet6").Contains(" lo\n", StringComparison.Ordinal), "needs IPv6 on loopback");
         var host = Regex.Match(File.ReadAllText(Path.Combine(NodeProcess.Root, file)), @"http \{[^}]*?host = ""([^""]+)""").Groups[1].Value;

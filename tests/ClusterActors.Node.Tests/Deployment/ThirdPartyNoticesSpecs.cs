@@ -6,7 +6,7 @@ namespace ClusterActors.Node.Tests.Deployment;
 public sealed class ThirdPartyNoticesSpecs
 {
     [Fact]
-    public void The_notices_lie_beside_the_program_and_name_every_package_that_it_contains()
+    public void The_notices_ship_with_the_program_and_list_every_package_that_it_contains()
     {
         var notices = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "THIRD-PARTY-NOTICES.txt"));
         var patterns = Regex.Matches(notices, @"\[([\w.*]+)\]").Select(name => $"^{Regex.Escape(name.Groups[1].Value).Replace(@"\*", ".*", StringComparison.Ordinal)}/").ToList();

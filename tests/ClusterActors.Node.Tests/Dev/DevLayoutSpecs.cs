@@ -25,7 +25,7 @@ public sealed class DevLayoutSpecs
     }
 
     [Fact]
-    public void A_taken_cluster_port_moves_all_cluster_ports()
+    public void All_cluster_ports_move_when_one_of_them_is_in_use()
     {
         using var taken = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try

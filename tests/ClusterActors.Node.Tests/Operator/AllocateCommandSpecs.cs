@@ -10,7 +10,7 @@ public class AllocateCommandSpecs
         """explain=[{"node":"bravo","state":"up","load":0.5,"cpuUsage":20,"leases":2,"reason":"not picked by the draw"},{"node":"alpha","state":"up","load":0.25,"leases":0,"chosen":true,"reason":"chosen: the lowest"},{"node":"charlie","state":"late","leases":0,"reason":"no report for 4 s"}]""";
 
     [Fact]
-    public async Task It_prints_the_worker_and_the_lease()
+    public async Task Allocate_prints_the_worker_and_the_lease()
     {
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Alpha));
         var console = new CapturedConsole();
@@ -21,7 +21,7 @@ public class AllocateCommandSpecs
     }
 
     [Fact]
-    public async Task It_sends_the_key()
+    public async Task Allocate_sends_the_key()
     {
         await using var manager = ScriptedServer.Start(async connection =>
         {
@@ -36,7 +36,7 @@ public class AllocateCommandSpecs
     }
 
     [Fact]
-    public async Task Explained_it_lists_every_candidate_and_marks_the_chosen()
+    public async Task Explain_lists_every_candidate_and_marks_the_chosen_worker()
     {
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, $"{Alpha}&{Candidates}"));
         var console = new CapturedConsole();
@@ -56,7 +56,7 @@ public class AllocateCommandSpecs
     }
 
     [Fact]
-    public async Task The_json_has_the_epoch_of_the_authority_when_it_is_told()
+    public async Task The_JSON_output_has_the_epoch_if_the_reply_includes_it()
     {
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, $"{Alpha}&epoch=8"));
         var console = new CapturedConsole();
@@ -67,7 +67,7 @@ public class AllocateCommandSpecs
     }
 
     [Fact]
-    public async Task Several_are_summed_up_per_worker()
+    public async Task Several_allocations_are_summarized_per_worker()
     {
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Bravo, Alpha, Bravo, Bravo));
         var console = new CapturedConsole();
@@ -78,7 +78,7 @@ public class AllocateCommandSpecs
     }
 
     [Fact]
-    public async Task As_json_each_is_a_line()
+    public async Task The_JSON_output_has_one_line_per_allocation()
     {
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Alpha, Bravo));
         var console = new CapturedConsole();
@@ -95,7 +95,7 @@ public class AllocateCommandSpecs
     }
 
     [Fact]
-    public async Task A_refusal_is_its_code_and_sentence_and_exit_code_1_after_what_was_allocated()
+    public async Task A_refusal_prints_the_earlier_allocations_its_code_and_reason_and_exits_with_1()
     {
         await using var manager = ScriptedServer.Start(connection =>
             Managers.Reply(connection, Alpha, $"action=2000&code=no-capacity&msg=no worker has room&{Candidates}"));
@@ -120,7 +120,7 @@ public class AllocateCommandSpecs
     }
 
     [Fact]
-    public async Task A_refusal_as_json_is_an_object_too()
+    public async Task The_JSON_output_shows_a_refusal_as_an_object()
     {
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, "action=2000&code=no-capacity&msg=no worker has room"));
         var console = new CapturedConsole();

@@ -7,7 +7,7 @@ public sealed class CheckConfigCommandSpecs : IDisposable
     public void Dispose() => File.Delete(_file);
 
     [Fact]
-    public async Task A_good_file_is_described_with_what_lies_over_it()
+    public async Task A_valid_file_is_summarized_with_its_overrides()
     {
         await File.WriteAllTextAsync(_file, "clusterActors { node = alpha, port = [7001] }");
         var console = new CapturedConsole();
@@ -21,7 +21,7 @@ public sealed class CheckConfigCommandSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Every_mistake_is_a_sentence_that_names_file_key_and_value()
+    public async Task Every_error_is_one_line_that_names_the_file_key_and_value()
     {
         await File.WriteAllTextAsync(_file, "clusterActors {\n  clustersRole = 4\n}");
         var console = new CapturedConsole();
@@ -36,7 +36,7 @@ public sealed class CheckConfigCommandSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_file_that_is_not_there_is_a_sentence()
+    public async Task A_missing_file_prints_an_error_and_exits_with_2()
     {
         var console = new CapturedConsole();
 

@@ -23,7 +23,7 @@ public class ClientsCommandSpecs
     }
 
     [Fact]
-    public async Task Clients_are_a_table_with_the_way_to_the_next_page()
+    public async Task Clients_prints_a_table_and_the_command_for_the_next_page()
     {
         var console = await CallAsync(
             0, Two, "^action=12&seq=[0-9a-f]{24}&address=10.0.0.7&user=ann&before=99&most=2&node=w-1&by=alice@ops-1$",
@@ -36,7 +36,7 @@ public class ClientsCommandSpecs
     }
 
     [Fact]
-    public async Task As_json_they_are_one_object()
+    public async Task The_JSON_output_lists_the_clients_in_one_object()
     {
         var console = await CallAsync(0, Two, "&most=100&", "clients", "w-1", "--json");
 
@@ -54,7 +54,7 @@ public class ClientsCommandSpecs
     }
 
     [Fact]
-    public async Task A_dry_run_closes_nobody_and_shows_who_it_would_be()
+    public async Task A_dry_run_shows_the_matching_clients_without_disconnecting_them()
     {
         var console = await CallAsync(0, Two, "^action=12&", "disconnect", "w-1", "--user", "ann", "--dry-run");
 
@@ -81,7 +81,7 @@ public class ClientsCommandSpecs
     [InlineData("--user: user 'a?b' must be 1-128 bytes", "clients", "w-1", "--user", "a\nb")]
     [InlineData("--count '1001' must be a whole number from 1 to 1000.", "clients", "w-1", "--count", "1001")]
     [InlineData("--reason must have 1 to 123 bytes and no control characters.", "disconnect", "w-1", "1", "--reason", "a\nb")]
-    public async Task A_mistake_is_named(string words, params string[] call)
+    public async Task Invalid_arguments_print_an_error_and_exit_with_2(string words, params string[] call)
     {
         ArgumentNullException.ThrowIfNull(call);
         var console = new CapturedConsole();

@@ -18,7 +18,7 @@ public class CommandCommandSpecs
 
     [Theory]
     [MemberData(nameof(Verbs))]
-    public async Task It_is_sent_with_who_orders_it_and_its_outcome_is_a_line(string[] verb, string sent, string values, string line)
+    public async Task A_command_is_sent_with_the_operators_name_and_prints_its_outcome_on_one_line(string[] verb, string sent, string values, string line)
     {
         ArgumentNullException.ThrowIfNull(verb);
         ArgumentNullException.ThrowIfNull(sent);
@@ -40,7 +40,7 @@ public class CommandCommandSpecs
     }
 
     [Fact]
-    public async Task The_outcome_of_a_command_is_asked_for_with_its_seq()
+    public async Task The_seq_option_is_sent_with_the_command()
     {
         await using var manager = ScriptedServer.Start(async connection =>
         {
@@ -60,7 +60,7 @@ public class CommandCommandSpecs
     [InlineData("before=2&after=4&took=0.25", "add-workers", """:2,"after":4,"took":0.25}""")]
     [InlineData("before=9090&after=&took=0&finishing=2&kept=0", "open-port", """:[9090],"after":[],"took":0,"finishing":2,"kept":0}""")]
     [InlineData("before=x&after=80,y", "open-port", """:"x","after":"80,y"}""")]
-    public async Task As_json_it_is_an_object(string values, string verb, string end)
+    public async Task The_JSON_output_is_one_object(string values, string verb, string end)
     {
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, $"action=1000&{values}"));
         var console = new CapturedConsole();
@@ -73,7 +73,7 @@ public class CommandCommandSpecs
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_refusal_is_its_code_and_sentence_and_exit_code_1(bool json)
+    public async Task A_refusal_prints_its_code_and_reason_and_exits_with_1(bool json)
     {
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, "action=2000&code=port-in-use&msg=port 80 is taken&node=w-1"));
         var console = new CapturedConsole();
@@ -85,7 +85,7 @@ public class CommandCommandSpecs
     }
 
     [Fact]
-    public async Task An_existing_CshBBrain_manager_passes_nothing_on()
+    public async Task A_command_through_a_CshBBrain_manager_fails_as_unsupported()
     {
         await using var manager = ScriptedServer.Start(
             connection => connection.ReadHandshakeAsync(),
@@ -102,7 +102,7 @@ public class CommandCommandSpecs
     }
 
     [Fact]
-    public async Task A_timeout_is_longer_than_that_of_a_question_unless_it_is_given()
+    public async Task A_command_times_out_after_15_s_by_default()
     {
         var console = new CapturedConsole();
         var commands = 0;

@@ -17,7 +17,7 @@ public class CommandLineSpecs
 
     [Theory]
     [MemberData(nameof(Runs))]
-    public async Task A_node_is_run_with_what_was_given_and_its_exit_code_passed_on(string[] args, string? file, string[] sets)
+    public async Task Run_passes_its_options_to_the_node_and_returns_its_exit_code(string[] args, string? file, string[] sets)
     {
         ArgumentNullException.ThrowIfNull(args);
         var console = new CapturedConsole();
@@ -87,7 +87,7 @@ public class CommandLineSpecs
 
     [Theory]
     [MemberData(nameof(Misuses))]
-    public async Task Wrong_usage_is_a_sentence_on_standard_error_and_exit_code_2(string[] args, string sentence)
+    public async Task A_usage_error_is_printed_to_standard_error_and_exits_with_2(string[] args, string sentence)
     {
         ArgumentNullException.ThrowIfNull(args);
         var console = new CapturedConsole();
@@ -107,7 +107,7 @@ public class CommandLineSpecs
     [InlineData("status help", "status --help")]
     [InlineData("version", "--version")]
     [InlineData("-v", "--version")]
-    public async Task Help_and_version_are_words_too(string words, string flags)
+    public async Task Help_and_version_also_work_as_subcommands(string words, string flags)
     {
         ArgumentNullException.ThrowIfNull(words);
         ArgumentNullException.ThrowIfNull(flags);

@@ -18,7 +18,7 @@ public sealed class DashboardCommandSpecs : IDisposable
     }
 
     [Fact]
-    public async Task It_serves_the_fleet_of_a_manager_until_it_is_ended()
+    public async Task The_dashboard_serves_the_fleet_of_a_manager_until_it_is_stopped()
     {
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, "action=1000&count=0&epoch=0&manager=m&nodes=[]"));
         var run = _console.RunAsync(_stop.Token, "dashboard", "--port", "0", "--manager", manager.Address.ToString());
@@ -32,7 +32,7 @@ public sealed class DashboardCommandSpecs : IDisposable
     }
 
     [Fact]
-    public async Task With_a_secret_the_printed_address_lets_one_browser_in_and_nobody_else_of_this_machine()
+    public async Task With_a_secret_the_printed_address_signs_in_only_the_first_browser()
     {
         var run = _console.RunAsync(_stop.Token, "dashboard", "--port", "0", "--manager", "127.0.0.1:1", "--viewer", "--secret-file", _files.Write("secret", "a-secret-for-this-test"));
         var address = await AddressAsync();
@@ -52,7 +52,7 @@ public sealed class DashboardCommandSpecs : IDisposable
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task Without_the_secret_of_the_fleet_it_streams_the_servers_without_events()
+    public async Task Without_the_fleet_secret_the_dashboard_streams_the_fleet_without_events()
     {
         await using var node = await NodeProcess.RunManagerAsync($"security.secretFile=\"{_files.Write("secret", "a-secret-for-this-test")}\"");
         var run = _console.RunAsync(_stop.Token, "dashboard", "--port", "0", "--manager", node.Manager.ToString());
@@ -71,7 +71,7 @@ public sealed class DashboardCommandSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_port_that_is_none_is_refused()
+    public async Task An_invalid_port_is_refused()
     {
         Assert.Equal(2, await _console.RunAsync("dashboard", "--port", "70000"));
         Assert.Contains("--port '70000' must be a whole number from 0 to 65535.", _console.Errors, StringComparison.Ordinal);

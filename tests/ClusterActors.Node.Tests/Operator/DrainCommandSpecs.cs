@@ -25,7 +25,7 @@ public class DrainCommandSpecs
         [InlineData("drain", "1", "action=1000&clients=0", "w-1  draining, no client left")]
         [InlineData("drain", "1", "action=1000", "w-1  draining")]
         [InlineData("undrain", "0", "action=1000&took=2&clients=3", "w-1  accepts clients again  (2 ms)")]
-        public async Task It_tells_the_worker_and_shows_who_is_left(string verb, string on, string reply, string line)
+        public async Task Drain_and_undrain_send_the_command_and_print_the_result(string verb, string on, string reply, string line)
         {
             await using var manager = ScriptedServer.Start(async connection =>
             {
@@ -42,7 +42,7 @@ public class DrainCommandSpecs
         }
 
         [Fact]
-        public async Task A_refusal_is_exit_code_1_and_not_waited_for()
+        public async Task A_refusal_exits_with_1_without_waiting()
         {
             await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, "action=2000&code=unknown-node&msg=no server 'w-1'"));
             var console = new CapturedConsole();
@@ -56,7 +56,7 @@ public class DrainCommandSpecs
     public class Waiting
     {
         [Fact]
-        public async Task It_ends_with_0_when_no_client_and_no_lease_is_left()
+        public async Task Drain_exits_with_0_when_no_client_and_no_lease_is_left()
         {
             await using var manager = ScriptedServer.Start(connection => Managers.Reply(
                 connection,
@@ -86,7 +86,7 @@ public class DrainCommandSpecs
         }
 
         [Fact]
-        public async Task It_ends_with_1_at_the_timeout_and_says_that_it_stays_drained()
+        public async Task Drain_exits_with_1_at_the_timeout_and_reports_that_the_worker_stays_drained()
         {
             var console = new CapturedConsole();
             await using var manager = ScriptedServer.Start(async connection =>
@@ -108,7 +108,7 @@ public class DrainCommandSpecs
         }
 
         [Fact]
-        public async Task Ctrl_C_leaves_it_drained_and_says_so()
+        public async Task Ctrl_C_stops_waiting_and_reports_that_the_worker_stays_drained()
         {
             using var stop = new CancellationTokenSource();
             var console = new CapturedConsole();
@@ -129,7 +129,7 @@ public class DrainCommandSpecs
         }
 
         [Fact]
-        public async Task It_ends_with_1_when_the_worker_has_left()
+        public async Task Drain_exits_with_1_when_the_worker_has_left()
         {
             await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Drained, View(ServerState.Gone, 0, 0)));
             var console = new CapturedConsole();
@@ -140,7 +140,7 @@ public class DrainCommandSpecs
         }
 
         [Fact]
-        public async Task It_ends_with_1_when_somebody_undrains_it_but_not_for_a_report_from_before()
+        public async Task Drain_exits_with_1_when_the_worker_is_undrained_but_ignores_an_older_report()
         {
             var console = new CapturedConsole();
             await using var manager = ScriptedServer.Start(async connection =>
@@ -162,7 +162,7 @@ public class DrainCommandSpecs
         }
 
         [Fact]
-        public async Task A_manager_that_is_away_is_asked_on()
+        public async Task Drain_keeps_polling_while_the_manager_is_unreachable()
         {
             await using var manager = ScriptedServer.Start(
                 async connection =>
@@ -186,7 +186,7 @@ public class DrainCommandSpecs
         }
 
         [Fact]
-        public async Task As_json_each_change_is_an_object()
+        public async Task The_JSON_output_has_one_object_per_change()
         {
             await using var manager = ScriptedServer.Start(connection => Managers.Reply(
                 connection, Drained, View(ServerState.Draining, 1, null), View(ServerState.Draining, 1, null), View(ServerState.Draining, 0, 0)));

@@ -24,7 +24,7 @@ public class ExchangeCommandSpecs
     });
 
     [Fact]
-    public async Task A_text_is_handed_over_and_the_answer_shown()
+    public async Task Exchange_sends_a_text_and_prints_the_reply()
     {
         await using var manager = Expecting(("content=how many", "action=1000&before=&after=&content=12&took=2"));
         var console = new CapturedConsole();
@@ -35,7 +35,7 @@ public class ExchangeCommandSpecs
     }
 
     [Fact]
-    public async Task Entries_are_handed_over_order_after_order_and_a_failure_on_the_way_is_tried_again()
+    public async Task Entries_are_transferred_in_batches_and_a_failed_batch_is_retried()
     {
         await using var manager = Expecting(
             ("what=data&prefix=user/&position=", "action=1000&before=&after=user/7&entries=750&more=1&all=1500"),
@@ -50,7 +50,7 @@ public class ExchangeCommandSpecs
     }
 
     [Fact]
-    public async Task Keys_that_are_named_and_not_there_are_told_at_the_end()
+    public async Task Missing_keys_are_reported_after_the_transfer()
     {
         await using var manager = Expecting(
             ("what=data&keys=a%252Cb,c,d,e&position=", "action=1000&before=&after=c&entries=1&more=1&all=4&missing=a%252Cb"),
@@ -77,7 +77,7 @@ public class ExchangeCommandSpecs
     }
 
     [Fact]
-    public async Task What_will_not_get_better_ends_it()
+    public async Task A_permanent_error_stops_the_transfer()
     {
         await using var manager = Expecting(("what=data&prefix=&position=", "action=2000&code=unknown-action&msg=this worker keeps no entries"));
         var console = new CapturedConsole();
@@ -93,7 +93,7 @@ public class ExchangeCommandSpecs
     [InlineData("--content", "a", "--data", "b")]
     [InlineData("--content", "a", "--keys", "b")]
     [InlineData("--data", "", "--keys", "b")]
-    public async Task It_is_one_of_a_text_a_prefix_and_keys(params string[] options)
+    public async Task Exactly_one_of_content_data_and_keys_is_required(params string[] options)
     {
         var console = new CapturedConsole();
 
@@ -106,7 +106,7 @@ public class ExchangeCommandSpecs
     [InlineData("a,,b", "--keys contains ''; a key must have 1-1024 bytes of UTF-8.")]
     [InlineData("", "--keys contains ''; a key must have 1-1024 bytes of UTF-8.")]
     [InlineData("100%", "--keys contains '100%'; in a key % must be written %25, and a comma %2C.")]
-    public async Task What_is_no_key_is_refused(string keys, string words)
+    public async Task An_invalid_key_is_refused(string keys, string words)
     {
         var console = new CapturedConsole();
 

@@ -45,7 +45,7 @@ public class FleetCommandSpecs
         console.RunAsync(["command", "--all", "add-workers", "2", "--manager", manager.ToString(), .. more]);
 
     [Fact]
-    public async Task Every_worker_that_is_up_or_draining_gets_it_and_has_a_line()
+    public async Task Every_worker_that_is_up_or_draining_gets_the_command_and_a_line_of_output()
     {
         var commanded = new ConcurrentQueue<string>();
         await using var manager = Manager(
@@ -65,7 +65,7 @@ public class FleetCommandSpecs
     }
 
     [Fact]
-    public async Task One_that_refuses_is_a_line_and_exit_code_1()
+    public async Task A_refusal_by_one_worker_is_printed_and_the_command_exits_with_1()
     {
         await using var manager = Manager(
             2, [], node => node == "w-1" ? "action=2000&code=out-of-range&msg=at most 3" : "action=1000&before=2&after=4", Worker("w-1"), Worker("w-2"));
@@ -78,7 +78,7 @@ public class FleetCommandSpecs
     }
 
     [Fact]
-    public async Task As_json_each_is_an_object()
+    public async Task The_JSON_output_has_one_object_per_worker()
     {
         await using var manager = Manager(1, [], _ => "action=2000&code=timeout&msg=no answer", Worker("w-1"), Worker("w-2", ServerState.Late));
         var console = new CapturedConsole();
@@ -90,7 +90,7 @@ public class FleetCommandSpecs
     }
 
     [Fact]
-    public async Task Without_a_worker_it_says_so()
+    public async Task The_command_fails_when_no_worker_is_up()
     {
         await using var manager = Manager(0, [], _ => "", Worker("m", role: 2));
         var console = new CapturedConsole();
@@ -101,7 +101,7 @@ public class FleetCommandSpecs
     }
 
     [Fact]
-    public async Task Many_are_commanded_on_eight_links()
+    public async Task A_command_to_100_workers_is_sent_over_eight_links()
     {
         var commanded = new ConcurrentQueue<string>();
         ServerView[] servers = [.. Enumerable.Range(0, 100).Select(i => Worker($"w-{i:000}"))];

@@ -32,7 +32,7 @@ public class ForceAuthorityCommandSpecs
     public class At_a_terminal
     {
         [Fact]
-        public async Task It_says_what_it_does_and_wants_the_word()
+        public async Task The_command_explains_its_effect_and_requires_typing_force()
         {
             await using var server = Server("10.0.0.1:9292", View, Done);
             var console = new CapturedConsole { Typed = " force \n" };
@@ -52,7 +52,7 @@ public class ForceAuthorityCommandSpecs
         [InlineData("yes\n")]
         [InlineData("Force\n")]
         [InlineData("")]
-        public async Task Anything_else_does_nothing(string typed)
+        public async Task Any_input_other_than_force_cancels_the_command(string typed)
         {
             await using var server = ScriptedServer.Start(connection => Managers.Reply(connection, View));
             var console = new CapturedConsole { Typed = typed };
@@ -67,7 +67,7 @@ public class ForceAuthorityCommandSpecs
     public class Left_with_Ctrl_C
     {
         [Fact]
-        public async Task Nothing_is_sent()
+        public async Task Ctrl_C_at_the_prompt_exits_with_1()
         {
             using var stop = new CancellationTokenSource();
             await using var server = ScriptedServer.Start(connection => Managers.Reply(connection, View));
@@ -103,7 +103,7 @@ public class ForceAuthorityCommandSpecs
     public class Without_a_terminal
     {
         [Fact]
-        public async Task It_does_nothing_without_yes()
+        public async Task The_command_is_canceled_without_the_yes_option()
         {
             await using var server = ScriptedServer.Start(connection => Managers.Reply(connection, View));
             var console = new CapturedConsole();
@@ -114,7 +114,7 @@ public class ForceAuthorityCommandSpecs
         }
 
         [Fact]
-        public async Task With_yes_it_asks_nothing()
+        public async Task The_yes_option_skips_the_confirmation()
         {
             await using var server = Server(@"10\.0\.0\.1:9292,\[::1]:9293", View, Done + "&node=m-1&ip=10.0.0.1&port=9292&took=6000");
             var console = new CapturedConsole();
@@ -129,7 +129,7 @@ public class ForceAuthorityCommandSpecs
         }
 
         [Fact]
-        public async Task As_json_it_is_an_object()
+        public async Task The_JSON_output_is_one_object()
         {
             await using var server = Server("10.0.0.1:9292", View, Done);
             var console = new CapturedConsole();
@@ -140,7 +140,7 @@ public class ForceAuthorityCommandSpecs
         }
 
         [Fact]
-        public async Task A_witness_that_has_no_view_is_forced_under_the_address_it_is_asked_at()
+        public async Task A_witness_without_a_view_becomes_the_only_voter_under_the_dialed_address()
         {
             await using var server = Server(@"127\.0\.0\.1:\d+", "action=2000&code=not-authority&msg=no manager&ip=10.0.0.1&port=9292", Done);
             var console = new CapturedConsole();
@@ -151,7 +151,7 @@ public class ForceAuthorityCommandSpecs
         }
 
         [Fact]
-        public async Task A_refusal_is_exit_code_1()
+        public async Task A_refusal_exits_with_1()
         {
             await using var server = Server("a:1", View, "action=2000&code=bad-request&msg=voters must name this server");
             var console = new CapturedConsole();

@@ -22,7 +22,7 @@ public class HandoverCommandSpecs
     public class Handing_over
     {
         [Fact]
-        public async Task The_holder_is_found_from_any_manager_and_the_new_one_is_a_line()
+        public async Task Handover_finds_the_leader_through_any_manager_and_prints_the_new_leader()
         {
             await using var holder = ScriptedServer.Start(connection => AnswerAsync(connection, "^action=6&seq=[0-9a-f]{24}&node=worker-2&by=alice@ops-1$", Moved));
             await using var other = ScriptedServer.Start(connection => Managers.Reply(connection, SendOn(holder)));
@@ -34,7 +34,7 @@ public class HandoverCommandSpecs
         }
 
         [Fact]
-        public async Task As_json_it_is_an_object()
+        public async Task The_JSON_output_is_one_object()
         {
             await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Moved + ".256"));
             var console = new CapturedConsole();
@@ -47,7 +47,7 @@ public class HandoverCommandSpecs
         [Theory]
         [InlineData(false)]
         [InlineData(true)]
-        public async Task A_refusal_is_its_code_and_sentence_and_exit_code_1(bool json)
+        public async Task A_refusal_prints_its_code_and_reason_and_exits_with_1(bool json)
         {
             await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, "action=2000&code=unknown-node&msg=no such server"));
             var console = new CapturedConsole();
@@ -59,7 +59,7 @@ public class HandoverCommandSpecs
         }
 
         [Fact]
-        public async Task A_lost_answer_is_told_as_uncertain_and_exit_code_1()
+        public async Task A_lost_reply_is_reported_as_uncertain_and_exits_with_1()
         {
             static async Task BreakAsync(ScriptedConnection connection)
             {
@@ -82,7 +82,7 @@ public class HandoverCommandSpecs
         private static readonly string View = Views.Wire(new ViewReply(0, null, 7, "worker-2", []));
 
         [Fact]
-        public async Task The_manager_that_is_asked_is_named_to_the_holder()
+        public async Task Takeover_asks_the_leader_to_hand_over_to_the_given_manager()
         {
             await using var holder = ScriptedServer.Start(connection => AnswerAsync(connection, "^action=6&seq=[0-9a-f]{24}&node=worker-2&by=alice@ops-1$", Moved));
             await using var manager = ScriptedServer.Start(
@@ -96,7 +96,7 @@ public class HandoverCommandSpecs
         }
 
         [Fact]
-        public async Task Without_a_holder_it_answers_itself_when_it_is_elected()
+        public async Task Without_a_leader_the_manager_replies_to_a_takeover_once_it_is_elected()
         {
             await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, View), connection => Managers.Reply(connection, Moved));
             var console = new CapturedConsole();
@@ -107,7 +107,7 @@ public class HandoverCommandSpecs
         }
 
         [Fact]
-        public async Task A_server_that_is_no_manager_is_not_taken_for_the_one_it_names()
+        public async Task Takeover_at_a_node_that_is_not_a_manager_fails_and_follows_no_redirect()
         {
             await using var other = ScriptedServer.Start(connection => Managers.Reply(connection, View));
             await using var worker = ScriptedServer.Start(connection => Managers.Reply(connection, SendOn(other)));

@@ -32,7 +32,7 @@ public class HumanUnitsSpecs
     [InlineData(null, 1536L, "-/1.5 KiB")]
     [InlineData(536870912L, 8589934592L, "0.5/8.0 GiB")]
     [InlineData(0L, 8589934592L, "0.0/8.0 GiB")]
-    public void Bytes_of_bytes(long? part, long? whole, string text) => Assert.Equal(text, HumanUnits.BytesOf(part, whole));
+    public void Used_and_total_bytes_are_formatted_in_the_same_unit(long? part, long? whole, string text) => Assert.Equal(text, HumanUnits.BytesOf(part, whole));
 
     [Theory]
     [InlineData(null, null, "-")]
@@ -68,7 +68,7 @@ public class HumanUnitsSpecs
     public void Bars(long part, int? whole, string text) => Assert.Equal(text, Bar.Of(part, whole, unicode: false));
 
     [Property]
-    public bool A_bar_has_its_width_whatever_the_numbers(long part, PositiveInt whole)
+    public bool A_bar_has_the_same_width_for_all_values(long part, PositiveInt whole)
     {
         ArgumentNullException.ThrowIfNull(whole);
         return Bar.Of(part, whole.Get, unicode: true).Length == Bar.Width;

@@ -43,7 +43,7 @@ public class MoveCommandSpecs
     }
 
     [Fact]
-    public async Task Rebalance_stop_tells_the_workers_that_are_moving()
+    public async Task Rebalance_stop_is_sent_to_the_workers_that_are_moving_clients()
     {
         var (code, console) = await RunAsync("rebalance --stop", View(new(), new() { Moving = 30 }), "action=1000&before=30&after=0");
 

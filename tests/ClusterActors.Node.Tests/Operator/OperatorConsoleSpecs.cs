@@ -11,6 +11,6 @@ public sealed class OperatorConsoleSpecs
         Assert.Equal(expected, OperatorConsole.UserAt(() => user, "ops-1"));
 
     [Fact]
-    public void A_system_without_a_list_of_users_has_an_unknown_one() =>
+    public void The_user_is_unknown_when_the_user_name_cannot_be_read() =>
         Assert.Equal("unknown@ops-1", OperatorConsole.UserAt(() => throw new IOException("No such file or directory"), "ops-1"));
 }

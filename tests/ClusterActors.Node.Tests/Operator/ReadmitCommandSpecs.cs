@@ -11,7 +11,7 @@ public class ReadmitCommandSpecs
     [InlineData("m-3", false, "m-3 is readmitted: promised epoch 9, after 5,100 ms")]
     [InlineData("m-3", true, """{"node":"m-3","epoch":9,"took":5100}""")]
     [InlineData(null, false, " is readmitted: promised epoch 9, after 5,100 ms")] // by its address
-    public async Task The_voter_itself_is_asked(string? node, bool json, string line)
+    public async Task Readmit_is_sent_directly_to_the_voter(string? node, bool json, string line)
     {
         await using var voter = ScriptedServer.Start(async connection =>
         {
@@ -31,7 +31,7 @@ public class ReadmitCommandSpecs
     }
 
     [Fact]
-    public async Task A_refusal_is_exit_code_1()
+    public async Task A_refusal_exits_with_1()
     {
         await using var voter = ScriptedServer.Start(connection => Managers.Reply(connection, "action=2000&code=bad-request&msg=this voter is admitted"));
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, View(new VoterView(voter.Address.ToString()) { Node = "m-3" })));
@@ -43,7 +43,7 @@ public class ReadmitCommandSpecs
     }
 
     [Fact]
-    public async Task One_that_is_no_voter_is_told_who_are()
+    public async Task Readmit_of_an_unknown_voter_fails_and_lists_the_voters()
     {
         await using var manager = ScriptedServer.Start(
             connection => Managers.Reply(connection, View(new("10.0.0.1:9292") { Node = "m-1" }, new("10.0.0.2:9292"))));
@@ -55,7 +55,7 @@ public class ReadmitCommandSpecs
     }
 
     [Fact]
-    public async Task A_manager_that_tells_of_no_voters_is_no_help()
+    public async Task Readmit_fails_when_the_manager_reports_no_voters()
     {
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, View()));
         var console = new CapturedConsole();

@@ -25,7 +25,7 @@ public class RolloutRulesSpecs
     }
 
     [Fact]
-    public async Task Managers_go_first_then_the_emptiest_worker_and_the_leader_last()
+    public async Task A_rollout_restarts_managers_first_then_workers_by_client_count_and_the_leader_last()
     {
         var (code, console) = await RunAsync(View, "rollout --dry-run --skip w-3", "-- ssh {host} restart {node}");
 
@@ -65,7 +65,7 @@ public class RolloutRulesSpecs
     }
 
     [Fact]
-    public void The_fleet_is_whole_only_with_all_nodes_votes_and_replicas()
+    public void The_fleet_is_healthy_only_with_all_nodes_votes_and_replicas()
     {
         var store = new StoreView("fleet/0", OriginState.Serving) { Replicas = [new CopyView("w-2", true, 0, 0, IsThere: true)] };
         string[] Problems(ViewReply view, StoreView now) => [.. RolloutRules.Problems(RolloutRules.Nodes(View), ["fleet/0"], view, new DataView("m-1") { Partitions = [now] })];
@@ -79,7 +79,7 @@ public class RolloutRulesSpecs
     }
 
     [Fact]
-    public async Task Status_shows_what_runs_where_and_that_a_worker_is_not_ready()
+    public async Task Status_shows_the_version_of_each_node_and_that_a_worker_is_not_ready()
     {
         var starting = Worker("w-2", 0);
         var (_, console) = await RunAsync(

@@ -17,7 +17,7 @@ public class SendCommandSpecs
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task It_sends_lists_and_disconnects_and_names_a_worker_that_does_not_confirm()
+    public async Task Send_delivers_lists_and_disconnects_and_names_a_worker_that_does_not_confirm()
     {
         await using var fleet = await TestFleet.StartAsync<Users>(workers: 2, services: null, "akkaMember=off");
         await using var first = await fleet.Workers[0].ConnectAsync("/ann");

@@ -11,7 +11,7 @@ public class StatusCommandSpecs
     public class Once
     {
         [Fact]
-        public async Task It_prints_the_table_and_ends_with_0()
+        public async Task Status_prints_the_table_and_exits_with_0()
         {
             await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Mixed));
             var console = new CapturedConsole();
@@ -24,7 +24,7 @@ public class StatusCommandSpecs
         }
 
         [Fact]
-        public async Task As_json_it_is_one_object_with_the_names_of_the_wire()
+        public async Task The_JSON_output_is_one_object_with_the_wire_field_names()
         {
             await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Mixed));
             var console = new CapturedConsole(width: 40);
@@ -42,7 +42,7 @@ public class StatusCommandSpecs
         }
 
         [Fact]
-        public async Task The_json_has_all_that_is_told_of_authority()
+        public async Task The_JSON_output_has_all_leader_and_voter_fields()
         {
             await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Wire(Views.WithVoters with { Nodes = [], Why = "a word" })));
             var console = new CapturedConsole();
@@ -58,7 +58,7 @@ public class StatusCommandSpecs
         }
 
         [Fact]
-        public async Task The_newest_events_are_asked_for_and_stand_below_the_table()
+        public async Task The_newest_events_are_requested_and_appear_below_the_table()
         {
             string? asked = null;
             var view = new Protocol.Messages.ViewReply(0, null, 0, "m", [])
@@ -94,7 +94,7 @@ public class StatusCommandSpecs
         [InlineData("-1")]
         [InlineData("1001")]
         [InlineData("many")]
-        public async Task A_number_of_events_that_cannot_be_is_named(string events)
+        public async Task An_invalid_number_of_events_is_refused(string events)
         {
             var console = new CapturedConsole();
 
@@ -104,7 +104,7 @@ public class StatusCommandSpecs
         }
 
         [Fact]
-        public async Task Without_an_authority_the_json_names_none()
+        public async Task The_JSON_output_omits_the_leader_when_there_is_none()
         {
             await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Empty + "&authority="));
             var console = new CapturedConsole();
@@ -127,7 +127,7 @@ public class StatusCommandSpecs
         }
 
         [Fact]
-        public async Task A_manager_that_is_not_there_is_a_sentence_and_exit_code_1()
+        public async Task An_unreachable_manager_prints_an_error_and_exits_with_1()
         {
             var nobody = ScriptedServer.Nobody();
             var console = new CapturedConsole();
@@ -139,7 +139,7 @@ public class StatusCommandSpecs
         }
 
         [Fact]
-        public async Task The_timeout_is_the_one_that_was_given()
+        public async Task The_timeout_option_limits_the_wait_for_a_reply()
         {
             var console = new CapturedConsole();
             await using var manager = ScriptedServer.Start(async connection =>
@@ -178,7 +178,7 @@ public class StatusCommandSpecs
         }
 
         [Fact]
-        public async Task Ctrl_C_ends_the_wait_without_a_word()
+        public async Task Ctrl_C_stops_the_wait_without_output()
         {
             using var stop = new CancellationTokenSource();
             await using var manager = ScriptedServer.Start(async connection =>
@@ -199,7 +199,7 @@ public class StatusCommandSpecs
     public class Watching
     {
         [Fact]
-        public async Task It_survives_a_manager_that_is_away_and_ends_on_Ctrl_C_with_0()
+        public async Task Watch_survives_an_unreachable_manager_and_exits_with_0_on_Ctrl_C()
         {
             using var stop = new CancellationTokenSource();
             var console = new CapturedConsole();
@@ -240,7 +240,7 @@ public class StatusCommandSpecs
         }
 
         [Fact]
-        public async Task It_ends_without_a_word_when_nobody_reads_any_more()
+        public async Task Watch_exits_silently_when_its_output_is_closed()
         {
             await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Wire(Views.Mixed)));
             var console = new CapturedConsole { IsRead = false };
@@ -252,7 +252,7 @@ public class StatusCommandSpecs
         }
 
         [Fact]
-        public async Task As_json_each_view_is_a_line_and_what_goes_wrong_a_sentence_once()
+        public async Task Watch_with_JSON_prints_one_line_per_view_and_a_repeated_error_once()
         {
             using var stop = new CancellationTokenSource();
             static async Task Away(ScriptedConnection connection)

@@ -8,7 +8,7 @@ namespace ClusterActors.Node.Tests.Operator;
 public class StatusTableSpecs
 {
     [Fact]
-    public void At_120_columns_all_is_there_but_the_bar() => Assert.Equal(
+    public void At_120_columns_the_table_shows_everything_except_the_bar() => Assert.Equal(
         [
             "manager manager-2  leader manager-1 (epoch 7)",
             "5 servers: 2 up, 1 late, 1 unreachable, 1 draining  20,251/30,000+ clients",
@@ -24,7 +24,7 @@ public class StatusTableSpecs
         Rendered(Views.Mixed, 120));
 
     [Fact]
-    public void At_80_columns_the_most_important_is_there() => Assert.Equal(
+    public void At_80_columns_the_table_shows_only_the_main_fields() => Assert.Equal(
         [
             "manager manager-2  leader manager-1 (epoch 7)",
             "5 servers: 2 up, 1 late, 1 unreachable, 1 draining  20,251/30,000+ clients",
@@ -40,7 +40,7 @@ public class StatusTableSpecs
         Rendered(Views.Mixed, 80));
 
     [Fact]
-    public void At_100_columns_there_are_clients_ports_threads_and_loops() => Assert.Equal(
+    public void At_100_columns_the_table_shows_clients_ports_threads_and_loops() => Assert.Equal(
         [
             "manager manager-2  leader manager-1 (epoch 7)",
             "5 servers: 2 up, 1 late, 1 unreachable, 1 draining  20,251/30,000+ clients",
@@ -56,7 +56,7 @@ public class StatusTableSpecs
         Rendered(Views.Mixed, 100));
 
     [Fact]
-    public void All_ports_are_shown_and_take_no_more_width_for_that()
+    public void A_long_list_of_ports_wraps_without_widening_the_table()
     {
         int[] ports = [7070, 7072, 8000, 8001, 9090, 9091, 9092, 9100];
         var worker = Views.Mixed.Nodes[1];
@@ -69,7 +69,7 @@ public class StatusTableSpecs
     }
 
     [Fact]
-    public void An_address_steers_no_terminal_and_adds_no_line()
+    public void Control_characters_in_an_address_are_replaced()
     {
         var lines = Rendered(Views.Mixed with { Nodes = [Views.Mixed.Nodes[1] with { Ip = "a\n\u001b[2J" }] }, 100);
 
@@ -78,7 +78,7 @@ public class StatusTableSpecs
     }
 
     [Fact]
-    public void A_note_is_a_mark_behind_the_state_and_a_line_below_the_table()
+    public void A_note_appears_as_a_mark_after_the_state_and_as_a_line_below_the_table()
     {
         var worker = Views.Mixed.Nodes[1] with { Notes = ["unreached: none of its last 5 leases was claimed", "a\u001bb: c"] };
         var lines = Rendered(Views.Mixed with { Nodes = [worker] }, 120);
@@ -88,7 +88,7 @@ public class StatusTableSpecs
     }
 
     [Fact]
-    public void With_more_room_there_is_a_bar()
+    public void At_130_columns_the_table_shows_a_load_bar()
     {
         var worker = Assert.Single(Rendered(Views.Mixed, 130), line => line.StartsWith("worker-1", StringComparison.Ordinal));
 
@@ -96,10 +96,10 @@ public class StatusTableSpecs
     }
 
     [Fact]
-    public void At_60_columns_it_still_fits() => Assert.All(Rendered(Views.Mixed, 60).Skip(1), line => Assert.InRange(line.Length, 0, 60));
+    public void The_table_fits_in_60_columns() => Assert.All(Rendered(Views.Mixed, 60).Skip(1), line => Assert.InRange(line.Length, 0, 60));
 
     [Fact]
-    public void A_long_name_is_cut_and_no_line_broken()
+    public void A_long_name_is_truncated_and_no_line_wraps()
     {
         var name = new string('n', 64) + "\u001b[2J";
         var lines = Rendered(Views.Mixed with { Nodes = [Views.Mixed.Nodes[0] with { Node = name }] }, 80);
@@ -110,7 +110,7 @@ public class StatusTableSpecs
     }
 
     [Fact]
-    public void What_was_not_reported_is_a_dash_and_never_0()
+    public void An_unreported_value_is_shown_as_a_dash_and_not_as_0()
     {
         var java = Assert.Single(ServerRow.Of(Views.Mixed, unicode: false), row => row.Node == "java-1");
 
@@ -119,7 +119,7 @@ public class StatusTableSpecs
     }
 
     [Fact]
-    public void A_manager_that_tells_of_authority_shows_the_holder_and_a_line_for_each_voter()
+    public void A_view_with_voters_shows_the_leader_and_a_line_for_each_voter()
     {
         var lines = Rendered(Views.WithVoters, 120);
 
@@ -167,7 +167,7 @@ public class StatusTableSpecs
     [Theory]
     [InlineData(60)]
     [InlineData(80)]
-    public void On_a_narrow_terminal_the_remarks_are_broken_and_nothing_is_cut(int width)
+    public void On_a_narrow_terminal_remarks_wrap_and_are_not_truncated(int width)
     {
         var lines = Rendered(Views.WithVoters, width).Skip(10).ToList();
 
@@ -179,11 +179,11 @@ public class StatusTableSpecs
     [InlineData("m-1", "a:1", 5000L, "manager m  leader m-1 at a:1 (epoch 7, for 5.0 s)  no servers")]
     [InlineData("m-1", null, null, "manager m  leader m-1 (epoch 7)  no servers")]
     [InlineData(null, "a:1", 5000L, "manager m  leader a:1 (epoch 7, for 5.0 s)  no servers")]
-    public void Of_the_holder_it_shows_what_is_known(string? node, string? address, long? since, string line) =>
+    public void The_headline_shows_the_known_details_of_the_leader(string? node, string? address, long? since, string line) =>
         Assert.Equal(line, StatusTable.Headline(new ViewReply(0, node, 7, "m", []) { Holder = address, SinceMs = since }, 100));
 
     [Fact]
-    public void Without_a_holder_it_shows_why()
+    public void The_headline_shows_why_there_is_no_leader()
     {
         var view = new ViewReply(0, null, 7, "m", []);
 
@@ -192,7 +192,7 @@ public class StatusTableSpecs
     }
 
     [Fact]
-    public void Without_servers_it_says_so() =>
+    public void An_empty_fleet_is_shown_as_no_servers() =>
         Assert.Equal(["manager m  no servers", ""], Rendered(new ViewReply(0, "", 0, "m", []), 80));
 
     [Fact]

@@ -6,7 +6,7 @@ namespace ClusterActors.Node.Tests.Operator;
 public class TryCommandSpecs
 {
     [Fact]
-    public async Task It_shows_the_worker_the_line_and_the_answer()
+    public async Task Try_prints_the_worker_the_request_and_the_reply()
     {
         await using var worker = ScriptedServer.Start(Echo);
         await using var manager = ScriptedServer.Start(connection => Managers.Allocate(connection, worker.Address));
@@ -20,7 +20,7 @@ public class TryCommandSpecs
     }
 
     [Fact]
-    public async Task What_a_worker_says_before_it_is_asked_is_no_answer()
+    public async Task Messages_that_arrive_before_the_request_do_not_count_as_the_reply()
     {
         await using var worker = ScriptedServer.Start(Greet, Greet, Greet);
         await using var manager = ScriptedServer.Start(connection => AllocateThrice(connection, worker.Address));
@@ -41,7 +41,7 @@ public class TryCommandSpecs
     }
 
     [Fact]
-    public async Task An_answer_does_not_steer_the_terminal()
+    public async Task Control_characters_in_a_reply_are_replaced()
     {
         await using var worker = ScriptedServer.Start(async connection =>
         {
@@ -59,7 +59,7 @@ public class TryCommandSpecs
     }
 
     [Fact]
-    public async Task Several_are_summed_up_per_worker_each_on_a_connection_of_its_own()
+    public async Task Several_requests_use_separate_connections_and_are_summarized_per_worker()
     {
         await using var worker = ScriptedServer.Start(Echo, Echo, Echo);
         await using var manager = ScriptedServer.Start(connection => AllocateThrice(connection, worker.Address));
@@ -74,7 +74,7 @@ public class TryCommandSpecs
     }
 
     [Fact]
-    public async Task As_json_it_is_an_object()
+    public async Task The_JSON_output_is_one_object()
     {
         await using var worker = ScriptedServer.Start(Echo);
         await using var manager = ScriptedServer.Start(connection => Managers.Allocate(connection, worker.Address));
@@ -88,7 +88,7 @@ public class TryCommandSpecs
     }
 
     [Fact]
-    public async Task A_worker_that_is_gone_is_a_sentence_and_exit_code_1()
+    public async Task An_unreachable_worker_prints_an_error_and_exits_with_1()
     {
         var nobody = ScriptedServer.Nobody();
         await using var manager = ScriptedServer.Start(connection => Managers.Allocate(connection, nobody));
@@ -101,7 +101,7 @@ public class TryCommandSpecs
     }
 
     [Fact]
-    public async Task A_worker_that_does_not_answer_is_a_sentence_and_exit_code_1()
+    public async Task A_reply_timeout_prints_an_error_and_exits_with_1()
     {
         var console = new CapturedConsole();
         await using var worker = ScriptedServer.Start(async connection =>

@@ -8,10 +8,10 @@ public class WatchStateSpecs
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.FromHours(1));
 
     [Fact]
-    public void While_views_come_there_is_no_notice() => Assert.Null(WatchState.Seen(new FleetStatus(Views.Mixed), Noon).Notice);
+    public void No_notice_is_shown_while_views_arrive() => Assert.Null(WatchState.Seen(new FleetStatus(Views.Mixed), Noon).Notice);
 
     [Fact]
-    public void The_notice_keeps_the_time_of_the_loss_and_takes_the_newest_reason()
+    public void The_notice_keeps_the_time_of_the_first_failure_and_shows_the_newest_reason()
     {
         var state = WatchState.Seen(new FleetStatus(Views.Mixed), Noon)
             .Lost("It broke.", Noon.AddSeconds(1))
@@ -22,11 +22,11 @@ public class WatchStateSpecs
     }
 
     [Fact]
-    public void Before_the_first_view_there_is_none_to_show() =>
+    public void The_notice_mentions_no_last_view_before_the_first_one_arrives() =>
         Assert.Equal("Not reachable since 12:00:00, retrying. It refuses.", new WatchState().Lost("It refuses.", Noon).Notice);
 
     [Fact]
-    public void A_loss_is_dated_by_the_first_look_in_vain()
+    public void An_outage_is_dated_from_the_first_failed_poll()
     {
         var again = WatchState.Seen(new FleetStatus(Views.Mixed), Noon.AddSeconds(2)).Lost("It broke.", Noon.AddSeconds(3));
 

@@ -13,7 +13,7 @@ public class PageSpecs
     private static string Files { get; } = Path.Combine(NodeProcess.Root, "src/ClusterActors.Web/Page/files");
 
     [SkippableFact]
-    public async Task It_judges_a_fleet_as_people_would()
+    public async Task The_JavaScript_tests_of_the_dashboard_pass()
     {
         Skip.IfNot(Tools.Has("node"), "needs Node.js");
         using var folder = new ScratchFolder();
@@ -29,7 +29,7 @@ public class PageSpecs
 
     [SkippableFact]
     [Trait("Category", "Slow")]
-    public async Task A_drain_pressed_there_works_and_a_killed_worker_turns_it_red()
+    public async Task The_dashboard_drains_a_worker_and_turns_red_when_a_worker_is_killed()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
         var http = FreePort.Next();
@@ -62,7 +62,7 @@ public class PageSpecs
 
     [SkippableFact]
     [Trait("Category", "Slow")]
-    public async Task Data_without_a_primary_is_shown_with_its_action_although_every_known_server_is_well()
+    public async Task A_store_without_a_primary_is_shown_with_its_fix_although_every_known_node_is_healthy()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
         await using var fleet = new MockFleet();

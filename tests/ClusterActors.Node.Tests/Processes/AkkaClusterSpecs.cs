@@ -13,7 +13,7 @@ public static class AkkaClusterSpecs
     public class AManagerAndTwoWorkers
     {
         [Fact]
-        public async Task Are_one_cluster_and_stay_one_through_a_death_a_goodbye_and_a_restart_of_the_manager()
+        public async Task Nodes_stay_in_one_cluster_through_a_kill_a_graceful_exit_and_a_manager_restart()
         {
             await using var fleet = new AkkaFleet("m", "w1", "w2");
             await fleet.StartAllAsync();
@@ -43,7 +43,7 @@ public static class AkkaClusterSpecs
         }
 
         [Fact]
-        public async Task Mark_one_that_was_killed()
+        public async Task A_killed_worker_is_marked_unreachable()
         {
             await using var fleet = new AkkaFleet("m", "w1", "w2");
             await fleet.StartAllAsync();
@@ -64,7 +64,7 @@ public static class AkkaClusterSpecs
     public class ServersThatShareASecret
     {
         [Fact]
-        public async Task Are_one_cluster_over_encrypted_links_also_after_a_death()
+        public async Task Nodes_form_one_cluster_over_TLS_and_a_killed_worker_rejoins()
         {
             using var files = new TemporaryFiles();
             var secret = $"security.secretFile=\"{files.Write("secret", "known to both and to nobody else")}\"";
@@ -86,7 +86,7 @@ public static class AkkaClusterSpecs
     public class AWorkerThatRestarts
     {
         [Fact]
-        public async Task Joins_although_it_and_the_manager_dial_each_other_at_once()
+        public async Task A_restarted_worker_joins_although_it_and_the_manager_dial_each_other_concurrently()
         {
             await using var fleet = new AkkaFleet("m", "w1");
             using var manager = new Relay(fleet.AkkaPortOf("m"));
@@ -118,7 +118,7 @@ public static class AkkaClusterSpecs
     public class FiveNodes
     {
         [Fact]
-        public async Task That_are_all_killed_and_started_at_once_end_in_one_cluster()
+        public async Task Nodes_that_are_all_killed_and_restarted_concurrently_form_one_cluster()
         {
             string[] managers = ["b1", "b2", "b3"];
             string[] all = [.. managers, "w1", "w2"];
@@ -148,7 +148,7 @@ public static class AkkaClusterSpecs
     public class AWorkerThatWasPutOut
     {
         [Fact]
-        public async Task Keeps_its_clients_and_its_links_and_joins_again()
+        public async Task A_downed_worker_keeps_its_clients_and_links_and_rejoins()
         {
             await using var fleet = new AkkaFleet("m", "w1");
             await fleet.StartAllAsync();
@@ -194,7 +194,7 @@ public static class AkkaClusterSpecs
     public class AWorkerThatStaysOut
     {
         [Fact]
-        public async Task Is_known_by_its_link_alone()
+        public async Task A_worker_with_akkaMember_off_is_tracked_and_allocated_through_its_link()
         {
             await using var fleet = new AkkaFleet("m", "w1");
             fleet.Start("m");
@@ -214,7 +214,7 @@ public static class AkkaClusterSpecs
     public class APortThatIsInUse
     {
         [Fact]
-        public async Task Ends_the_start_with_3_and_a_sentence()
+        public async Task An_Akka_port_in_use_prints_an_error_and_exits_with_3()
         {
             await using var first = await NodeProcess.RunManagerAsync();
             await using var second = NodeProcess.Start(

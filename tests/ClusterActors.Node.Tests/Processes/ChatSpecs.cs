@@ -13,7 +13,7 @@ public class ChatSpecs
     private const string Markup = "<img src=x onerror=document.title=1>";
 
     [SkippableFact]
-    public async Task Two_browsers_talk_at_two_workers_and_go_on_when_one_of_these_is_killed()
+    public async Task Browsers_on_two_workers_chat_and_continue_when_one_worker_is_killed()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
         await using var manager = await NodeProcess.RunManagerAsync();

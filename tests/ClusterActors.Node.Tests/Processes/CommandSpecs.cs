@@ -73,7 +73,7 @@ public static class CommandSpecs
         public async Task DisposeAsync() => await _client.DisposeAsync();
 
         [Fact]
-        public async Task Has_more_and_fewer_worker_threads()
+        public async Task Commands_add_and_remove_worker_threads_while_a_client_is_served()
         {
             await SaysAsync("worker threads 2 -> 5", "add-workers", "3");
             await Eventually.EqualsAsync(5, () => _worker.CountThreads("worker-thread-"), "worker threads");
@@ -87,7 +87,7 @@ public static class CommandSpecs
         }
 
         [Fact]
-        public async Task Has_more_and_fewer_reader_writers()
+        public async Task Commands_add_and_remove_event_loops_while_a_client_is_served()
         {
             await SaysAsync("reader-writers 1 -> 4", "add-reader-writers", "3");
             await Eventually.EqualsAsync(4, () => _worker.CountThreads("io-loop-"), "reader-writers");
@@ -100,7 +100,7 @@ public static class CommandSpecs
         }
 
         [Fact]
-        public async Task Opens_and_closes_ports_and_keeps_or_drains_their_clients()
+        public async Task Commands_open_and_close_ports_and_keep_or_drain_their_clients()
         {
             var (kept, drained, first) = (FreePort.Next(), FreePort.Next(), _worker.BusinessPorts[0]);
             await SaysAsync($"ports {first} -> {first},{kept}", "open-port", $"{kept}");
@@ -124,7 +124,7 @@ public static class CommandSpecs
         }
 
         [Fact]
-        public async Task Is_drained_and_takes_clients_again()
+        public async Task A_drained_worker_is_not_allocated_until_it_is_undrained()
         {
             await DrainAsync(0, "draining, 1 client left", "drain", "worker");
             var refused = await Assert.ThrowsAsync<RequestRefusedException>(() => Fleet.AllocateAsync(_manager.Manager));
@@ -142,7 +142,7 @@ public static class CommandSpecs
         }
 
         [Fact]
-        public async Task Shows_its_clients_and_closes_one()
+        public async Task An_operator_lists_the_clients_of_a_worker_and_disconnects_one()
         {
             await ReportsAsync(report => report.ClientCount == 1);
             using var goes = new ClientWebSocket();
@@ -160,7 +160,7 @@ public static class CommandSpecs
         }
 
         [Fact]
-        public async Task Executes_a_command_that_is_sent_again_once()
+        public async Task A_command_that_is_resent_with_the_same_seq_is_executed_once()
         {
             await using var operators = new ManagerClient([_manager.Manager]);
             var seq = CommandSeq.New();
@@ -194,7 +194,7 @@ public static class CommandSpecs
     public sealed class EachCommand(ManagerAndWorker servers) : IClassFixture<ManagerAndWorker>
     {
         [Fact]
-        public async Task Leaves_a_trail_at_every_hop()
+        public async Task A_command_is_written_to_the_audit_log_of_the_manager_and_the_worker()
         {
             await using var operators = new ManagerClient([servers.Manager.Manager]);
             await operators.CommandAsync("worker", new ServerCommand.AddThreads(2), "trail-1", "alice@ops");
@@ -209,7 +209,7 @@ public static class CommandSpecs
         }
 
         [Fact]
-        public async Task Is_among_the_events_that_the_manager_remembers()
+        public async Task A_command_appears_in_the_events_of_the_manager()
         {
             await servers.CallAsync(0, "worker threads", "command", "worker", "add-workers", "1");
 
@@ -230,7 +230,7 @@ public static class CommandSpecs
     public sealed class AServerThatIsUnknownPausedOrGone(ManagerAndWorker servers) : IClassFixture<ManagerAndWorker>
     {
         [Fact]
-        public async Task Is_named_with_the_reason()
+        public async Task A_command_to_an_unknown_paused_or_killed_worker_fails_with_the_matching_code()
         {
             await servers.CallAsync(1, FailureCode.UnknownNode, "command", "nobody", "add-workers", "1");
             await servers.CallAsync(0, "worker threads 2 -> 3", "command", "worker", "add-workers", "1");
@@ -250,7 +250,7 @@ public static class CommandSpecs
     public sealed class Changes
     {
         [Fact]
-        public async Task Survive_a_restart_when_they_are_to_be_kept()
+        public async Task Changes_survive_a_restart_when_keepChanges_is_on()
         {
             using var folder = new ScratchFolder();
             var (first, second) = (FreePort.Next(), FreePort.Next());
@@ -278,7 +278,7 @@ public static class CommandSpecs
         }
 
         [Fact]
-        public async Task Are_forgotten_otherwise_and_nothing_is_written()
+        public async Task Changes_are_not_saved_when_keepChanges_is_off()
         {
             using var folder = new ScratchFolder();
             await using var manager = await NodeProcess.RunManagerAsync();
@@ -303,7 +303,7 @@ public static class CommandSpecs
     public sealed class AWholeFleet
     {
         [Fact]
-        public async Task Is_commanded_at_once_by_any_manager()
+        public async Task A_command_to_all_workers_works_through_any_manager()
         {
             var (one, other) = (FreePort.Next(), FreePort.Next());
             string[] voters = [$"clustersServer=[\"127.0.0.1:{one}\",\"127.0.0.1:{other}\"]", "authority.lease=2s"];

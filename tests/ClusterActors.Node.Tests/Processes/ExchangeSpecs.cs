@@ -13,7 +13,7 @@ public static class ExchangeSpecs
     }
 
     [Fact]
-    public static async Task Business_code_asks_another_worker_and_an_operator_has_one_ask_the_other()
+    public static async Task A_handler_and_the_exchange_command_send_requests_from_one_worker_to_another()
     {
         await using var manager = await NodeProcess.RunManagerAsync();
         await using var first = await NodeProcess.RunWorkerAsync("worker-1", [manager.ClusterPort], AskingHandler.Setting);
@@ -40,7 +40,7 @@ public static class ExchangeSpecs
 
     [Fact]
     [Trait("Category", "Slow")]
-    public static async Task An_operator_has_a_worker_hand_its_entries_to_another()
+    public static async Task The_exchange_command_transfers_entries_from_one_worker_to_another()
     {
         string[] keeps = ["worker.handler=data", "backup.copies=0", "store.reserve=0", "authority.lease=2s"];
         await using var manager = await NodeProcess.RunManagerAsync("authority.lease=2s");

@@ -10,7 +10,7 @@ public static class FleetSpecs
     public class AManagerAndTwoWorkers
     {
         [Fact]
-        public async Task Send_clients_to_workers_that_serve_them_and_show_true_figures()
+        public async Task Clients_are_allocated_to_both_workers_and_the_reports_are_accurate()
         {
             await using var manager = await NodeProcess.RunManagerAsync();
             await using var first = await NodeProcess.RunWorkerAsync("worker-1", [manager.ClusterPort]);
@@ -52,7 +52,7 @@ public static class FleetSpecs
         }
 
         [Fact]
-        public async Task Lose_a_killed_worker_from_allocation_and_take_it_back_when_it_returns()
+        public async Task A_killed_worker_is_not_allocated_until_it_restarts()
         {
             await using var manager = await NodeProcess.RunManagerAsync();
             await using var stays = await NodeProcess.RunWorkerAsync("stays", [manager.ClusterPort]);
@@ -76,7 +76,7 @@ public static class FleetSpecs
 
         [Fact]
         [Trait("Category", "Slow")]
-        public async Task Pass_over_a_worker_that_is_stopped_and_take_it_back_when_it_continues()
+        public async Task A_paused_worker_is_not_allocated_and_is_up_again_when_it_resumes()
         {
             await using var manager = await NodeProcess.RunManagerAsync();
             await using var stays = await NodeProcess.RunWorkerAsync("stays", [manager.ClusterPort]);
@@ -94,7 +94,7 @@ public static class FleetSpecs
 
         [Fact]
         [Trait("Category", "Slow")]
-        public async Task Show_a_worker_that_left_as_gone()
+        public async Task A_worker_that_shut_down_is_shown_as_gone()
         {
             await using var manager = await NodeProcess.RunManagerAsync();
             await using var leaves = await NodeProcess.RunWorkerAsync("leaves", [manager.ClusterPort]);
@@ -113,7 +113,7 @@ public static class FleetSpecs
     public class SeveralManagers
     {
         [Fact]
-        public async Task Each_hold_the_whole_picture_and_are_found_again_after_a_restart()
+        public async Task A_worker_reports_to_every_manager_and_reconnects_to_a_restarted_one()
         {
             var (one, other, witness) = (FreePort.Next(), FreePort.Next(), FreePort.Next());
             string[] voters = [$"clustersServer=[\"127.0.0.1:{one}\",\"127.0.0.1:{other}\"]", $"clustersWitness=[\"127.0.0.1:{witness}\"]", "authority.lease=2s"];
@@ -139,7 +139,7 @@ public static class FleetSpecs
     public class ANodeThatIsBoth
     {
         [Fact]
-        public async Task Reports_to_itself_and_is_allocated_to()
+        public async Task A_node_with_both_roles_reports_to_itself_and_is_allocated_clients()
         {
             var port = FreePort.Next();
             await using var node = await NodeProcess.RunAsync("node=both", "port=[0]", $"clustersPort={port}", $"clustersServer=[\"127.0.0.1:{port}\"]");

@@ -13,7 +13,7 @@ public static class GroupSpecs
     }
 
     [Fact]
-    public static async Task People_at_two_workers_talk_and_one_whose_worker_is_killed_gets_what_it_missed_at_the_other()
+    public static async Task A_chat_client_whose_worker_is_killed_receives_the_missed_messages_from_another_worker()
     {
         await using var manager = await NodeProcess.RunManagerAsync();
         await using var first = await NodeProcess.RunWorkerAsync("worker-1", [manager.ClusterPort], "worker.handler=chat");

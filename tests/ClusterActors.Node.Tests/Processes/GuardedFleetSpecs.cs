@@ -46,7 +46,7 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
     }
 
     [Fact]
-    public async Task An_operator_with_the_secret_commands_it()
+    public async Task An_operator_with_the_secret_can_send_commands()
     {
         var operators = fleet.FileOf("operators");
         await Fleet.HoldsAsync(
@@ -66,7 +66,7 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
     [InlineData("servers", "does not know the given operator secret")]
     [InlineData("others", "does not know the given operator secret")]
     [InlineData("none", "Could not find file")]
-    public async Task Others_command_nobody_and_are_told_why(string? secret, string reason)
+    public async Task A_command_without_the_operator_secret_is_refused_with_the_reason(string? secret, string reason)
     {
         string[] proof = secret?.Split(' ') is [var whose, .. var rest] ? ["--secret-file", fleet.FileOf(whose), .. rest] : [];
 
@@ -79,7 +79,7 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
     [Theory]
     [InlineData("clients")]
     [InlineData("disconnect", "1")]
-    public async Task A_viewer_does_not_see_its_clients_nor_closes_one(params string[] call)
+    public async Task A_viewer_cannot_list_or_disconnect_clients(params string[] call)
     {
         ArgumentNullException.ThrowIfNull(call);
 
@@ -90,7 +90,7 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
     }
 
     [Fact]
-    public async Task Only_a_viewer_sees_it()
+    public async Task Status_works_with_the_viewer_secret_and_is_refused_without_a_secret()
     {
         Assert.Equal(ExitCodes.Success, (await CallAsync("status", "--secret-file", fleet.FileOf("viewers"), "--viewer")).Code);
         var (code, console) = await CallAsync("status");
@@ -101,7 +101,7 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
     [Theory]
     [InlineData("others", "it does not know the secret of this server")]
     [InlineData(null, "only a server of this fleet may send this message")]
-    public async Task A_server_without_the_secret_is_none_of_it(string? secret, string reason)
+    public async Task A_node_without_the_fleet_secret_cannot_join(string? secret, string reason)
     {
         string[] settings = secret is null ? [] : [$"security.secretFile={fleet.FileOf(secret)}"];
         await using var stranger = await NodeProcess.RunWorkerAsync("stranger", [fleet.Manager.ClusterPort], settings);

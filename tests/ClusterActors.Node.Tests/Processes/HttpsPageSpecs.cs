@@ -25,7 +25,7 @@ public sealed class HttpsPageSpecs : IDisposable
     }
 
     [SkippableFact]
-    public async Task It_talks_on_while_the_certificate_is_renewed_and_when_its_worker_is_killed()
+    public async Task An_HTTPS_page_keeps_working_when_the_certificate_is_renewed_and_its_worker_is_killed()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
         var file = Renew();
@@ -64,7 +64,7 @@ public sealed class HttpsPageSpecs : IDisposable
     [SkippableTheory]
     [InlineData("nginx")]
     [InlineData("haproxy")]
-    public async Task It_reaches_the_worker_that_it_is_given_through_a_proxy(string program)
+    public async Task An_HTTPS_page_reaches_its_allocated_worker_through_a_proxy(string program)
     {
         Skip.IfNot(Browser.IsThere && Tools.Has(program), $"needs chromium and {program}");
         var port = FreePort.Next();

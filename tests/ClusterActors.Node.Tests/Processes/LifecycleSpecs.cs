@@ -11,7 +11,7 @@ public static class LifecycleSpecs
         [Theory]
         [InlineData(Signal.Terminate)]
         [InlineData(Signal.Interrupt)]
-        public async Task Closes_every_client_with_1001_and_ends_with_0(Signal signal)
+        public async Task A_stop_signal_closes_every_client_with_1001_and_the_node_exits_with_0(Signal signal)
         {
             await using var node = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]");
             using var client = new ClientWebSocket();
@@ -28,7 +28,7 @@ public static class LifecycleSpecs
         }
 
         [Fact]
-        public async Task Is_not_meant_by_the_signal_that_tells_a_service_of_rotated_logs()
+        public async Task SIGHUP_without_a_terminal_reloads_and_does_not_stop_the_node()
         {
             // A session of its own has no terminal. Whoever runs the tests may ignore the signal (nohup), which children inherit.
             await using var node = await NodeProcess.ReadyAsync(
@@ -47,7 +47,7 @@ public static class LifecycleSpecs
     public class Starting
     {
         [Fact]
-        public async Task Says_where_it_is_found_and_what_to_try_next()
+        public async Task A_starting_node_prints_its_addresses_and_a_status_command()
         {
             await using var node = await NodeProcess.RunManagerAsync();
 
@@ -59,7 +59,7 @@ public static class LifecycleSpecs
         }
 
         [Fact]
-        public async Task Ends_with_3_and_a_sentence_when_a_port_is_in_use()
+        public async Task A_node_prints_an_error_and_exits_with_3_when_a_port_is_in_use()
         {
             await using var first = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]");
             await using var second = NodeProcess.Start("run", "--set", "clustersSwitch=0", "--set", $"port=[{first.BusinessPorts[0]}]");
@@ -71,7 +71,7 @@ public static class LifecycleSpecs
         }
 
         [Fact]
-        public async Task Ends_with_2_and_names_every_mistake_of_the_configuration()
+        public async Task A_node_lists_every_configuration_error_and_exits_with_2()
         {
             await using var node = NodeProcess.Start("run", "--set", "clustersRole=4", "--set", "prot=[1]");
 
@@ -82,7 +82,7 @@ public static class LifecycleSpecs
         }
 
         [Fact]
-        public async Task Ends_with_2_when_the_handler_does_not_exist()
+        public async Task A_node_exits_with_2_when_the_handler_does_not_exist()
         {
             await using var node = NodeProcess.Start("run", "--set", "worker.handler=\"No.Such, Thing\"");
 
@@ -91,7 +91,7 @@ public static class LifecycleSpecs
         }
 
         [Fact]
-        public async Task Takes_business_code_from_an_assembly_beside_the_program()
+        public async Task A_node_loads_its_handler_from_an_assembly_beside_the_program()
         {
             await using var node = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]", SleepingHandler.Setting);
             using var client = new ClientWebSocket();
@@ -105,7 +105,7 @@ public static class LifecycleSpecs
         }
 
         [Fact]
-        public async Task Ends_with_3_when_what_commands_changed_cannot_be_read()
+        public async Task A_node_exits_with_3_when_its_saved_changes_are_invalid()
         {
             using var folder = new ScratchFolder();
             var directory = Directory.CreateDirectory(Path.Combine(folder.Path, "w"));

@@ -10,7 +10,7 @@ public sealed class OutputSpecs : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_watch_ends_when_what_reads_it_has_ended()
+    public async Task Watch_exits_when_the_reader_of_its_pipe_exits()
     {
         var (exitCode, output) = await RunAsync("status --watch", "| head -n 1");
 
@@ -20,7 +20,7 @@ public sealed class OutputSpecs : IDisposable
     }
 
     [SkippableFact]
-    public async Task A_full_disk_is_a_sentence()
+    public async Task Output_to_a_full_disk_prints_an_error_and_exits_with_1()
     {
         Skip.IfNot(File.Exists("/dev/full"), "there is no /dev/full here");
 

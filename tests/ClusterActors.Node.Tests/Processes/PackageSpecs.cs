@@ -50,7 +50,7 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
 
     // docs/develop/packages.md has these commands, without the names of a test's own folders and ports.
     [SkippableFact]
-    public async Task Business_code_comes_from_a_template_and_a_client_and_a_browser_talk_to_it()
+    public async Task A_handler_created_from_the_template_serves_a_client_and_a_browser()
     {
         string[] ofTest = ["--debug:custom-hive", _packages.Within("templates")];
         await DotnetAsync(["new", "install", "ClusterActors.Templates", .. ofTest]);
@@ -114,7 +114,7 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
 
     // The five commands of docs/start/tutorial.md. Its "dotnet run" is split, because the backend needs the fleet's random ports.
     [SkippableFact]
-    public async Task The_auction_comes_from_a_template_and_survives_a_kill()
+    public async Task The_auction_created_from_the_template_survives_a_killed_worker()
     {
         RunningAuction.SkipWithoutTools();
         string[] ofTest = ["--debug:custom-hive", _packages.Within("auction-templates")];

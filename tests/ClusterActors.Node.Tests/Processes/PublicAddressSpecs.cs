@@ -15,7 +15,7 @@ public sealed class PublicAddressSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _manager.DisposeAsync();
 
     [Fact]
-    public async Task A_client_comes_by_the_URL_that_it_is_told()
+    public async Task A_client_connects_to_the_advertised_URL()
     {
         await using var worker = await StartAsync("publicAddress=\"http://localhost:{port}/worker-1?room=a\"");
         await using var managers = new ManagerClient([_manager.Manager]);
@@ -27,7 +27,7 @@ public sealed class PublicAddressSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_comes_over_TLS_where_the_worker_speaks_it_and_is_trusted()
+    public async Task A_client_connects_over_TLS_only_if_it_trusts_the_workers_certificate()
     {
         using var authority = new TestAuthority();
         using var files = new TemporaryFiles();
@@ -56,7 +56,7 @@ public sealed class PublicAddressSpecs : IAsyncLifetime
     [Theory]
     [InlineData("")]
     [InlineData("publicAddress=localhost")]
-    public async Task A_client_shows_its_token_raw_and_by_WebSocket(string address)
+    public async Task A_client_sends_its_token_over_raw_TCP_and_over_WebSocket(string address)
     {
         using var files = new TemporaryFiles();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

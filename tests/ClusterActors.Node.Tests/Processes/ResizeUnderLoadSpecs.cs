@@ -19,12 +19,12 @@ public sealed class ResizeUnderLoadSpecs
     [Trait("Category", "Slow")]
     [InlineData("epoll", 200)]
     [InlineData("sockets", 100)]
-    public Task Not_one_answer_is_lost_wrong_or_out_of_order(string engine, int resizes) =>
+    public Task No_reply_is_lost_wrong_or_out_of_order_during_resizes(string engine, int resizes) =>
         RunAsync(engine, seed: 1, done => done < resizes);
 
     [Fact]
     [Trait("Category", "Soak")]
-    public Task Not_one_answer_is_lost_wrong_or_out_of_order_for_as_long_as_asked()
+    public Task No_reply_is_lost_wrong_or_out_of_order_during_a_soak_run_of_resizes()
     {
         var minutes = double.Parse(Environment.GetEnvironmentVariable(SoakMinutes) ?? "10", CultureInfo.InvariantCulture);
         var watch = Stopwatch.StartNew();

@@ -16,7 +16,7 @@ public sealed class RollingRestartSpecs : IAsyncLifetime
     private NodeProcess _manager = null!;
 
     [Fact]
-    public async Task Clients_that_come_and_go_notice_nothing()
+    public async Task Short_lived_clients_are_not_disconnected_by_a_rolling_restart()
     {
         for (var i = 0; i < Comers; i++)
             _clients.Add(new ReturningClient(_manager.Manager, requests: 30));
@@ -33,7 +33,7 @@ public sealed class RollingRestartSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Clients_that_stay_are_told_to_go_and_come_back()
+    public async Task Long_lived_clients_are_closed_and_reconnect_during_a_rolling_restart()
     {
         // Those that stay come first, so that each worker has some of them.
         for (var i = 0; i < Comers / 2; i++)

@@ -10,7 +10,7 @@ public static class SampleSpecs
         Path.Combine(NodeProcess.Root, "samples/Sketch/bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, "net10.0/Sketch.dll");
 
     [Fact]
-    public static async Task Notes_is_a_node_in_a_program_of_its_own()
+    public static async Task The_Notes_sample_hosts_its_own_node_and_stores_notes()
     {
         var port = FreePort.Next();
         await using var node = await NodeProcess.RunProgramAsync(
@@ -32,7 +32,7 @@ public static class SampleSpecs
     }
 
     [SkippableFact]
-    public static async Task Sketch_is_played_by_people_at_two_workers()
+    public static async Task The_Sketch_sample_works_for_players_on_two_workers()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
         string[] page = ["port=[0]", "worker.page=sketch.html"];

@@ -10,7 +10,7 @@ public sealed class ShippedConfigurationSpecs(ShippedConfigurationSpecs.Fixture 
 
     [Theory]
     [MemberData(nameof(Files))]
-    public async Task Starts_a_node(string file)
+    public async Task Every_shipped_configuration_starts_a_node(string file)
     {
         await using var node = NodeProcess.Start(
             "run", "--config", $"hocon/{file}", "--set", "port=[0]", "--set", "clustersPort=0", "--set", $"clustersServer=[\"127.0.0.1:{fleet.Manager.ClusterPort}\"]");

@@ -11,7 +11,7 @@ public sealed class SourceSpecs : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [SkippableFact]
-    public async Task It_builds_in_the_solution_of_another_project()
+    public async Task The_source_builds_in_the_solution_of_another_project()
     {
         await WriteAsync("Shop/Greeter.cs", """
             using ClusterActors.Actors.Worker;
@@ -25,7 +25,7 @@ public sealed class SourceSpecs : IDisposable
     }
 
     [SkippableFact]
-    public async Task The_build_files_of_the_other_project_do_not_apply_to_it()
+    public async Task The_build_files_of_an_enclosing_project_do_not_apply_to_the_source()
     {
         await WriteAsync("Directory.Build.props", "<Project><PropertyGroup><TreatWarningsAsErrors>true</TreatWarningsAsErrors><LangVersion>7.3</LangVersion></PropertyGroup></Project>");
         await WriteAsync("Directory.Build.targets", "<Project><Target Name=\"Stop\" BeforeTargets=\"Build\" Condition=\"'$(MSBuildProjectName)' != 'Shop'\"><Error Text=\"reached\" /></Target></Project>");

@@ -76,7 +76,7 @@ public class WebSocketClientSpecs
     [Trait("Category", "Slow")]
     [InlineData("data")]
     [InlineData("echo")]
-    public async Task A_browser_that_asks_a_server_of_clients_for_a_manager_is_served_by_it(string handler)
+    public async Task A_browser_that_requests_an_allocation_from_a_standalone_worker_is_served_by_that_worker(string handler)
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
         await using var node = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]", $"worker.handler={handler}");

@@ -9,7 +9,7 @@ public class StartWaitSpecs
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
 
     [Fact]
-    public async Task A_node_that_is_slow_to_open_its_ports_is_waited_for_and_says_so()
+    public async Task The_wait_continues_and_reports_the_reason_until_the_ports_are_open()
     {
         var startup = new Startup(clusterPort: true, businessPorts: 0);
         var said = new ConcurrentQueue<string>();
@@ -27,7 +27,7 @@ public class StartWaitSpecs
     }
 
     [Fact]
-    public async Task What_it_waits_for_is_named()
+    public async Task The_wait_reports_the_reason_that_startup_gives()
     {
         var startup = new Startup(clusterPort: true, businessPorts: 1) { WaitsFor = "its data is at worker-2" };
         var said = new TaskCompletionSource<string>();
@@ -40,7 +40,7 @@ public class StartWaitSpecs
     }
 
     [Fact]
-    public async Task A_start_that_fails_fails_the_wait()
+    public async Task A_failed_start_completes_the_wait_and_Ready_throws()
     {
         var startup = new Startup(clusterPort: true, businessPorts: 0);
         startup.Failed("port 9292 is taken");

@@ -51,7 +51,7 @@ public class TestFleetSpecs
     }
 
     [Fact]
-    public async Task A_killed_worker_says_no_goodbye_and_a_stopped_one_does()
+    public async Task A_stopped_worker_sends_a_close_frame_and_a_killed_one_does_not()
     {
         await using var fleet = await TestFleet.StartAsync<Announcer>(2, services => services.AddSingleton<Ticker>().AddHostedService(s => s.GetRequiredService<Ticker>()));
         var tickers = fleet.Workers.Select(worker => worker.Services.GetRequiredService<Ticker>()).ToList();

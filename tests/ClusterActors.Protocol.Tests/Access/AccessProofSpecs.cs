@@ -16,7 +16,7 @@ public class AccessProofSpecs
     private static readonly AccessChallenge Challenge = new(Nonce, "Pp+q/fMrgotdWiXIgjHuyw2Tmt9jJP+OsdIkLjhKD8c=");
 
     [Fact]
-    public void Both_sides_prove_what_the_specification_says()
+    public void Listener_and_dialer_proofs_match_the_test_vectors_of_the_specification()
     {
         Assert.Equal(Challenge.Proof, AccessProof.OfListener(Secret, HandshakeVectors.Key, Nonce));
         Assert.Equal("bYRnKi4s5kI8p+xdF3PP2hG5pwsSsgF65I5/yK5QElM=", AccessProof.OfDialer(Secret, AccessScope.Node, HandshakeVectors.Key, Nonce, "w-1"));
@@ -24,7 +24,7 @@ public class AccessProofSpecs
     }
 
     [Fact]
-    public void A_dialer_answers_a_listener_that_knows_the_secret()
+    public void A_dialer_returns_its_proof_to_a_listener_that_knows_the_secret()
     {
         var key = new AccessKey(Secret, AccessScope.Node, "w-1");
 
@@ -38,7 +38,7 @@ public class AccessProofSpecs
     [InlineData("0123456789abcdef", "5tAjitqO9So2Wu8lkrsq3w==", Nonce, "")] // an answer to another handshake
     [InlineData("0123456789abcdef", HandshakeVectors.Key, "BAAAAAAAAAAAAAAAAAAAAA==", "")]
     [InlineData("0123456789abcdef", HandshakeVectors.Key, Nonce, "a")] // somebody in between, with a certificate of his own
-    public void A_dialer_proves_nothing_to_others(string secret, string sentKey, string nonce, string binding)
+    public void A_dialer_returns_no_proof_if_the_secret_key_nonce_or_channel_binding_differs(string secret, string sentKey, string nonce, string binding)
     {
         var key = new AccessKey(SecretOf(secret), AccessScope.Node, "w-1");
 
@@ -48,7 +48,7 @@ public class AccessProofSpecs
     }
 
     [Fact]
-    public void What_the_listener_proved_is_no_proof_of_the_dialer() =>
+    public void The_listener_proof_differs_from_the_dialer_proof() =>
         Assert.NotEqual(Challenge.Proof, AccessProof.OfDialer(Secret, AccessScope.Node, HandshakeVectors.Key, Nonce, ""));
 
     [Fact]

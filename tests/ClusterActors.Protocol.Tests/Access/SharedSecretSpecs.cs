@@ -15,7 +15,7 @@ public sealed class SharedSecretSpecs : IDisposable
     [InlineData("0123456789abcdef")]
     [InlineData("0123456789abcdef\n")] // as a shell writes it
     [InlineData(" \t0123456789abcdef\r\n\r\n")]
-    public void Is_what_its_file_holds_without_the_space_around_it(string text)
+    public void A_secret_is_read_from_its_file_without_surrounding_whitespace(string text)
     {
         File.WriteAllText(_file, text);
 
@@ -35,7 +35,7 @@ public sealed class SharedSecretSpecs : IDisposable
 
     [Theory]
     [MemberData(nameof(WindowsForms))]
-    public void Saved_on_Windows_is_the_same(byte[] bytes)
+    public void Windows_encodings_and_line_endings_yield_the_same_secret(byte[] bytes)
     {
         File.WriteAllBytes(_file, bytes);
 
@@ -45,7 +45,7 @@ public sealed class SharedSecretSpecs : IDisposable
     }
 
     [Fact]
-    public void Of_any_bytes_is_those_bytes()
+    public void A_binary_secret_keeps_its_bytes_except_for_a_trailing_line_feed()
     {
         byte[] bytes = [0xFF, 0xFE, (byte)'\r', (byte)'\n', 0, 0xD8, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
         Assert.True(SharedSecret.TryCreate(bytes, out var secret, out _));
@@ -61,7 +61,7 @@ public sealed class SharedSecretSpecs : IDisposable
     [InlineData(15, "a secret must have at least 16 bytes, but this one has 15")]
     [InlineData(1025, "a secret must have at most 1024 bytes")]
     [InlineData(100_000, "a secret must have at most 1024 bytes")]
-    public void Has_a_length_that_cannot_be_guessed_and_not_be_taken_for_a_disk_image(int length, string problem)
+    public void A_secret_shorter_than_16_or_longer_than_1024_bytes_is_rejected(int length, string problem)
     {
         File.WriteAllText(_file, new string('x', length));
 
@@ -71,7 +71,7 @@ public sealed class SharedSecretSpecs : IDisposable
     }
 
     [Fact]
-    public void Is_not_there_without_its_file()
+    public void A_missing_secret_file_is_reported_with_its_path()
     {
         Assert.False(SharedSecret.TryRead(_file + ".none", out _, out var reason));
 
@@ -79,7 +79,7 @@ public sealed class SharedSecretSpecs : IDisposable
     }
 
     [Fact]
-    public void Is_never_printed()
+    public void ToString_does_not_reveal_the_secret()
     {
         var key = new AccessKey(AccessProofSpecs.SecretOf("0123456789abcdef"), AccessScope.Node, "w-1");
 
@@ -87,7 +87,7 @@ public sealed class SharedSecretSpecs : IDisposable
     }
 
     [Fact]
-    public void Gives_a_key_of_its_own_to_each_use()
+    public void Key_derivation_is_deterministic_and_differs_for_each_purpose()
     {
         var secret = AccessProofSpecs.SecretOf("0123456789abcdef");
 

@@ -14,7 +14,7 @@ public class BackupMessageSpecs
     public static TheoryData<int> Examples => [.. Enumerable.Range(0, BackupExamples.All.Length)];
 
     [Fact]
-    public void The_check_is_the_one_of_the_standard() => Assert.Equal(0xe3069283, BackupExamples.Check(Bytes.Of("123456789")));
+    public void The_reference_checksum_of_the_examples_matches_the_CRC32C_test_vector() => Assert.Equal(0xe3069283, BackupExamples.Check(Bytes.Of("123456789")));
 
     [Theory]
     [MemberData(nameof(Examples))]
@@ -28,7 +28,7 @@ public class BackupMessageSpecs
 
     [Theory]
     [MemberData(nameof(Examples))]
-    public void What_is_read_is_what_was_written(int example)
+    public void Every_example_message_round_trips(int example)
     {
         var (message, line, body) = BackupExamples.All[example];
 
@@ -40,7 +40,7 @@ public class BackupMessageSpecs
     }
 
     [Property]
-    public void Every_append_and_ack_comes_back(
+    public void Any_append_or_ack_message_round_trips(
         NonNegativeInt ownership, NonNegativeInt start, long sequence, NonNegativeInt commit, byte[] records, NonNull<string> why)
     {
         var term = new PeerTerm(ownership.Get, start.Get);
@@ -56,7 +56,7 @@ public class BackupMessageSpecs
     }
 
     [Fact]
-    public void Every_flipped_bit_and_every_missing_end_is_found()
+    public void Every_flipped_bit_and_every_truncation_is_detected()
     {
         foreach (var (_, line, body) in BackupExamples.All)
         {
@@ -101,11 +101,11 @@ public class BackupMessageSpecs
     [InlineData("action=47&what=all&after=&most=1", "what 'all' must be entries or log")]
     [InlineData("action=47&what=log&after=k&most=1", "after 'k' must be a whole number")]
     [InlineData("action=47&what=log&after=1&most=2147483648", "most '2147483648' must be a whole number from 0 to 2147483647")]
-    public void What_is_wrong_is_named_with_what_would_be_right(string line, string words) =>
+    public void An_invalid_line_is_rejected_with_the_expected_format_in_the_error(string line, string words) =>
         Assert.Contains(words, Read(Payload(line, [])).Reason, StringComparison.Ordinal);
 
     [Fact]
-    public void Records_come_only_with_messages_that_have_them() =>
+    public void Records_are_rejected_on_a_message_type_that_has_none() =>
         Assert.Equal("this message must have no records, but 2 bytes came with it", Read(Payload("action=46&ownership=4", [1, 2])).Reason);
 
     [Fact]
@@ -137,7 +137,7 @@ public class BackupMessageSpecs
     }
 
     [Fact]
-    public void Lines_that_are_sealed_well_and_hold_noise_are_answered()
+    public void A_mutated_line_with_a_valid_checksum_yields_either_a_message_or_an_error()
     {
         for (var seed = 0; seed < 20_000; seed++)
         {

@@ -43,7 +43,7 @@ public class DataReplySpecs
     }
 
     [Fact]
-    public void A_push_says_whose_data_it_is_where_that_is_not_the_workers_own()
+    public void A_push_with_an_origin_round_trips()
     {
         var text = Bytes.Text(w => DataReplyWriter.WriteChange(w, DataChangeKind.Remove, "k"u8, Version, default, isText: true, "a&b"));
 
@@ -88,7 +88,7 @@ public class DataReplySpecs
     [InlineData(AckLevel.Local)]
     [InlineData(AckLevel.One)]
     [InlineData(AckLevel.All)]
-    public void The_level_of_a_write_is_read(AckLevel level) =>
+    public void The_ack_level_of_a_write_reply_round_trips(AckLevel level) =>
         Assert.Equal((level, Version), Reply(Bytes.Written(w => DataReplyWriter.WriteWritten(w, Mark, Version, level))) is { Acks: { } acks, Version: { } version } ? (acks, version) : default);
 
     [Theory]
@@ -106,7 +106,7 @@ public class DataReplySpecs
     }
 
     [Fact]
-    public void A_conflict_names_the_version_that_is_there_or_none()
+    public void A_conflict_reply_carries_the_current_version_or_none()
     {
         Assert.Equal((false, "conflict", Version), Reply(Bytes.Written(w => DataReplyWriter.WriteConflict(w, Mark, Version))) is { Version: { } version } reply ? (reply.IsOk, reply.Code, version) : default);
         Assert.Null(Reply(Bytes.Written(w => DataReplyWriter.WriteConflict(w, Mark, null))).Version);
@@ -120,7 +120,7 @@ public class DataReplySpecs
     [InlineData("event=gone&key=a&version=1.1.1", "event 'gone' is not known")]
     [InlineData("event=put&key=a", "an event must have key and version")]
     [InlineData("ok=1&%=1", null)] // a name is never decoded
-    public void What_cannot_be_read_is_told(string text, string? reason)
+    public void A_malformed_reply_is_rejected_with_a_reason(string text, string? reason)
     {
         var isRead = DataReplyReader.TryRead(false, Bytes.Of(text), out _, out _, out var why);
 
@@ -129,7 +129,7 @@ public class DataReplySpecs
     }
 
     [Fact]
-    public void What_is_not_text_or_becomes_too_long_by_its_escapes_goes_as_bytes()
+    public void A_value_is_binary_if_it_is_not_UTF8_or_too_long_when_escaped()
     {
         Assert.True(DataReplyWriter.IsText("käse & brot"u8));
         Assert.False(DataReplyWriter.IsText([0xc3, 0x28]));
@@ -139,7 +139,7 @@ public class DataReplySpecs
     }
 
     [Fact]
-    public void Keys_that_are_very_long_by_their_escapes_end_the_list_early()
+    public void A_key_list_is_truncated_when_its_escaped_keys_exceed_the_size_limit()
     {
         var keys = Enumerable.Range(0, 512).Select(_ => (ReadOnlyMemory<byte>)Bytes.Of(new string(',', 1024))).ToArray();
 

@@ -76,7 +76,7 @@ public class DataRequestSpecs
     [InlineData("op=watch", "bad-request: watch needs key or prefix; an empty prefix matches every key")]
     [InlineData("op=watch&key=a&prefix=b", "bad-request: watch takes key or prefix, not both")]
     [InlineData("op=unwatch&key=a&prefix=b", "bad-request: unwatch takes key or prefix, not both")]
-    public void A_bad_request_is_told_what_is_wrong_and_keeps_its_mark(string text, string expected) =>
+    public void A_bad_request_fails_with_a_reason_and_keeps_its_seq(string text, string expected) =>
         Assert.StartsWith(expected, Show(Bytes.Of(text)), StringComparison.Ordinal);
 
     [Theory]
@@ -88,7 +88,7 @@ public class DataRequestSpecs
     [InlineData("op=put&key=K&value=V\nV", "bad-request: a binary message must not carry parameter value")]
     [InlineData("op=get&key=K&seq=1\nx", "bad-request seq=1: get takes no value, but 1 bytes follow the line feed")]
     [InlineData("\nx", "bad-request: the message is empty")]
-    public void A_binary_message_carries_its_value_behind_a_line_feed(string text, string expected) =>
+    public void A_binary_message_carries_its_value_after_a_line_feed(string text, string expected) =>
         Assert.StartsWith(expected, Show(Bytes.Of(text), isBinary: true), StringComparison.Ordinal);
 
     [Fact]
@@ -103,7 +103,7 @@ public class DataRequestSpecs
     }
 
     [Fact]
-    public void Keys_and_values_have_their_bounds_in_bytes()
+    public void Key_and_value_size_limits_are_counted_in_bytes()
     {
         var largest = new string('ü', DataLimits.MaxKeyBytes / 2);
 
@@ -118,11 +118,11 @@ public class DataRequestSpecs
     }
 
     [Fact]
-    public void Of_two_faults_the_first_is_told() =>
+    public void Only_the_first_of_several_errors_is_reported() =>
         Assert.StartsWith("bad-request: key '' must be", Show(Bytes.Of("op=put&key=&if=x&expires=x")), StringComparison.Ordinal);
 
     [Property]
-    public void What_is_written_is_read_again(string key, byte[] value, string? seq, uint expires, bool absent, long sequence)
+    public void Any_put_request_round_trips(string key, byte[] value, string? seq, uint expires, bool absent, long sequence)
     {
         key = Plain(key + "k", 300);
         seq = seq is null ? null : Plain(seq, 32);
@@ -137,7 +137,7 @@ public class DataRequestSpecs
     }
 
     [Fact]
-    public void The_other_requests_are_written_as_they_are_read()
+    public void Get_remove_list_watch_and_unwatch_requests_round_trip()
     {
         Assert.Equal("get seq=1 a&b", Show(Bytes.Written(w => DataRequestWriter.WriteGet(w, "1", "a&b")), isBinary: true));
         Assert.Equal("remove a if 1.2.3", Show(Bytes.Written(w => DataRequestWriter.WriteRemove(w, null, "a", EntryCondition.Of(new(1, 2, 3)))), isBinary: true));
@@ -150,7 +150,7 @@ public class DataRequestSpecs
     }
 
     [Fact]
-    public void Each_of_them_may_name_whose_data_it_means()
+    public void Every_request_type_round_trips_with_an_origin()
     {
         Assert.Equal("a&b: put seq=1 k=v for 0", Show(Bytes.Written(w => DataRequestWriter.WritePut(w, "1", "k", "v"u8, origin: "a&b")), isBinary: true));
         Assert.Equal("w-1: get k", Show(Bytes.Written(w => DataRequestWriter.WriteGet(w, null, "k", "w-1")), isBinary: true));
@@ -161,7 +161,7 @@ public class DataRequestSpecs
     }
 
     [Fact]
-    public void Many_escapes_in_many_parameters_find_room()
+    public void A_request_with_many_escapes_in_several_parameters_is_decoded()
     {
         var all = string.Concat(Enumerable.Repeat("%41", 300));
 

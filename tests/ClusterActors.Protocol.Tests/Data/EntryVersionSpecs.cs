@@ -8,7 +8,7 @@ public class EntryVersionSpecs
     [InlineData("0.0.0", 0, 0, 0)]
     [InlineData("3.2.17", 3, 2, 17)]
     [InlineData("9223372036854775807.9223372036854775807.9223372036854775807", long.MaxValue, long.MaxValue, long.MaxValue)]
-    public void It_is_read_and_written(string text, long ownership, long start, long sequence)
+    public void A_version_round_trips_through_its_text_form(string text, long ownership, long start, long sequence)
     {
         Assert.True(EntryVersion.TryParse(Bytes.Of(text), out var version));
 
@@ -28,10 +28,10 @@ public class EntryVersionSpecs
     [InlineData("1.2.-3")]
     [InlineData("1.2.9223372036854775808")]
     [InlineData("0000000000000000000000000000000000000000000000000000000001.2.3")]
-    public void What_is_none_is_not_read(string text) => Assert.False(EntryVersion.TryParse(Bytes.Of(text), out _));
+    public void A_malformed_version_fails_to_parse(string text) => Assert.False(EntryVersion.TryParse(Bytes.Of(text), out _));
 
     [Fact]
-    public void A_condition_holds_for_what_it_asks()
+    public void Any_Absent_and_version_conditions_match_only_the_intended_versions()
     {
         var (one, other) = (new EntryVersion(1, 1, 1), new EntryVersion(1, 2, 1));
 

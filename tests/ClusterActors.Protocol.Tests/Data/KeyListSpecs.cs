@@ -11,7 +11,7 @@ public class KeyListSpecs
     private static readonly string Longest = new('k', DataLimits.MaxKeyBytes);
 
     [Property]
-    public void Any_keys_are_written_as_a_list_reply_has_them_and_read_again(NonEmptyArray<NonEmptyString> given)
+    public void Any_key_list_round_trips_and_has_the_format_of_a_list_reply(NonEmptyArray<NonEmptyString> given)
     {
         ArgumentNullException.ThrowIfNull(given);
         var keys = given.Get.Select(key => new string([.. key.Get.Where(c => !char.IsSurrogate(c)).Take(300)]) + ",%").Distinct().ToList();
@@ -45,21 +45,21 @@ public class KeyListSpecs
 
     [Theory]
     [MemberData(nameof(Mistakes))]
-    public void What_is_no_list_is_told_with_what_would_be_right(string text, string words)
+    public void An_invalid_key_list_is_rejected_with_the_expected_format_in_the_error(string text, string words)
     {
         Assert.False(KeyList.TryParse(text, out _, out var reason));
         Assert.Equal(words, reason);
     }
 
     [Fact]
-    public void A_list_that_cannot_be_is_not_made()
+    public void Creating_a_list_with_no_keys_or_more_than_1000_throws()
     {
         Assert.Contains("contains 0 keys; it must contain 1-1000", Assert.Throws<ArgumentException>(() => KeyList.Create([])).Message, StringComparison.Ordinal);
         Assert.Contains("contains 1001 keys", Assert.Throws<ArgumentException>(() => KeyList.Create(Enumerable.Range(0, 1001).Select(i => $"{i}"))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Each_key_is_named_once_and_some_are_behind_another()
+    public void Duplicate_keys_are_dropped_and_Behind_returns_the_keys_after_a_given_key()
     {
         var list = KeyList.Create(["c", "a", "c", "b"]);
 

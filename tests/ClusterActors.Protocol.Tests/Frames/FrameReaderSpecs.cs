@@ -31,7 +31,7 @@ public class FrameReaderSpecs
         }
 
         [Fact]
-        public void A_partial_masked_frame_may_be_shown_again_and_again()
+        public void A_partial_masked_frame_can_be_read_repeatedly_without_corrupting_its_payload()
         {
             var frame = Bytes.Written(w => FrameWriter.WriteMasked(w, Opcode.Text, "Hello"u8, 0x3d21fa37));
             using var reader = new FrameReader(Rules);
@@ -71,7 +71,7 @@ public class FrameReaderSpecs
         [InlineData("81 ff 00", 14)]
         [InlineData("81 7f 00 00 00 00 00 01 00 00", 65546)]
         [InlineData("01 01 41 80 02 42", 4)] // counted from what is not consumed yet
-        public void The_needed_bytes_are_named(string hex, int needed)
+        public void A_partial_frame_reports_the_number_of_bytes_needed(string hex, int needed)
         {
             using var feed = new FrameFeed(Rules);
             feed.Receive(Bytes.Hex(hex));
@@ -79,7 +79,7 @@ public class FrameReaderSpecs
         }
 
         [Fact]
-        public void An_unfinished_message_shows_when_the_connection_ends()
+        public void An_incomplete_message_is_visible_as_reader_state_or_unconsumed_bytes()
         {
             using var feed = new FrameFeed(Rules);
             Assert.False(feed.Reader.IsInsideMessage);
@@ -145,7 +145,7 @@ public class FrameReaderSpecs
 
         [Theory]
         [MemberData(nameof(Table))]
-        public void Each_is_answered_with_its_code_however_it_is_cut(string hex, int code, string words)
+        public void An_invalid_frame_yields_its_close_code_however_the_input_is_split(string hex, int code, string words)
         {
             foreach (var (split, segments) in Bytes.Splits(Bytes.Join(Bytes.Hex(hex), Bytes.Hex("81 01 41"))))
             {
@@ -163,7 +163,7 @@ public class FrameReaderSpecs
         [InlineData(MaskPolicy.Forbidden, "88 80 00 00 00 00", true)]
         [InlineData(MaskPolicy.Forbidden, "81 00", false)]
         [InlineData(MaskPolicy.Either, "81 80 00 00 00 00 81 00", false)]
-        public void The_mask_policy_is_kept(MaskPolicy policy, string hex, bool violated)
+        public void The_mask_policy_is_enforced(MaskPolicy policy, string hex, bool violated)
         {
             var first = FrameFeed.Run(Rules with { Mask = policy }, Bytes.Hex(hex))[0];
             Assert.Equal(violated, first.StartsWith("violation 1002", StringComparison.Ordinal));
@@ -176,7 +176,7 @@ public class FrameReaderSpecs
         [InlineData("02 02 01 02 80 03", true)] // one over
         [InlineData("02 04 01 02 03 04 00 00 80 00", false)] // empty fragments behind it
         [InlineData("02 04 01 02 03 04 89 05 01 02 03 04 05 80 00", false)] // a control frame does not count
-        public void The_limit_holds_for_a_frame_and_for_a_message(string hex, bool violated)
+        public void The_size_limit_applies_to_single_frames_and_to_fragmented_messages(string hex, bool violated)
         {
             var last = FrameFeed.Run(new FrameRules { MaxMessageBytes = 4 }, Bytes.Hex(hex))[^1];
             Assert.Equal(violated, last.StartsWith("violation 1009", StringComparison.Ordinal));
@@ -235,7 +235,7 @@ public class FrameReaderSpecs
         }
 
         [Fact]
-        public void Many_fragmented_messages_reuse_what_the_pool_has()
+        public void Fragmented_messages_reuse_pooled_buffers()
         {
             var message = Bytes.Join([.. Enumerable.Range(0, 50).Select(i =>
                 Bytes.Written(w => FrameWriter.Write(w, i == 0 ? Opcode.Binary : Opcode.Continuation, new byte[1000], fin: i == 49)))]);

@@ -30,14 +30,14 @@ public class FrameWriterSpecs
     }
 
     [Fact]
-    public void A_close_without_code_is_the_one_of_the_requirements() => Assert.Equal(Bytes.Hex("88 00"), Bytes.Written(w => FrameWriter.WriteClose(w)));
+    public void A_close_frame_without_a_code_has_an_empty_payload() => Assert.Equal(Bytes.Hex("88 00"), Bytes.Written(w => FrameWriter.WriteClose(w)));
 
     [Fact]
-    public void A_close_carries_code_and_words() =>
+    public void A_close_frame_carries_its_code_and_reason() =>
         Assert.Equal(Bytes.Hex("88 05 03 e9 62 79 65"), Bytes.Written(w => FrameWriter.WriteClose(w, CloseCode.GoingAway, "bye")));
 
     [Fact]
-    public void The_words_of_a_close_are_cut_between_characters()
+    public void A_long_close_reason_is_truncated_at_a_character_boundary()
     {
         var bytes = Bytes.Written(w => FrameWriter.WriteClose(w, CloseCode.GoingAway, new string('字', 100) + "😀"));
 
@@ -51,7 +51,7 @@ public class FrameWriterSpecs
     [InlineData(1006)]
     [InlineData(1015)]
     [InlineData(5000)]
-    public void Codes_that_must_not_be_sent_are_not(int code) =>
+    public void Writing_a_reserved_or_invalid_close_code_throws(int code) =>
         Assert.Throws<ArgumentOutOfRangeException>(() => FrameWriter.WriteClose(new ArrayBufferWriter<byte>(), code));
 
     [Fact]
@@ -62,7 +62,7 @@ public class FrameWriterSpecs
     }
 
     [Fact]
-    public void Control_frames_are_whole_and_short()
+    public void Writing_a_fragmented_or_oversized_control_frame_throws()
     {
         Assert.Throws<ArgumentException>(() => FrameWriter.WritePing(new ArrayBufferWriter<byte>(), new byte[126]));
         Assert.Throws<ArgumentException>(() => FrameWriter.Write(new ArrayBufferWriter<byte>(), Opcode.Close, [], fin: false));
@@ -76,7 +76,7 @@ public class FrameWriterSpecs
     }
 
     [Property]
-    public void What_is_written_is_read_again(byte[] payload, uint key, bool masked, byte repeat, ushort fragment)
+    public void Any_payload_round_trips_with_any_masking_and_fragmentation(byte[] payload, uint key, bool masked, byte repeat, ushort fragment)
     {
         ArgumentNullException.ThrowIfNull(payload);
         byte[] all = [.. Enumerable.Repeat(payload, repeat + 1).SelectMany(p => p)];

@@ -13,7 +13,7 @@ public class MessageDeflateSpecs
     private static readonly FrameRules Rules = new() { TakesCompressed = true, MaxMessageBytes = 100_000 };
 
     [Property(MaxTest = 200)]
-    public void What_is_written_is_read_however_it_arrives(NonNull<byte[]> part, byte times, PositiveInt cut)
+    public void Any_compressed_message_round_trips_however_the_input_is_split(NonNull<byte[]> part, byte times, PositiveInt cut)
     {
         ArgumentNullException.ThrowIfNull(part);
         ArgumentNullException.ThrowIfNull(cut);
@@ -47,7 +47,7 @@ public class MessageDeflateSpecs
     }
 
     [Fact]
-    public void Compressed_and_other_messages_follow_each_other()
+    public void Compressed_and_uncompressed_messages_can_alternate()
     {
         byte[] frames = [.. Write(Opcode.Text, Encoding.ASCII.GetBytes(new string('a', 1000))), .. Write(Opcode.Text, "b"u8), .. Write(Opcode.Text, Encoding.ASCII.GetBytes(new string('c', 1000)))];
         using var reader = new FrameReader(Rules);
@@ -62,7 +62,7 @@ public class MessageDeflateSpecs
     }
 
     [Fact]
-    public void A_bomb_is_refused_by_what_it_comes_to()
+    public void A_decompression_bomb_is_rejected_by_its_decompressed_size()
     {
         using var reader = new FrameReader(Rules);
 
@@ -80,7 +80,7 @@ public class MessageDeflateSpecs
     [InlineData("c10ef348cdc9c90700f248cdc9c90700", CloseCode.InvalidPayload)] // a second "Hello" after the final block
     [InlineData("e10568656c6c6f", CloseCode.ProtocolError)] // RSV2
     [InlineData("c900", CloseCode.ProtocolError)] // a compressed ping
-    public void What_is_no_compressed_message_is_refused(string frame, int code)
+    public void An_invalid_compressed_frame_is_rejected_with_its_close_code(string frame, int code)
     {
         using var reader = new FrameReader(Rules);
 
@@ -140,7 +140,7 @@ public class MessageDeflateSpecs
     [InlineData("permessage-deflate; server_no_context_takeover=1", false)]
     [InlineData("permessage-bzip2", false)]
     [InlineData("", false)]
-    public void An_offer_is_taken_or_passed_over(string offers, bool isTaken) => Assert.Equal(isTaken, MessageDeflate.IsOffered(Encoding.ASCII.GetBytes(offers)));
+    public void Only_a_valid_and_supported_deflate_offer_is_accepted(string offers, bool isTaken) => Assert.Equal(isTaken, MessageDeflate.IsOffered(Encoding.ASCII.GetBytes(offers)));
 
     private static byte[] Write(Opcode opcode, ReadOnlySpan<byte> message)
     {

@@ -42,7 +42,7 @@ public class HandshakeRequestReaderSpecs
         [InlineData("CshBBrain\nHost:h\r\nKey:4tAjitqO9So2Wu8lkrsq3w==\nProtocol:Clusters", "Clusters")] // mixed, no last line end
         [InlineData("CshBBrain\r\nKey:4tAjitqO9So2Wu8lkrsq3w==\r\nHost:h\r\nProtocol:Clusters\r\n", "Clusters")] // other order
         [InlineData("CshBBrain\r\nHost:h\r\nAge:1\r\nX-9_a:\r\nKey:4tAjitqO9So2Wu8lkrsq3w==\r\nProtocol:Clusters\r\n", "Clusters")] // extensions
-        public void Forms_that_are_allowed(string text, string protocol) =>
+        public void Variations_in_case_line_endings_and_header_order_are_accepted(string text, string protocol) =>
             Assert.Equal(new HandshakeRequest("h", HandshakeVectors.Key, protocol), ReadDone(text));
 
         [Theory]
@@ -60,11 +60,11 @@ public class HandshakeRequestReaderSpecs
         [InlineData("operator", AccessScope.Operator)]
         [InlineData("viewer", AccessScope.Viewer)]
         [InlineData("1", AccessScope.Node)] // the older form
-        public void What_the_dialer_will_prove_to_be_is_taken_from_its_header(string word, AccessScope scope) =>
+        public void The_access_scope_is_read_from_the_Auth_header(string word, AccessScope scope) =>
             Assert.Equal(scope, ReadDone($"CshBBrain\r\nHost:h\r\nAuth:{word}\r\nKey:{HandshakeVectors.Key}\r\nProtocol:Clusters\r\n").Auth);
 
         [Fact]
-        public void A_lease_of_64_characters_is_taken()
+        public void A_lease_of_64_characters_is_accepted()
         {
             var lease = new string('x', 64);
             Assert.Equal(lease, ReadDone($"CshBBrain\r\nHost:h\r\nLease:{lease}\r\nKey:{HandshakeVectors.Key}\r\nProtocol:Clusters\r\n").Lease);
@@ -95,7 +95,7 @@ public class HandshakeRequestReaderSpecs
 
         [Theory]
         [MemberData(nameof(Endings))]
-        public void Frames_behind_the_request_are_found_however_it_is_cut(string lineEnd, string lastLineEnd)
+        public void Frames_after_the_request_are_read_however_the_input_is_split(string lineEnd, string lastLineEnd)
         {
             var text = HandshakeVectors.Request.TrimEnd().Replace("\r\n", lineEnd, StringComparison.Ordinal) + lastLineEnd;
             var frames = Bytes.Join(
@@ -189,7 +189,7 @@ public class HandshakeRequestReaderSpecs
 
         [Theory]
         [MemberData(nameof(Table))]
-        public void Each_is_refused_in_words(string text, string expected)
+        public void An_invalid_request_is_rejected_with_a_reason(string text, string expected)
         {
             var (status, request, consumed, reason) = Read(Bytes.Of(text));
 
@@ -198,7 +198,7 @@ public class HandshakeRequestReaderSpecs
         }
 
         [Fact]
-        public void A_request_may_take_exactly_the_limit()
+        public void A_request_of_exactly_the_size_limit_is_accepted()
         {
             var filler = new string('x', 1024 - (HandshakeVectors.Request.Length + "X:\r\n".Length));
             var text = HandshakeVectors.Request.Replace("Host", $"X:{filler}\r\nHost", StringComparison.Ordinal);
@@ -216,7 +216,7 @@ public class HandshakeRequestReaderSpecs
         }
 
         [Fact]
-        public void Frames_behind_the_request_do_not_count_towards_the_limit() =>
+        public void Frames_after_the_request_do_not_count_towards_the_limit() =>
             Assert.Equal(ReadStatus.Done, Read([.. Bytes.Of(HandshakeVectors.Request), .. new byte[5000]]).Status);
 
         [Fact]

@@ -64,7 +64,7 @@ public class HandshakeResponseReaderSpecs
 
     [Theory]
     [MemberData(nameof(Refusals))]
-    public void Each_is_refused_in_words(string text, string expected)
+    public void A_refusal_or_invalid_response_is_reported_with_a_reason(string text, string expected)
     {
         var (status, response, consumed, reason) = Read(Bytes.Of(text));
 
@@ -73,6 +73,6 @@ public class HandshakeResponseReaderSpecs
     }
 
     [Fact]
-    public void The_far_ends_words_cannot_break_out_of_their_line() =>
+    public void An_error_line_with_a_control_character_is_rejected() =>
         Assert.Contains("control character", Read(Bytes.Of("CshBBrain\r\nError:a\u001b[2J\r\n")).Reason, StringComparison.Ordinal);
 }

@@ -14,19 +14,19 @@ public class HandshakeWriterSpecs
         Assert.Equal(HandshakeVectors.Request, Bytes.Text(w => HandshakeWriter.WriteRequest(w, Example)));
 
     [Fact]
-    public void A_lease_stands_ahead_of_the_last_line() =>
+    public void The_Lease_header_is_written_before_the_Protocol_header() =>
         Assert.Equal(
             HandshakeVectors.Request.Replace("Protocol:", "Lease:abc\r\nProtocol:", StringComparison.Ordinal),
             Bytes.Text(w => HandshakeWriter.WriteRequest(w, Example with { Lease = "abc" })));
 
     [Fact]
-    public void A_question_for_a_proof_stands_ahead_of_the_last_line() =>
+    public void The_Auth_header_is_written_before_the_Protocol_header() =>
         Assert.Equal(
             HandshakeVectors.Request.Replace("Protocol:", "Auth:operator\r\nProtocol:", StringComparison.Ordinal),
             Bytes.Text(w => HandshakeWriter.WriteRequest(w, Example with { Auth = AccessScope.Operator })));
 
     [Fact]
-    public void A_listener_proves_itself_behind_its_accept_line()
+    public void The_challenge_is_written_after_the_Accept_header_and_round_trips()
     {
         var challenge = new AccessChallenge("n", "p");
 
@@ -48,7 +48,7 @@ public class HandshakeWriterSpecs
             Bytes.Text(w => HandshakeWriter.WriteResponse(w, Example with { Host = "MyHost:1", Protocol = "cLUSTERS" })));
 
     [Fact]
-    public void A_refusal_is_two_lines_whatever_its_words() =>
+    public void Line_breaks_in_a_refusal_reason_are_replaced() =>
         Assert.Equal("CshBBrain\r\nError:no??Protocol:Clusters\r\n", Bytes.Text(w => HandshakeWriter.WriteRefusal(w, "no\r\nProtocol:Clusters")));
 
     [Fact]
@@ -69,7 +69,7 @@ public class HandshakeWriterSpecs
     [InlineData("ä", "abc")]
     [InlineData("h", "a b")] // no token
     [InlineData("h", "")]
-    public void What_cannot_stand_in_a_line_is_not_written(string host, string lease) =>
+    public void Writing_an_invalid_host_or_lease_throws(string host, string lease) =>
         Assert.ThrowsAny<ArgumentException>(() =>
             HandshakeWriter.WriteRequest(new ArrayBufferWriter<byte>(), Example with { Host = host, Lease = lease }));
 
@@ -78,7 +78,7 @@ public class HandshakeWriterSpecs
         Assert.ThrowsAny<ArgumentException>(() => HandshakeWriter.WriteRequest(new ArrayBufferWriter<byte>(), Example with { Key = "short" }));
 
     [Property]
-    public void What_is_written_is_read_again(ushort port, byte[] seed, bool cshBBrain, bool hex)
+    public void Any_request_and_its_response_round_trip(ushort port, byte[] seed, bool cshBBrain, bool hex)
     {
         ArgumentNullException.ThrowIfNull(seed);
         var lease = Convert.ToHexString(seed);

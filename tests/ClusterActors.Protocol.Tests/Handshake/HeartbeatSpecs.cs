@@ -6,7 +6,7 @@ namespace ClusterActors.Protocol.Tests.Handshake;
 public class HeartbeatSpecs
 {
     [Fact]
-    public void It_is_written_as_specified_and_read_again()
+    public void A_heartbeat_is_written_as_specified_and_round_trips()
     {
         Assert.Equal([0x81, 28, .. "clusteractors:heartbeat=2500"u8], Bytes.Written(w => Heartbeat.Write(w, Opcode.Text, TimeSpan.FromSeconds(2.5))));
         Assert.EndsWith("=60000", Bytes.Text(w => Heartbeat.Write(w, Opcode.Ping, TimeSpan.FromHours(1))), StringComparison.Ordinal);
@@ -23,7 +23,7 @@ public class HeartbeatSpecs
     [InlineData("clusteractors:heartbeat=-1", null)]
     [InlineData("clusteractors", null)]
     [InlineData("", null)]
-    public void A_spread_has_a_limit_and_everything_else_is_a_message(string payload, int? seconds)
+    public void The_spread_is_capped_at_60_seconds_and_a_malformed_payload_is_not_a_heartbeat(string payload, int? seconds)
     {
         Assert.Equal(seconds is not null, Heartbeat.TryRead(Bytes.Of(payload), out var spread));
         Assert.Equal(seconds ?? 0, spread.TotalSeconds);
@@ -36,7 +36,7 @@ public class HeartbeatSpecs
     [InlineData("301", null)]
     [InlineData("15s", null)]
     [InlineData("", null)]
-    public void It_is_asked_for_in_seconds_and_what_means_something_else_is_ignored(string value, int? seconds)
+    public void A_requested_interval_of_5_to_300_seconds_is_read_and_other_values_are_ignored(string value, int? seconds)
     {
         Assert.Equal(seconds, Heartbeat.ReadSeconds(Bytes.Of(value)));
         var head = $"GET /?heartbeat={value}&lease=abc HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: {HandshakeVectors.Key}\r\nSec-WebSocket-Version: 13\r\n\r\n";

@@ -41,7 +41,7 @@ public class NegotiateRequestSpecs
     [InlineData("Authorization: Bearer\r\n", "")]
     [InlineData("Authorization: Basic YTpi\r\n", null)]
     [InlineData("Authorization: Bearer added-by-a-proxy\r\nOrigin: https://a.example\r\n", null)]
-    public void The_redirect_hands_a_programs_token_back(string headers, string? expected)
+    public void The_redirect_returns_the_bearer_token_only_to_non_browser_clients(string headers, string? expected)
     {
         var response = Encoding.UTF8.GetString(Bytes.Written(output => Read("POST /chat/negotiate", headers).Negotiate!.WriteRedirect(output, Worker)));
 
@@ -52,7 +52,7 @@ public class NegotiateRequestSpecs
     [Theory]
     [InlineData("localhost:9090", "http://localhost:9101/chat?lease=L")]
     [InlineData("127.0.0.1:9090", "http://127.0.0.1:9101/chat?lease=L")]
-    public void A_page_keeps_its_name_for_this_machine_and_so_its_cookies(string host, string expected) =>
+    public void The_redirect_keeps_the_loopback_host_name_that_the_page_used(string host, string expected) =>
         Assert.Equal(expected, Read("POST /chat/negotiate", "Origin: http://localhost:5000\r\n", host).Negotiate!.UrlAt(Worker));
 
     [Theory]
@@ -78,7 +78,7 @@ public class NegotiateRequestSpecs
     [InlineData("OPTIONS /chat/negotiate", "", 426)] // a health check
     [InlineData("POST /chat/negotiate", "Origin: http://a\u0001b\r\n", 400)]
     [InlineData("OPTIONS /chat/negotiate", "Origin: http://a\r\nAccess-Control-Request-Method: POST\r\nAccess-Control-Request-Headers: ä\r\n", 400)]
-    public void Other_requests_are_not_taken_for_negotiate(string request, string headers, int status)
+    public void Other_requests_are_not_treated_as_negotiate_requests(string request, string headers, int status)
     {
         var refusal = Read(request, headers);
 

@@ -31,7 +31,7 @@ public class PageOriginSpecs
     [InlineData("capacitor://localhost", "127.0.0.1:9090", false)] // an application with a browser inside
     [InlineData("chrome-extension://abcdef", "127.0.0.1:9090", false)]
     [InlineData("file://", "127.0.0.1:9090", false)]
-    public void A_foreign_page_is_known_by_its_origin_and_by_whom_it_believes_to_talk_to(string origin, string host, bool isForeign) =>
+    public void A_foreign_page_is_detected_from_the_Origin_and_Host_headers(string origin, string host, bool isForeign) =>
         Assert.Equal(isForeign, new PageOrigin(origin, host, IsForwarded: false).IsForeignOn(9090));
 
     [Theory]
@@ -43,7 +43,7 @@ public class PageOriginSpecs
     [InlineData("Connection: Upgrade\r\nForwarded: for=10.0.0.7", false)]
     [InlineData("Connection: Upgrade\r\nVia: 1.1 proxy", false)]
     [InlineData("Connection: Upgrade\r\nX-Forwarded: 1", true)]
-    public void What_a_proxy_has_passed_on_came_from_no_browser_of_this_machine(string headers, bool isForeign)
+    public void A_request_forwarded_by_a_proxy_is_not_treated_as_a_foreign_page(string headers, bool isForeign)
     {
         var request = "GET / HTTP/1.1\r\nHost: 127.0.0.1:9090\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n" +
             $"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nOrigin: https://chat.example.com\r\n{headers}\r\n\r\n";

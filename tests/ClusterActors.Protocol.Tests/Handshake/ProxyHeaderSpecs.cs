@@ -57,7 +57,7 @@ public class ProxyHeaderSpecs
 
     [Theory]
     [MemberData(nameof(Good))]
-    public void It_names_the_client_wherever_it_is_cut(byte[] header, string? client)
+    public void A_valid_header_yields_the_client_address_however_the_input_is_split(byte[] header, string? client)
     {
         byte[] stream = [.. header, .. "GET /"u8];
         for (var length = 0; length <= stream.Length; length++)
@@ -75,7 +75,7 @@ public class ProxyHeaderSpecs
 
     [Theory]
     [MemberData(nameof(Bad))]
-    public void A_bad_one_is_refused_in_words(byte[] header, string part)
+    public void An_invalid_header_is_rejected_with_a_reason(byte[] header, string part)
     {
         Assert.Equal(ReadStatus.Violation, ProxyHeader.TryRead(header, out var read, out _, out var reason));
 
@@ -90,7 +90,7 @@ public class ProxyHeaderSpecs
     [InlineData("\r\n\r\nGET / HTTP/1.1\r\n")]
     [InlineData("PROXYTCP4 ")]
     [InlineData("\u0016\u0003\u0001")]
-    public void There_may_be_none(string opening)
+    public void Input_without_a_PROXY_header_is_not_consumed(string opening)
     {
         Assert.Equal(ReadStatus.Done, ProxyHeader.TryRead(Bytes.Of(opening), out var read, out var consumed, out _));
 
@@ -121,13 +121,13 @@ public class ProxyHeaderSpecs
         [InlineData("Forwarded: for=_hidden", "10.0.0.1:555")]
         [InlineData("Forwarded: for=1.1.1.1\r\nX-Forwarded-For: 203.0.113.7", "203.0.113.7:0")]
         [InlineData("X-Forwarded-For: 203.0.113.7\r\nForwarded: for=1.1.1.1", "203.0.113.7:0")]
-        public void The_last_address_that_is_no_proxy_of_ours_is_the_client(string headers, string client) =>
+        public void The_client_is_the_last_forwarded_address_that_is_not_a_trusted_proxy(string headers, string client) =>
             Assert.Equal(client, Find($"GET / HTTP/1.1\r\nHost: x\r\n{headers}\r\n\r\n", Proxy).ToString());
 
         [Theory]
         [InlineData("GET / HTTP/1.1\r\nX-Forwarded-For: 203.0.113.7\r\n", "10.0.0.1")] // not complete
         [InlineData("GET / HTTP/1.1\r\nX-Forwarded-For: 203.0.113.7\r\n\r\n", "192.0.2.1")] // not from a proxy of ours
-        public void Nobody_else_is_believed(string opening, string from)
+        public void Forwarded_addresses_are_ignored_from_an_untrusted_peer_or_an_incomplete_request(string opening, string from)
         {
             var remote = new IPEndPoint(IPAddress.Parse(from), 1);
 

@@ -12,7 +12,7 @@ public class WebSocketClientHandshakeSpecs
     private static readonly WebSocketRequest Request = new("127.0.0.1:17070", HandshakeVectors.Key, 15, "abc");
 
     [Fact]
-    public void What_it_asks_for_is_what_workers_take()
+    public void The_client_handshake_round_trips_with_the_server_reader_and_writer()
     {
         var text = Bytes.Text(w => WebSocketClientHandshake.WriteRequest(w, Request));
 
@@ -37,11 +37,11 @@ public class WebSocketClientHandshakeSpecs
     [InlineData("HTTP/1.1 101 Switching Protocols\r\nSec-WebSocket-Accept: x\r\n\r\n", "Sec-WebSocket-Accept does not match the key that was sent")]
     [InlineData("HTTP/1.1 404 Not Found\n\n", "the server responded with 'HTTP/1.1 404 Not Found'")]
     [InlineData("SSH-2.0-x\n", "the response is not HTTP")]
-    public void A_refusal_is_told_in_its_own_words(string answer, string reason) =>
+    public void A_failed_upgrade_is_reported_with_the_server_response_or_the_cause(string answer, string reason) =>
         Assert.Equal((ReadStatus.Violation, false, 0, reason), Read(answer));
 
     [Fact]
-    public void An_endless_head_is_refused() =>
+    public void A_response_head_over_the_size_limit_is_rejected() =>
         Assert.Equal("the response head exceeds 16384 bytes", Read($"HTTP/1.1 101 x\r\nA: {new string('a', 17000)}").Reason);
 
     private static (ReadStatus Status, bool IsCshBBrain, int Consumed, string? Reason) Read(string answer)

@@ -55,7 +55,7 @@ public class WebSocketUpgradeReaderSpecs
     }
 
     [Fact]
-    public void Each_prefix_needs_more_and_what_follows_is_left()
+    public void A_partial_request_needs_more_input_and_trailing_bytes_are_not_consumed()
     {
         for (var length = 0; length < Example.Length; length++)
             Assert.Equal(ReadStatus.NeedMore, Read(Example[..length]).Status);
@@ -81,7 +81,7 @@ public class WebSocketUpgradeReaderSpecs
     ];
 
     [Fact]
-    public void Cookies_of_other_applications_do_not_keep_a_browser_out()
+    public void A_request_with_32_KiB_of_cookies_is_accepted()
     {
         // What nginx takes by default: lines of up to 8 KiB, 33 KiB in all.
         var cookies = string.Concat(Enumerable.Range(0, 4).Select(i => $"Cookie: c{i}={new string('x', 8170)}\r\n"));
@@ -93,7 +93,7 @@ public class WebSocketUpgradeReaderSpecs
 
     [Theory]
     [MemberData(nameof(Accepted))]
-    public void Forms_that_are_allowed(string text) => Assert.Null(Read(text).Refusal);
+    public void Valid_variations_of_the_upgrade_request_are_accepted(string text) => Assert.Null(Read(text).Refusal);
 
     [Theory]
     [InlineData("/", "/", null)]
@@ -155,7 +155,7 @@ public class WebSocketUpgradeReaderSpecs
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public void Each_is_refused_with_its_status_and_in_words(string text, int status, string words)
+    public void An_invalid_request_is_rejected_with_its_HTTP_status_and_a_reason(string text, int status, string words)
     {
         var (read, upgrade, consumed, refusal) = Read(text);
 
@@ -181,7 +181,7 @@ public class WebSocketUpgradeReaderSpecs
         private static string Written(HttpRefusal refusal) => Bytes.Text(w => WebSocketWriter.WriteRefusal(w, refusal));
 
         [Fact]
-        public void A_plain_page_is_told_what_the_port_speaks() =>
+        public void A_plain_HTTP_request_receives_426_with_a_WebSocket_hint() =>
             Assert.Equal(
                 "HTTP/1.1 426 Upgrade Required\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nConnection: Upgrade, close\r\n" +
                 "Content-Type: text/plain; charset=utf-8\r\nContent-Length: 61\r\n\r\nThis port speaks WebSocket; open it with ws://, not http://.\n",
@@ -200,14 +200,14 @@ public class WebSocketUpgradeReaderSpecs
         }
 
         [Fact]
-        public void A_full_server_says_when_to_come_back() =>
+        public void A_full_server_replies_503_with_Retry_After() =>
             Assert.StartsWith(
                 "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 7\r\nConnection: close\r\n",
                 Written(HttpRefusal.ServerFull(7)),
                 StringComparison.Ordinal);
 
         [Fact]
-        public void Another_method_is_told_the_one_that_is_served() =>
+        public void An_unsupported_method_receives_an_Allow_header() =>
             Assert.Contains("\r\nAllow: GET, HEAD, OPTIONS\r\n", Written(Read(Change("GET", "PUT")).Refusal!), StringComparison.Ordinal);
 
         [Fact]

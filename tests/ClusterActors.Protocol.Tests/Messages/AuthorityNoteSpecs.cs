@@ -16,7 +16,7 @@ public class AuthorityNoteSpecs
     [Theory]
     [InlineData("n=7&action=60&epoch=3&seq=s")]
     [InlineData("seq=%73&n=%37&epoch=3&action=060")]
-    public void All_but_action_and_seq_are_its_values_in_the_order_they_came(string text)
+    public void Values_contain_all_parameters_except_action_and_seq_in_wire_order(string text)
     {
         var note = Read(Bytes.Of(text));
 
@@ -35,7 +35,7 @@ public class AuthorityNoteSpecs
     [Theory]
     [InlineData("action=59")]
     [InlineData("action=70")]
-    public void The_actions_around_it_are_others(string text)
+    public void Actions_59_and_70_are_not_authority_notes(string text)
     {
         _ = MessageReader.TryRead(Bytes.Of(text), out var message, out _);
 
@@ -48,7 +48,7 @@ public class AuthorityNoteSpecs
     [InlineData("action=64&n=1&n=2&seq=5", "parameter 'n' appears twice")]
     [InlineData("action=64&n&seq=5", "'n' is not name=value")]
     [InlineData("action=64&n=%4&seq=5", "n '%4' has a malformed escape")]
-    public void A_bad_one_is_answered_like_every_request(string text, string words)
+    public void A_malformed_note_is_rejected_as_a_bad_request_with_its_seq(string text, string words)
     {
         Assert.False(MessageReader.TryRead(Bytes.Of(text), out var message, out var refusal));
 
@@ -76,11 +76,11 @@ public class AuthorityNoteSpecs
     [Theory]
     [InlineData(59)]
     [InlineData(70)]
-    public void One_of_another_action_is_not_written(int action) =>
+    public void Writing_a_note_with_an_action_outside_60_to_69_throws(int action) =>
         Assert.Throws<ArgumentException>(() => MessageWriter.Write(new ArrayBufferWriter<byte>(), new AuthorityNote(action)));
 
     [Property]
-    public void Whatever_is_written_is_read_again(byte action, NonNull<string>[] values, NonNull<string> seq)
+    public void Any_note_round_trips(byte action, NonNull<string>[] values, NonNull<string> seq)
     {
         ArgumentNullException.ThrowIfNull(values);
         ArgumentNullException.ThrowIfNull(seq);

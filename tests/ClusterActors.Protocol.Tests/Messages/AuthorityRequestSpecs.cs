@@ -56,7 +56,7 @@ public class AuthorityRequestSpecs
 
     [Theory]
     [MemberData(nameof(Refusals))]
-    public void What_is_wrong_is_named_with_what_would_be_right(string text, string words)
+    public void An_invalid_request_is_rejected_with_the_expected_format_in_the_error(string text, string words)
     {
         Assert.False(MessageReader.TryRead(Bytes.Of(text + "&seq=5"), out var message, out var refusal));
 
@@ -68,14 +68,14 @@ public class AuthorityRequestSpecs
     [Theory]
     [InlineData("action=6&node=n&voters=&confirm=maybe")]
     [InlineData("zebra=1&node=%6E&action=006")]
-    public void What_only_another_action_has_is_ignored_and_the_order_is_free(string text)
+    public void Parameter_order_and_parameters_of_other_actions_are_ignored(string text)
     {
         Assert.True(MessageReader.TryRead(Bytes.Of(text), out var message, out var refusal), refusal?.Msg);
         Assert.Equal(new AuthorityMove { Node = "n" }, message);
     }
 
     [Fact]
-    public void A_readmission_has_no_parameter_that_could_be_wrong()
+    public void A_readmit_request_ignores_invalid_parameters_of_other_actions()
     {
         Assert.True(MessageReader.TryRead(Bytes.Of("action=72&node=&port=x"), out var message, out var refusal), refusal?.Msg);
         Assert.Equal(new ReadmitRequest(), message);
@@ -96,14 +96,14 @@ public class AuthorityRequestSpecs
     [InlineData("[2001:db8::1]:1")]
     [InlineData("manager-1.example.org:65535")]
     [InlineData("a_b:80")]
-    public void Addresses_of_voters(string address)
+    public void IPv4_IPv6_and_host_name_voter_addresses_are_accepted(string address)
     {
         Assert.True(MessageReader.TryRead(Bytes.Of($"action=71&voters={address}&confirm=1"), out var message, out var refusal), refusal?.Msg);
         Assert.Equal([address], ((ForceAuthorityRequest)message!).Voters);
     }
 
     [Property]
-    public void Whatever_is_written_is_read_again(ushort port, long epoch, NonNull<string> node, NonNull<string> by, bool order)
+    public void Any_authority_move_round_trips(ushort port, long epoch, NonNull<string> node, NonNull<string> by, bool order)
     {
         var who = Name(by.Get);
         var move = order

@@ -10,7 +10,7 @@ public class ClientPageSpecs
     private static Reply Answer(string clients, string count = "1", string more = "0") => Reply.Done(new("count", count), new("more", more), new("clients", clients));
 
     [Fact]
-    public void It_is_read_as_it_was_written()
+    public void A_client_page_round_trips()
     {
         var values = new ClientPage(7, [Ann, Ann with { User = null }], HasMore: true).ToValues();
 
@@ -21,7 +21,7 @@ public class ClientPageSpecs
     }
 
     [Fact]
-    public void A_name_is_cut_and_stays_on_one_line()
+    public void A_user_name_is_truncated_and_its_line_breaks_are_replaced()
     {
         Assert.True(ClientPage.TryRead(Reply.Done(new ClientPage(1, [Ann with { User = "a\n" + new string('b', 200) }], false).ToValues()), out var page, out _));
 
@@ -34,14 +34,14 @@ public class ClientPageSpecs
     [InlineData("""[{"id":-1,"address":"1.2.3.4:5"}]""", "clients[0]: id must be a whole number from 0")]
     [InlineData("""[{"id":1,"address":"here"}]""", "clients[0]: address 'here' must be an IP address and a port")]
     [InlineData("""[{"id":1,"address":"1.2.3.4:5","user":"a\nb"}]""", "clients[0]: user must have at most 128 characters, none of them a control character")]
-    public void What_is_wrong_is_named(string clients, string words)
+    public void An_invalid_client_list_is_rejected_with_a_reason(string clients, string words)
     {
         Assert.False(ClientPage.TryRead(Answer(clients), out _, out var reason));
         Assert.StartsWith(words, reason, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Numbers_must_be_there()
+    public void A_page_with_a_missing_or_invalid_count_or_more_flag_is_rejected()
     {
         Assert.False(ClientPage.TryRead(Answer("[]", count: "many"), out _, out _));
         Assert.False(ClientPage.TryRead(Answer("[]", more: "2"), out _, out _));

@@ -12,7 +12,7 @@ public class ClusterAnswerSpecs
     }
 
     [Fact]
-    public void It_comes_through()
+    public void A_cluster_answer_round_trips()
     {
         var written = new ClusterAnswer(["akka.tcp://f@a:1", "akka.tcp://f@b:2"], Forming: true);
 
@@ -23,7 +23,7 @@ public class ClusterAnswerSpecs
     }
 
     [Fact]
-    public void A_reply_without_a_cluster_knows_none()
+    public void A_reply_without_a_cluster_parameter_has_no_members()
     {
         Assert.True(ClusterAnswer.TryRead(Reply.Done(new Parameter("forming", "0")), out var read, out var reason), reason);
 
@@ -42,7 +42,7 @@ public class ClusterAnswerSpecs
     }
 
     [Fact]
-    public void A_failure_is_no_answer()
+    public void A_failure_reply_is_not_read_as_a_cluster_answer()
     {
         Assert.False(ClusterAnswer.TryRead(Reply.Failed(FailureCode.Internal, "it broke"), out _, out var reason));
         Assert.Equal("the reply is internal: it broke", reason);
@@ -63,7 +63,7 @@ public class ClusterAnswerSpecs
     [InlineData("action=70&cluster=a,b c", "cluster 'b c' must be addresses")]
     [InlineData("action=70&cluster=a%0Ab", "must be addresses")]
     [InlineData("action=70&cluster=%ff", "is not UTF-8")]
-    public void A_bad_list_is_refused_in_words(string text, string words) =>
+    public void An_invalid_member_list_is_rejected_with_a_reason(string text, string words) =>
         Assert.Contains(words, RefusalOf(text), StringComparison.Ordinal);
 
     [Fact]

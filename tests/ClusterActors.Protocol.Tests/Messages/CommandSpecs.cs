@@ -85,7 +85,7 @@ public class CommandSpecs
     [InlineData("action=2&count=1&port=x&on=maybe&drain=y")]
     [InlineData("count=01&zebra=1&action=002")]
     [InlineData("count=%31&action=2")]
-    public void What_only_another_action_has_is_ignored_and_the_order_is_free(string text)
+    public void Parameter_order_and_parameters_of_other_actions_are_ignored(string text)
     {
         Assert.True(MessageReader.TryRead(Bytes.Of(text), out var message, out var refusal), refusal?.Msg);
 
@@ -105,7 +105,7 @@ public class CommandSpecs
     }
 
     [Fact]
-    public void Names_of_128_bytes_are_taken_however_they_are_escaped()
+    public void Names_of_128_bytes_are_accepted_escaped_or_unescaped()
     {
         var name = new string('老', 42) + "ab";
         var escaped = string.Concat(Bytes.Of(name).Select(b => $"%{b:X2}"));
@@ -116,7 +116,7 @@ public class CommandSpecs
     }
 
     [Property]
-    public void Whatever_is_written_is_read_again(PositiveInt count, NonNegativeInt port, int? drain, long? epoch, byte which, NonNull<string> node, NonNull<string> by, NonNull<string> from, NonNull<string> run)
+    public void Any_command_request_round_trips(PositiveInt count, NonNegativeInt port, int? drain, long? epoch, byte which, NonNull<string> node, NonNull<string> by, NonNull<string> from, NonNull<string> run)
     {
         ArgumentNullException.ThrowIfNull(count);
         ArgumentNullException.ThrowIfNull(port);
@@ -167,5 +167,5 @@ public class CommandSpecs
 
     [Theory]
     [MemberData(nameof(Words))]
-    public void Each_has_the_words_of_the_console(ServerCommand command, string words) => Assert.Equal(words, command.ToWords());
+    public void Every_command_is_formatted_in_console_syntax(ServerCommand command, string words) => Assert.Equal(words, command.ToWords());
 }

@@ -6,7 +6,7 @@ namespace ClusterActors.Protocol.Tests.Messages;
 public class CshBBrainCompatSpecs
 {
     [Fact]
-    public void An_allocation_has_their_form() =>
+    public void An_allocation_is_written_in_the_CshBBrain_format() =>
         Assert.Equal("{ip:'1.2.3.4',port:7070}", Bytes.Text(w => CshBBrainCompat.WriteAllocation(w, "1.2.3.4", 7070)));
 
     [Fact]
@@ -16,7 +16,7 @@ public class CshBBrainCompatSpecs
     [Theory]
     [InlineData("{ip:'1.2.3.4',port:7070}", "1.2.3.4", 7070)]
     [InlineData("{ip:'::1',port:1}", "::1", 1)]
-    public void Their_allocation_is_read(string text, string ip, int port)
+    public void An_allocation_in_the_CshBBrain_format_is_read(string text, string ip, int port)
     {
         Assert.True(CshBBrainCompat.TryReadAllocation(Bytes.Of(text), out var readIp, out var readPort));
         Assert.Equal((ip, port), (readIp, readPort));
@@ -33,10 +33,10 @@ public class CshBBrainCompatSpecs
     [InlineData("{ip:'a',port:1")]
     [InlineData("{ip:'a b',port:1}")]
     [InlineData("action=1000&ip=1.2.3.4&port=1")]
-    public void Anything_else_is_none(string text) => Assert.False(CshBBrainCompat.TryReadAllocation(Bytes.Of(text), out _, out _));
+    public void A_malformed_allocation_is_rejected(string text) => Assert.False(CshBBrainCompat.TryReadAllocation(Bytes.Of(text), out _, out _));
 
     [Fact]
-    public void Only_lengths_their_reader_cannot_bear_are_padded_and_then_to_one_it_can()
+    public void Only_lengths_that_the_Java_reader_cannot_handle_are_padded_to_a_safe_length()
     {
         for (var length = 0; length <= 70_000; length++)
         {

@@ -24,7 +24,7 @@ public class ExchangeSpecs
     private static ExchangeRequest Text(string text) => new(true, Encoding.UTF8.GetBytes(text));
 
     [Fact]
-    public void Text_goes_in_a_text_message_and_bytes_behind_a_line()
+    public void Text_is_sent_as_a_parameter_and_binary_content_after_the_parameter_line()
     {
         Assert.Equal("action=31&seq=7&node=w-1&content=a%3Db %26 ü", Encoding.UTF8.GetString(Written(Text("a=b & ü") with { Seq = "7", Node = "w-1" }).Bytes));
         Assert.Equal(
@@ -55,7 +55,7 @@ public class ExchangeSpecs
         Assert.Contains(reason, Read(false, Encoding.UTF8.GetBytes($"action=31&seq=1&{parameters}&content=")).Refusal!.Msg, StringComparison.Ordinal);
 
     [Property]
-    public void What_is_written_is_read(NonNull<byte[]> content, NonNull<string> text, bool isText, bool isAnswer, byte use)
+    public void Any_request_or_answer_round_trips(NonNull<byte[]> content, NonNull<string> text, bool isText, bool isAnswer, byte use)
     {
         byte[] bytes = isText ? Encoding.UTF8.GetBytes(text.Get) : content.Get;
         Message message = isAnswer
@@ -102,7 +102,7 @@ public class ExchangeSpecs
     [InlineData(true, "action=9&a=b\n", "only action 31 may carry content")]
     [InlineData(true, "garbage", "only action 31 may carry content")]
     [InlineData(true, "", "only action 31 may carry content")]
-    public void A_bad_request_is_refused_in_words(bool isBinary, string text, string? words)
+    public void An_invalid_request_is_rejected_with_a_reason(bool isBinary, string text, string? words)
     {
         var (message, refusal) = Read(isBinary, Encoding.UTF8.GetBytes(text));
 
@@ -112,7 +112,7 @@ public class ExchangeSpecs
     }
 
     [Fact]
-    public void Bytes_that_are_said_to_be_text_must_be_UTF_8()
+    public void Binary_content_marked_as_text_must_be_UTF8()
     {
         var (_, refusal) = Read(true, [.. "action=31&seq=5&text=1\n"u8, 0xff]);
 
@@ -120,7 +120,7 @@ public class ExchangeSpecs
     }
 
     [Property]
-    public void Entries_come_through_a_page_and_a_page_that_is_cut_is_refused(NonNull<byte[]>[] values, NonNegativeInt cut)
+    public void An_entry_page_round_trips_and_truncation_is_detected(NonNull<byte[]>[] values, NonNegativeInt cut)
     {
         ArgumentNullException.ThrowIfNull(values);
         ArgumentNullException.ThrowIfNull(cut);

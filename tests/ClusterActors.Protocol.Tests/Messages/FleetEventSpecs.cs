@@ -17,7 +17,7 @@ public class FleetEventSpecs
     }
 
     [Fact]
-    public void In_a_view_it_has_all_its_members()
+    public void An_event_round_trips_in_a_view_with_all_its_fields()
     {
         Assert.Equal($"[{One}]", new ViewReply(0, null, 0, "m", []) { Events = [Command] }.ToReply().Find("events"));
         Assert.Equal([Command, Command with { By = null }], OverTheWire(Command, Command with { By = null }));
@@ -25,10 +25,10 @@ public class FleetEventSpecs
     }
 
     [Fact]
-    public void A_view_without_events_does_not_name_them() => Assert.Null(new ViewReply(0, null, 0, "m", []).ToReply().Find("events"));
+    public void A_view_without_events_omits_the_events_parameter() => Assert.Null(new ViewReply(0, null, 0, "m", []).ToReply().Find("events"));
 
     [Fact]
-    public void Every_kind_has_a_word_of_its_own()
+    public void Every_event_kind_has_a_unique_wire_name_and_round_trips()
     {
         var kinds = Enum.GetValues<FleetEventKind>();
 
@@ -37,7 +37,7 @@ public class FleetEventSpecs
     }
 
     [Fact]
-    public void Of_a_report_the_newest_32_are_written()
+    public void A_report_contains_only_the_newest_32_events()
     {
         var events = Enumerable.Range(0, 40).Select(i => new FleetEvent(0, FleetEventKind.Refused, "", $"{i}")).ToList();
         Assert.True(MessageReader.TryRead(Bytes.Of(Bytes.Text(w => MessageWriter.WriteReport(w, new ServerReport { Events = events }))), out var message, out _));
@@ -60,7 +60,7 @@ public class FleetEventSpecs
     public void A_text_stays_on_one_line() => Assert.Equal("a?b", Assert.Single(OverTheWire(Command with { Text = "a\nb" })).Text);
 
     [Fact]
-    public void Words_and_members_of_newer_servers_are_taken()
+    public void Unknown_kinds_and_fields_from_newer_servers_are_tolerated()
     {
         Assert.True(ViewReply.TryRead(View("""[{"kind":"dreamed","text":"x","new":[1]}]"""), out var view, out _));
 
@@ -76,7 +76,7 @@ public class FleetEventSpecs
     [InlineData("""[{"kind":"up","text":"x","by":""}]""", "events[0]: by '' must be 1-128 bytes")]
     [InlineData("""[{"kind":"up","text":"x","node":"a\nb"}]""", "events[0]: node 'a?b' must be 1-128 bytes")]
     [InlineData("""[{"kind":"up","text":"x","time":253402300800000}]""", "events[0]: time must be a whole number from 0 to 253402300799999")]
-    public void What_is_wrong_is_named(string events, string words)
+    public void An_invalid_event_list_is_rejected_with_a_reason(string events, string words)
     {
         Assert.False(ViewReply.TryRead(View(events), out _, out var reason));
         Assert.StartsWith(words, reason, StringComparison.Ordinal);
@@ -86,7 +86,7 @@ public class FleetEventSpecs
     }
 
     [Fact]
-    public void No_more_are_taken_than_there_may_be()
+    public void More_than_1000_events_in_a_view_or_32_in_a_report_are_rejected()
     {
         static string Many(int count) => $"[{string.Join(',', Enumerable.Repeat("""{"kind":"up","text":"x"}""", count))}]";
 
@@ -100,7 +100,7 @@ public class FleetEventSpecs
     [InlineData("-1")]
     [InlineData("")]
     [InlineData("all")]
-    public void A_view_is_asked_for_with_0_to_1000_of_them(string events)
+    public void A_view_request_with_an_event_count_outside_0_to_1000_is_rejected(string events)
     {
         Assert.False(MessageReader.TryRead(Bytes.Of($"action=9&seq=v&events={events}"), out _, out var refusal));
 

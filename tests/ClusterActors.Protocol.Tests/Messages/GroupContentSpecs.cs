@@ -24,7 +24,7 @@ public class GroupContentSpecs
 
     [Theory]
     [MemberData(nameof(Written))]
-    public void Each_content_has_its_bytes_and_no_part_of_them_is_one(GroupContent content, byte[] bytes)
+    public void Each_content_type_round_trips_and_truncated_or_padded_bytes_are_rejected(GroupContent content, byte[] bytes)
     {
         Assert.Equal(bytes, GroupCodec.Write(content));
         Assert.Equal(bytes, GroupCodec.Write(GroupCodec.Read(bytes)!));
@@ -38,13 +38,13 @@ public class GroupContentSpecs
     [InlineData(new byte[] { 3, 0, 1, 0xff })] // no UTF-8
     [InlineData(new byte[] { 2, 0, 0, 0, 0, 1, 0x7f, 0xff, 0xff, 0xff })] // more hashes than there are bytes
     [InlineData(new byte[] { 2, 0x80, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0 })] // a number below zero
-    public void What_is_malformed_is_nothing(byte[] bytes) => Assert.Null(GroupCodec.Read(bytes));
+    public void Malformed_content_is_read_as_null(byte[] bytes) => Assert.Null(GroupCodec.Read(bytes));
 
     [Property]
-    public void Any_bytes_are_read_without_harm(byte kind, byte[] bytes) => _ = GroupCodec.Read((byte[])[(byte)(kind % 8), .. bytes ?? []]);
+    public void Reading_arbitrary_bytes_does_not_throw(byte kind, byte[] bytes) => _ = GroupCodec.Read((byte[])[(byte)(kind % 8), .. bytes ?? []]);
 
     [Property]
-    public void What_is_written_is_read(NonNull<string>[] names, int count)
+    public void Member_lists_and_message_history_round_trip(NonNull<string>[] names, int count)
     {
         string[] users = [.. names.Select(name => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(name.Get)))];
         var read = GroupCodec.ReadMembers(GroupCodec.WriteMembers(count & int.MaxValue, users))!.Value;
@@ -56,7 +56,7 @@ public class GroupContentSpecs
     }
 
     [Fact]
-    public void The_hash_of_a_group_is_the_same_everywhere()
+    public void The_group_hash_matches_its_test_vector_and_differs_between_groups()
     {
         Assert.Equal(0x488c2471f4598fdbUL, GroupCodec.Hash("tea"));
         Assert.NotEqual(GroupCodec.Hash("tea"), GroupCodec.Hash("tee"));

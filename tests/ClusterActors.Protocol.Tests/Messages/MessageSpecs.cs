@@ -17,7 +17,7 @@ public class MessageSpecs
     public class On_the_wire
     {
         [Fact]
-        public void Every_message_has_its_bytes()
+        public void Every_message_is_written_as_its_golden_bytes()
         {
             foreach (var (message, text) in Examples.Golden)
                 Assert.Equal(text, Bytes.Text(w => MessageWriter.Write(w, message)));
@@ -31,7 +31,7 @@ public class MessageSpecs
         }
 
         [Fact]
-        public void Every_message_comes_through_frames_however_they_are_cut()
+        public void Every_message_is_read_from_frames_however_the_input_is_split()
         {
             foreach (var (message, text) in Examples.Golden)
             {
@@ -47,7 +47,7 @@ public class MessageSpecs
         }
 
         [Fact]
-        public void Only_the_first_row_goes_to_a_CshBBrain_manager() =>
+        public void A_report_for_a_CshBBrain_manager_contains_only_the_original_fields() =>
             Assert.Equal(
                 Examples.FullText[..Examples.FullText.IndexOf("&node", StringComparison.Ordinal)],
                 Bytes.Text(w => MessageWriter.WriteReport(w, Examples.Full, firstRowOnly: true)));
@@ -61,7 +61,7 @@ public class MessageSpecs
         }
 
         [Fact]
-        public void A_seq_that_no_reader_takes_is_not_written() =>
+        public void Writing_a_seq_longer_than_32_characters_throws() =>
             Assert.Throws<ArgumentException>(() => MessageWriter.Write(new ArrayBufferWriter<byte>(), new ViewRequest { Seq = new string('x', 33) }));
     }
 
@@ -71,7 +71,7 @@ public class MessageSpecs
         [InlineData("key=k&zebra=1&action=0&seq=3")] // action need not come first, unknown names are ignored
         [InlineData("seq=3&action=0000&key=%6b&Key=other&ACTION=9")] // any escape is decoded, names are case-sensitive
         [InlineData("action=0&key=k&explain=%30&seq=%33&empty=")]
-        public void What_a_reader_takes(string text) => Assert.Equal(new AllocateRequest("k") { Seq = "3" }, Read(text));
+        public void The_reader_accepts_any_parameter_order_escapes_and_unknown_names(string text) => Assert.Equal(new AllocateRequest("k") { Seq = "3" }, Read(text));
 
         [Fact]
         public void Values_are_split_first_and_decoded_after() =>
@@ -95,7 +95,7 @@ public class MessageSpecs
         }
 
         [Fact]
-        public void What_only_a_report_must_not_have_is_no_matter_elsewhere() =>
+        public void Invalid_report_parameters_are_ignored_in_other_actions() =>
             Assert.Equal(new ViewRequest { Seq = "3" }, Read("coreCount=x&port=-1&action=9&seq=3"));
 
         [Fact]
@@ -112,7 +112,7 @@ public class MessageSpecs
         [InlineData("99.99", 99.99)]
         [InlineData("007.5", 7.5)]
         [InlineData("0.000000000000001", 1e-15)]
-        public void Percentages(string text, double percent) => Assert.Equal(percent, ((ReportMessage)Read($"action=1&cpuUsage={text}")).Report.CpuUsage);
+        public void Percentages_from_0_to_100_are_parsed(string text, double percent) => Assert.Equal(percent, ((ReportMessage)Read($"action=1&cpuUsage={text}")).Report.CpuUsage);
 
         [Fact]
         public void The_largest_numbers_are_read()
@@ -198,7 +198,7 @@ public class MessageSpecs
 
         [Theory]
         [MemberData(nameof(Table))]
-        public void Each_is_answered_with_its_code_and_names_what_is_wrong(string text, string code, string? seq, string words)
+        public void An_invalid_message_is_rejected_with_its_failure_code_and_a_reason(string text, string code, string? seq, string words)
         {
             Assert.False(MessageReader.TryRead(Bytes.Of(text), out var message, out var refusal));
 
@@ -220,7 +220,7 @@ public class MessageSpecs
             Assert.False(MessageReader.TryRead([.. "action=0&key="u8, 0xc3, 0x28], out _, out _));
 
         [Fact]
-        public void At_most_64_parameters_are_taken()
+        public void More_than_64_parameters_are_rejected()
         {
             var text = "action=9" + string.Concat(Enumerable.Range(1, 63).Select(i => $"&p{i}="));
             Assert.IsType<ViewRequest>(Read(text));
@@ -229,7 +229,7 @@ public class MessageSpecs
         }
 
         [Fact]
-        public void At_most_1024_ports_are_taken()
+        public void More_than_1024_ports_are_rejected()
         {
             var ports = string.Join(',', Enumerable.Range(1, 1024));
             Assert.Equal(1024, ((ReportMessage)Read($"action=1&ports={ports}")).Report.Ports.Count);
@@ -237,7 +237,7 @@ public class MessageSpecs
         }
 
         [Fact]
-        public void A_mebibyte_of_ampersands_is_refused_at_once()
+        public void A_mebibyte_of_ampersands_is_rejected_at_the_first_empty_parameter()
         {
             var payload = new byte[1024 * 1024];
             payload.AsSpan().Fill((byte)'&');
@@ -249,14 +249,14 @@ public class MessageSpecs
     public class Round_trips
     {
         [Property]
-        public void Any_key_and_seq(NonNull<string> key, NonNull<string> seq, bool explain)
+        public void An_allocate_request_round_trips_with_any_key_and_seq(NonNull<string> key, NonNull<string> seq, bool explain)
         {
             var request = new AllocateRequest(Text(key.Get, 256) is { Length: > 0 } k ? k : null, explain) { Seq = Text(seq.Get, 32) };
             Assert.Equal(request, Read(Bytes.Text(w => MessageWriter.Write(w, request))));
         }
 
         [Property]
-        public void Any_report(NonNegativeInt[] counts, int? small, long? large, ushort percent, bool some, NonNull<string> node)
+        public void Any_report_round_trips(NonNegativeInt[] counts, int? small, long? large, ushort percent, bool some, NonNull<string> node)
         {
             ArgumentNullException.ThrowIfNull(counts);
             int Count(int i) => counts.Length == 0 ? 0 : counts[i % counts.Length].Get;
@@ -295,7 +295,7 @@ public class MessageSpecs
         }
 
         [Property]
-        public void Any_reply(NonNull<string>[] values, bool done, NonNull<string> msg)
+        public void Any_reply_round_trips(NonNull<string>[] values, bool done, NonNull<string> msg)
         {
             ArgumentNullException.ThrowIfNull(values);
             ArgumentNullException.ThrowIfNull(msg);

@@ -28,11 +28,11 @@ public class OriginViewSpecs
     }
 
     [Fact]
-    public void Existing_CshBBrain_managers_are_told_nothing_of_it() =>
+    public void A_report_for_a_CshBBrain_manager_omits_origins() =>
         Assert.DoesNotContain("origins", Bytes.Text(w => MessageWriter.WriteReport(w, new ServerReport { Origins = [Examples.Origin] }, firstRowOnly: true)), StringComparison.Ordinal);
 
     [Fact]
-    public void Of_too_many_the_worst_are_told_in_their_order()
+    public void Over_the_limit_the_least_healthy_origins_are_reported_in_their_original_order()
     {
         var origins = Enumerable.Range(0, 40).Select(i => new OriginView($"w-{i:00}", i % 10 == 9 ? OriginState.Degraded : OriginState.Serving)).ToList();
         origins[38] = new OriginView("w-38", OriginState.Broken);
@@ -45,7 +45,7 @@ public class OriginViewSpecs
     }
 
     [Fact]
-    public void Of_too_many_copies_likewise()
+    public void Over_the_limit_the_least_healthy_replicas_are_reported_in_their_original_order()
     {
         CopyView[] copies = [.. Enumerable.Range(0, 8).Select(i => new CopyView($"c-{i}", true, 0, 0, true)), new("late", true, 1, 5, true), new("new", false, 0, 0, true), new("away", true, 0, 0, false)];
 
@@ -65,7 +65,7 @@ public class OriginViewSpecs
         Assert.Equal(new string('y', 299), Assert.Single(OverTheWire(new OriginView("w", OriginState.Waiting) { Why = new string('y', 299) + "😀" })).Why);
 
     [Fact]
-    public void Words_and_members_of_newer_servers_are_taken()
+    public void Unknown_states_and_fields_from_newer_servers_are_tolerated()
     {
         var origin = Assert.Single(Read("""[{"origin":"w","state":"dreaming","acks":"some","new":{"a":[1]},"copies":[{"node":"c","new":1}]}]""").Origins);
 
@@ -86,7 +86,7 @@ public class OriginViewSpecs
     [InlineData("""[{"origin":"w","state":"serving","copies":[{"node":"c"},{}]}]""", "origins[0]: copies[1]: node must be a string")]
     [InlineData("""[{"origin":"w","state":"serving","copies":[{"node":"c","there":1}]}]""", "origins[0]: copies[0]: there must be true or false")]
     [InlineData("""[{"origin":"w","state":"serving","copies":[1,2,3,4,5,6,7,8,9]}]""", "origins[0]: copies must have at most 8 elements")]
-    public void What_is_wrong_is_named(string origins, string words)
+    public void An_invalid_origin_list_is_rejected_with_a_reason(string origins, string words)
     {
         Assert.False(MessageReader.TryRead(Bytes.Of("action=1&origins=" + origins), out _, out var refusal));
 
@@ -95,7 +95,7 @@ public class OriginViewSpecs
     }
 
     [Fact]
-    public void No_more_than_32_are_taken_and_no_reason_without_end()
+    public void More_than_32_origins_an_overlong_reason_or_deep_nesting_are_rejected()
     {
         var one = """{"origin":"w","state":"serving"}""";
         Assert.Equal(32, Read($"[{string.Join(',', Enumerable.Repeat(one, 32))}]").Origins.Count);

@@ -22,10 +22,10 @@ public class RegisterSpecs
     [InlineData("action=48&name=a&revision=1&value=%ff", "value '%ff' must be at most 4096 bytes of UTF-8")]
     [InlineData("action=73", "action 73 needs origin (the local store)")]
     [InlineData("action=73&origin=", "origin '' must be 1-128 bytes")]
-    public void A_bad_request_is_refused_in_words(string text, string words) => Assert.Contains(words, RefusalOf($"{text}&seq=5"), StringComparison.Ordinal);
+    public void An_invalid_request_is_rejected_with_a_reason(string text, string words) => Assert.Contains(words, RefusalOf($"{text}&seq=5"), StringComparison.Ordinal);
 
     [Fact]
-    public void A_value_has_4096_bytes_however_they_are_written()
+    public void A_value_is_limited_to_4096_bytes_before_escaping()
     {
         var longest = new string('\n', 4095) + "a";
         var written = Bytes.Written(w => MessageWriter.Write(w, new RegisterRequest("a") { Revision = 1, Value = longest }));
@@ -40,7 +40,7 @@ public class RegisterSpecs
 
     [Theory]
     [MemberData(nameof(Answers))]
-    public void An_answer_comes_through(RegisterReply answer)
+    public void A_register_reply_round_trips(RegisterReply answer)
     {
         ArgumentNullException.ThrowIfNull(answer);
         Assert.True(RegisterReply.TryRead(answer.ToReply(), out var read, out var reason), reason);
@@ -53,7 +53,7 @@ public class RegisterSpecs
     [InlineData("action=1000&revision=1", "revision 1 must have a value of at most 4096 bytes")]
     [InlineData("action=1000&revision=0&value=a", "revision 0 must have no value")]
     [InlineData("action=2000&code=timeout&msg=late&revision=1&value=a", "the reply is timeout: late")]
-    public void What_is_none_is_said_to_be_none(string text, string words)
+    public void An_invalid_or_failed_reply_is_rejected_with_a_reason(string text, string words)
     {
         Assert.True(MessageReader.TryRead(Bytes.Of(text), out var reply, out _));
 

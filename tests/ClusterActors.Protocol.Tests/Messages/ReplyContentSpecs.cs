@@ -20,7 +20,7 @@ public class ReplyContentSpecs
         ];
 
         [Fact]
-        public void An_allocation_comes_through()
+        public void An_allocation_round_trips()
         {
             Assert.True(AllocationReply.TryRead(OverTheWire(Examples.Allocation.ToReply()), out var allocation, out var reason), reason);
             Assert.Equal(Examples.Allocation, allocation);
@@ -29,14 +29,14 @@ public class ReplyContentSpecs
         [Theory]
         [InlineData(0)]
         [InlineData(long.MaxValue)]
-        public void The_epoch_of_the_authority_comes_through_when_it_is_told(long epoch)
+        public void The_leader_epoch_of_an_allocation_round_trips(long epoch)
         {
             Assert.True(AllocationReply.TryRead(OverTheWire((Examples.Allocation with { Epoch = epoch }).ToReply()), out var allocation, out var reason), reason);
             Assert.Equal(epoch, allocation!.Epoch);
         }
 
         [Fact]
-        public void Its_explanation_is_a_JSON_array()
+        public void The_explanation_of_an_allocation_round_trips_as_a_JSON_array()
         {
             var reply = (Examples.Allocation with { Explain = Candidates }).ToReply();
 
@@ -60,7 +60,7 @@ public class ReplyContentSpecs
         [InlineData("ip=1&port=1&node=n&lease=l&expires=1&explain={}", "explain must be a JSON array")]
         [InlineData("ip=1&port=1&node=n&lease=l&expires=1&explain=[1]", "explain[0]: it must be an object")]
         [InlineData("ip=1&port=1&node=n&lease=l&expires=1&explain=[{\"node\":\"a\",\"state\":\"best\",\"reason\":\"\"}]", "state must be up, late, unreachable, draining or gone")]
-        public void A_bad_one_is_named(string values, string words)
+        public void An_invalid_allocation_is_rejected_with_a_reason(string values, string words)
         {
             Assert.True(MessageReader.TryRead(Bytes.Of("action=1000&" + values), out var message, out _));
             Assert.False(AllocationReply.TryRead((Reply)message!, out _, out var reason));
@@ -68,7 +68,7 @@ public class ReplyContentSpecs
         }
 
         [Fact]
-        public void A_failure_is_none()
+        public void A_failure_reply_is_not_read_as_an_allocation()
         {
             Assert.False(AllocationReply.TryRead(Reply.Failed(FailureCode.NoCapacity, "all full"), out _, out var reason));
             Assert.Equal("the reply is no-capacity: all full", reason);
@@ -112,7 +112,7 @@ public class ReplyContentSpecs
         };
 
         [Fact]
-        public void Who_holds_authority_and_every_voter_come_through()
+        public void The_leader_and_all_voters_round_trip()
         {
             Assert.True(ViewReply.TryRead(OverTheWire(WithAuthority.ToReply()), out var read, out var reason), reason);
 
@@ -121,7 +121,7 @@ public class ReplyContentSpecs
         }
 
         [Fact]
-        public void Written_at_once_they_say_the_same_as_by_way_of_a_reply()
+        public void Writing_a_view_directly_is_equivalent_to_writing_it_through_a_reply()
         {
             const string Unusual = "a=b&c='+' 100% 老\n";
             var view = WithAuthority with { Nodes = [WithAuthority.Nodes[0] with { Notes = [Unusual] }, WithAuthority.Nodes[1]] };
@@ -136,7 +136,7 @@ public class ReplyContentSpecs
         }
 
         [Fact]
-        public void They_stand_before_the_nodes_and_what_is_not_known_is_left_out() =>
+        public void Leader_and_voters_are_written_before_the_nodes_and_unknown_values_are_omitted() =>
             Assert.StartsWith(
                 "action=1000&count=2&authority=m-1&epoch=7&manager=m-2&holder=10.0.0.7:9292&since=1234&why=two of three voters %26 \"more\" do not answer" +
                 """&voters=[{"address":"10.0.0.7:9292","node":"box-9292","linked":true,"seen":120,"promised":7,"admitted":true,"silent":0,"lease":2400""" +
@@ -159,7 +159,7 @@ public class ReplyContentSpecs
         [InlineData("voters", """[{"address":"a:1","holder":"::1"}]""", "voters[0]: holder '::1' must be host:port")]
         [InlineData("voters", """[{"address":"a:1","new":{"b":[1]},"node":null,"linked":null,"seen":null}]""", null)]
         [InlineData("voters", "[]", null)]
-        public void What_is_wrong_with_them_is_named(string name, string value, string? words)
+        public void Invalid_leader_or_voter_parameters_are_rejected_with_a_reason(string name, string value, string? words)
         {
             var reply = Reply.Done(new("count", "0"), new("epoch", "0"), new("manager", "m"), new("nodes", "[]"), new(name, value));
 
@@ -169,7 +169,7 @@ public class ReplyContentSpecs
         }
 
         [Fact]
-        public void At_most_16_voters_are_taken()
+        public void More_than_16_voters_are_rejected()
         {
             var view = View with { Nodes = [], Voters = [.. Enumerable.Range(1, 16).Select(port => new VoterView($"a:{port}"))] };
 
@@ -179,7 +179,7 @@ public class ReplyContentSpecs
         }
 
         [Fact]
-        public void Where_clients_connect_comes_through_whole()
+        public void The_client_URLs_of_a_node_round_trip()
         {
             string[] urls = ["wss://chat.example.com/1?a=b&c='+'", "ws://[::1]:9091/"];
             var view = View with { Nodes = [View.Nodes[0] with { Report = View.Nodes[0].Report with { Urls = urls } }] };
@@ -200,11 +200,11 @@ public class ReplyContentSpecs
                 View.ToReply().Find("nodes"));
 
         [Fact]
-        public void Everything_else_is_parameters() =>
+        public void View_fields_other_than_nodes_are_written_as_plain_parameters() =>
             Assert.StartsWith("action=1000&seq=s&count=2&authority=m-1&epoch=7&manager=m-2&nodes=[", Bytes.Text(w => MessageWriter.Write(w, View.ToReply("s"))), StringComparison.Ordinal);
 
         [Fact]
-        public void A_view_comes_through()
+        public void A_view_round_trips()
         {
             Assert.True(ViewReply.TryRead(OverTheWire(View.ToReply()), out var read, out var reason), reason);
 
@@ -221,7 +221,7 @@ public class ReplyContentSpecs
         [Theory]
         [InlineData(0)]
         [InlineData(17)]
-        public void Outstanding_leases_come_through_when_they_are_told(int leases)
+        public void The_optional_outstanding_lease_count_round_trips(int leases)
         {
             var reply = (View with { Nodes = [View.Nodes[0] with { OutstandingLeases = leases }, View.Nodes[1]] }).ToReply();
 
@@ -235,7 +235,7 @@ public class ReplyContentSpecs
         [InlineData(MemberState.Unreachable, "unreachable")]
         [InlineData(MemberState.Leaving, "leaving")]
         [InlineData(MemberState.None, "none")]
-        public void What_the_Akka_cluster_says_comes_through_when_it_is_told(MemberState member, string word)
+        public void The_optional_Akka_member_state_round_trips(MemberState member, string word)
         {
             var reply = (View with { Nodes = [View.Nodes[0] with { Member = member }, View.Nodes[1]] }).ToReply();
 
@@ -245,7 +245,7 @@ public class ReplyContentSpecs
         }
 
         [Fact]
-        public void There_may_be_no_authority_and_no_server()
+        public void A_view_without_leader_and_servers_round_trips()
         {
             var empty = new ViewReply(0, null, 0, "m", []);
             Assert.True(ViewReply.TryRead(OverTheWire(empty.ToReply()), out var read, out var reason), reason);
@@ -278,7 +278,7 @@ public class ReplyContentSpecs
         }
 
         [Fact]
-        public void JSON_nested_without_end_is_refused() =>
+        public void Deeply_nested_JSON_is_rejected() =>
             Assert.False(ViewReply.TryRead(Reply.Done(new("count", "1"), new("epoch", "0"), new("manager", "m"), new("nodes", new string('[', 100_000))), out _, out _));
     }
 }

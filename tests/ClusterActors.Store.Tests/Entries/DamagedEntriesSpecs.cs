@@ -44,7 +44,7 @@ public sealed class DamagedEntriesSpecs : IDisposable
     [InlineData(0.5)]
     [InlineData(0.9)]
     [InlineData(1)]
-    public void A_changed_byte_of_a_table_is_found_when_it_is_opened(double at)
+    public void A_corrupt_byte_in_a_table_is_detected_on_open(double at)
     {
         var file = FileOf("*.sst");
         Flip(file, at);
@@ -53,7 +53,7 @@ public sealed class DamagedEntriesSpecs : IDisposable
     }
 
     [Fact]
-    public void Without_verification_a_changed_byte_is_found_when_it_is_read_and_never_passes_for_an_end()
+    public void Without_verification_on_open_a_corrupt_byte_throws_on_read()
     {
         Flip(FileOf("*.sst"), 0.5);
         using var store = EntryStore.Open(_directory, Unverified);
@@ -69,7 +69,7 @@ public sealed class DamagedEntriesSpecs : IDisposable
     }
 
     [Fact]
-    public void A_table_that_is_gone_or_too_short_is_named()
+    public void A_missing_or_truncated_table_is_reported_with_its_path()
     {
         var file = FileOf("*.sst");
         var bytes = File.ReadAllBytes(file);
@@ -81,7 +81,7 @@ public sealed class DamagedEntriesSpecs : IDisposable
     }
 
     [Fact]
-    public void A_table_in_a_form_of_the_future_is_no_damage()
+    public void A_table_in_a_newer_format_is_reported_as_newer_and_not_as_damaged()
     {
         // The version stands in front of the last eight bytes.
         var file = FileOf("*.sst");
@@ -103,10 +103,10 @@ public sealed class DamagedEntriesSpecs : IDisposable
     [InlineData("Corruption: block checksum mismatch in 000012.sst", typeof(EntriesDamagedException))]
     [InlineData("IO error: No such file or directory: While open a file: 000012.sst", typeof(EntriesDamagedException))]
     [InlineData("IO error: No space left on device", typeof(EntriesFailedException))]
-    public void What_RocksDB_says_tells_what_to_do(string said, Type expected) => Assert.IsType(expected, Rocks.Translate("open", _directory, said));
+    public void RocksDB_errors_are_translated_to_the_matching_exception_type(string said, Type expected) => Assert.IsType(expected, Rocks.Translate("open", _directory, said));
 
     [Fact]
-    public void The_manifest_is_checked()
+    public void A_corrupt_or_missing_manifest_is_reported_as_damage()
     {
         var file = FileOf("MANIFEST-*");
         Flip(file, 0.5);
@@ -117,7 +117,7 @@ public sealed class DamagedEntriesSpecs : IDisposable
     }
 
     [Fact]
-    public void The_file_that_names_the_manifest_is_checked_and_nothing_new_is_begun_without_it()
+    public void An_empty_or_missing_CURRENT_file_is_damage_and_prevents_creating_a_new_store()
     {
         var file = Path.Combine(_directory, "CURRENT");
         File.WriteAllText(file, "");
@@ -130,7 +130,7 @@ public sealed class DamagedEntriesSpecs : IDisposable
     }
 
     [Fact]
-    public void Where_there_is_nothing_nothing_is_opened()
+    public void Opening_a_missing_store_throws_with_its_path()
     {
         var directory = Path.Combine(_files.Root, "nothing");
 
@@ -139,7 +139,7 @@ public sealed class DamagedEntriesSpecs : IDisposable
     }
 
     [Fact]
-    public void One_that_is_open_already_is_not_damaged()
+    public void Opening_a_store_twice_fails_without_reporting_damage()
     {
         using var store = EntryStore.Open(_directory, Options);
 
@@ -148,6 +148,6 @@ public sealed class DamagedEntriesSpecs : IDisposable
     }
 
     [Fact]
-    public void A_directory_that_cannot_be_created_is_named() =>
+    public void Create_throws_if_the_directory_cannot_be_created() =>
         Assert.Throws<EntriesFailedException>(() => EntryStore.Create(Path.Combine(_files.Write("file", "x"), "entries"), Options));
 }

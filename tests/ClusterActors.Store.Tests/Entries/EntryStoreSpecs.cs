@@ -55,10 +55,10 @@ public sealed class EntryStoreSpecs : IDisposable
     private string? Value(string key) => _store.Get(Bytes(key)) is { } entry ? Text(entry.Value) : null;
 
     [Fact]
-    public void A_new_one_is_empty() => Assert.Equal((LogPoint.Beginning, 0, null), (_store.Applied, All(_store).Length, Value("a")));
+    public void A_new_store_is_empty() => Assert.Equal((LogPoint.Beginning, 0, null), (_store.Applied, All(_store).Length, Value("a")));
 
     [Fact]
-    public void What_is_applied_is_found_with_its_version()
+    public void Applied_entries_are_read_with_their_versions()
     {
         _store.Apply("a=1", "b=2@500");
         _store.Apply("a=3", "-b", "term", "c=");
@@ -71,7 +71,7 @@ public sealed class EntryStoreSpecs : IDisposable
     }
 
     [Fact]
-    public void The_largest_entry_there_can_be_is_found()
+    public void An_entry_with_the_maximum_key_and_value_size_can_be_read()
     {
         var key = new byte[RecordLimits.MaxKeyBytes];
         var value = new byte[RecordLimits.MaxValueBytes];
@@ -89,7 +89,7 @@ public sealed class EntryStoreSpecs : IDisposable
     }
 
     [Fact]
-    public void Records_that_were_applied_are_left_out_and_a_gap_is_refused()
+    public void Already_applied_records_are_skipped_and_a_gap_is_rejected()
     {
         _store.Apply(Group(1, "a=1", "b=2"));
         _store.Apply(Group(1, "a=other", "b=other"));
@@ -104,7 +104,7 @@ public sealed class EntryStoreSpecs : IDisposable
     }
 
     [Fact]
-    public void What_was_flushed_is_there_after_a_crash_and_what_was_not_is_gone_with_its_mark()
+    public void A_crash_keeps_flushed_entries_and_rolls_the_applied_point_back_to_the_flush()
     {
         _store.Apply("a=1", "b=2");
         Assert.Equal(LogPoint.Beginning, _store.Flushed);
@@ -121,7 +121,7 @@ public sealed class EntryStoreSpecs : IDisposable
     }
 
     [Fact]
-    public void However_much_is_written_the_mark_is_that_of_the_entries()
+    public void After_a_crash_under_heavy_writes_the_applied_point_matches_the_entries()
     {
         // Far more than the write buffers take, so that files are written meanwhile.
         var value = new string('v', 2000);
@@ -159,7 +159,7 @@ public sealed class EntryStoreSpecs : IDisposable
     [InlineData(100, 1)]
     [InlineData(100, 20)]
     [InlineData(100, 1000)]
-    public void Page_after_page_every_key_is_listed_once(int limit, int maxBytes)
+    public void Paging_lists_every_key_exactly_once(int limit, int maxBytes)
     {
         _store.Apply([.. Enumerable.Range(10, 50).Select(n => $"key-{n}=")]);
         var keys = new List<string>();
@@ -178,7 +178,7 @@ public sealed class EntryStoreSpecs : IDisposable
     }
 
     [Fact]
-    public void What_has_ended_is_not_listed_and_found_among_the_expired_the_longest_ended_first()
+    public void Expired_entries_are_hidden_from_List_and_returned_by_Expired_oldest_first()
     {
         _store.Apply("a=@300", "b=@100", "c=", "d=@200");
 
@@ -193,7 +193,7 @@ public sealed class EntryStoreSpecs : IDisposable
     }
 
     [Fact]
-    public void An_expiry_that_was_replaced_is_forgotten_in_the_same_group_and_in_later_ones_and_after_a_restart()
+    public void A_replaced_expiry_is_dropped_within_a_group_across_groups_and_after_a_restart()
     {
         _store.Apply("a=@100", "b=@100", "c=@100", "c=@150", "d=@100", "-d", "d=@300");
         _store.Apply("a=@200", "b=");
@@ -210,7 +210,7 @@ public sealed class EntryStoreSpecs : IDisposable
     }
 
     [Fact]
-    public void A_view_shows_what_was_whatever_is_applied_meanwhile()
+    public void A_view_does_not_see_later_changes()
     {
         _store.Apply("a=1", "b=2");
         using var view = _store.OpenView();
@@ -226,7 +226,7 @@ public sealed class EntryStoreSpecs : IDisposable
     }
 
     [Fact]
-    public void A_checkpoint_is_a_store_of_its_own_with_its_mark()
+    public void A_checkpoint_is_an_independent_store_with_its_own_applied_point()
     {
         _store.Apply("a=1", "b=2@7");
         var target = Path.Combine(_files.Root, "checkpoint");
@@ -275,7 +275,7 @@ public sealed class EntryStoreSpecs : IDisposable
     }
 
     [Fact]
-    public void What_is_no_snapshot_is_not_taken_in()
+    public void Load_rejects_invalid_snapshot_data_and_a_store_with_applied_records()
     {
         Assert.Throws<ArgumentException>(() => _store.Load(Group(1, "-a").Bytes));
         Assert.Throws<ArgumentException>(() => _store.Load(Group(1, "a=1").Bytes[..^1]));
@@ -285,7 +285,7 @@ public sealed class EntryStoreSpecs : IDisposable
     }
 
     [Fact]
-    public void The_hash_of_a_range_depends_on_all_that_is_in_it_and_nothing_else()
+    public void A_range_hash_changes_only_when_an_entry_in_the_range_changes()
     {
         _store.Apply([.. Enumerable.Range(10, 20).Select(n => $"k{n}={n}@5")]);
         using var before = _store.OpenView();
@@ -309,7 +309,7 @@ public sealed class EntryStoreSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Reads_on_other_threads_end_well_when_the_store_is_closed()
+    public async Task Concurrent_reads_fail_with_ObjectDisposedException_when_the_store_is_closed()
     {
         _store.Apply([.. Enumerable.Range(0, 1000).Select(n => $"key-{n}={n}")]);
         var view = _store.OpenView();

@@ -16,7 +16,7 @@ public sealed class RocksLibrarySpecs : IDisposable
         Assert.Contains("rocksdb", Refusal(Path.Combine(_files.Root, "a"), Path.Combine(_files.Root, "b")), StringComparison.Ordinal);
 
     [Fact]
-    public void A_file_that_is_no_library_is_named_with_what_the_system_says_of_it()
+    public void An_invalid_library_file_is_reported_with_its_path()
     {
         var file = _files.Write("librocksdb.so", "no library");
 

@@ -14,7 +14,7 @@ public sealed class DurableFileSpecs : IDisposable
     private string Directory => Path.GetDirectoryName(_file.FilePath)!;
 
     [Fact]
-    public void Without_a_file_there_is_nothing_to_read_and_nothing_is_created()
+    public void A_missing_file_reads_as_null_and_nothing_is_created()
     {
         _file.Settle();
 
@@ -23,7 +23,7 @@ public sealed class DurableFileSpecs : IDisposable
     }
 
     [Fact]
-    public void What_is_written_last_is_read_and_nothing_else_is_left()
+    public void Read_returns_the_last_write_and_no_temporary_file_remains()
     {
         _file.Write("first"u8);
         _file.Write("2nd"u8);
@@ -34,7 +34,7 @@ public sealed class DurableFileSpecs : IDisposable
     }
 
     [Fact]
-    public void What_a_crash_left_half_written_does_no_harm()
+    public void A_temporary_file_left_by_a_crash_is_ignored_and_replaced()
     {
         _file.Write("old"u8);
         File.WriteAllText(_file.FilePath + ".tmp", "newer and longer than what comes");
@@ -66,7 +66,7 @@ public sealed class DurableFileSpecs : IDisposable
     }
 
     [Fact]
-    public void Where_a_file_stands_in_the_place_of_the_directory_nothing_can_be_written()
+    public void Write_throws_if_a_file_has_the_name_of_a_parent_directory()
     {
         _files.Write("a", "no directory");
 
@@ -74,7 +74,7 @@ public sealed class DurableFileSpecs : IDisposable
     }
 
     [Fact]
-    public void What_is_set_aside_is_kept_under_the_first_free_number()
+    public void SetAside_renames_the_file_with_the_first_free_number()
     {
         _file.Write("one"u8);
         var first = _file.SetAside();

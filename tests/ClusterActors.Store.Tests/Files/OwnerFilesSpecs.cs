@@ -26,7 +26,7 @@ public sealed class OwnerFilesSpecs : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public void Directories_that_are_created_are_closed_to_others_and_those_that_are_there_stay_as_they_are()
+    public void New_directories_are_private_and_existing_directories_keep_their_mode()
     {
         OwnerFiles.CreateDirectory(In("a", "b", "c"));
 
@@ -35,7 +35,7 @@ public sealed class OwnerFilesSpecs : IDisposable
     }
 
     [Fact]
-    public void A_file_is_closed_to_others_also_where_an_open_one_was_left_over()
+    public void A_created_file_is_private_even_if_it_replaces_a_world_readable_file()
     {
         var path = _files.Write("left.tmp", "old");
         File.SetUnixFileMode(path, OpenFile);
@@ -47,7 +47,7 @@ public sealed class OwnerFilesSpecs : IDisposable
     }
 
     [Fact]
-    public void Everything_that_a_store_writes_is_closed_to_others_or_in_a_directory_that_is()
+    public void No_file_of_a_store_is_readable_by_other_users()
     {
         new DurableFile(In("node", "ballot.json"), 10).Write("x"u8);
         OriginLog.Create(In("node", "log"), new LogOptions(), LogPoint.Beginning).Dispose();
@@ -61,7 +61,7 @@ public sealed class OwnerFilesSpecs : IDisposable
     }
 
     [Fact]
-    public void Others_read_what_they_may_where_they_can_get_to_it()
+    public void IsOpenToOthers_requires_a_world_readable_file_in_accessible_directories()
     {
         var path = _files.Write("shared/secret", "x");
         File.SetUnixFileMode(In("shared"), OpenDirectory);

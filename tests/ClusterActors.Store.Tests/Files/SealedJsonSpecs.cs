@@ -46,7 +46,7 @@ public sealed class SealedJsonSpecs : IDisposable
     }
 
     [Fact]
-    public void What_is_written_is_found()
+    public void A_value_is_missing_before_it_is_written_and_round_trips_afterwards()
     {
         Assert.IsType<Stored<Kept>.Missing>(Load());
 
@@ -56,7 +56,7 @@ public sealed class SealedJsonSpecs : IDisposable
     }
 
     [Fact]
-    public void A_flipped_bit_and_a_cut_anywhere_are_seen()
+    public void A_flipped_bit_or_truncation_at_any_position_is_reported_as_damage()
     {
         var whole = Write(Example);
         for (var at = 0; at < whole.Length; at++)
@@ -71,7 +71,7 @@ public sealed class SealedJsonSpecs : IDisposable
     }
 
     [Fact]
-    public void What_a_newer_version_has_written_is_not_damaged()
+    public void A_file_from_a_newer_version_is_reported_as_unreadable_with_the_cause()
     {
         var newer = Encoding.UTF8.GetString(Write(Example)).Replace("\"format\": 1", "\"format\": 2,\n  \"more\": {}", StringComparison.Ordinal);
         var seal = newer.LastIndexOf('"') - 64;
@@ -92,7 +92,7 @@ public sealed class SealedJsonSpecs : IDisposable
     [InlineData("\"list\": [", "\"list\": 1, \"other\": [", "list must be a Array")]
     [InlineData("\"text\": \"seven\"", "\"text\": \"eight\"", "its sha256 does not match its content: the file was edited or is corrupt")]
     [InlineData("\"format\": 1", "\"format\": 2", "its format is 2, but this version supports 1")]
-    public void What_is_wrong_is_named(string good, string bad, string reason)
+    public void Invalid_content_is_reported_as_damage_with_a_reason(string good, string bad, string reason)
     {
         var text = Encoding.UTF8.GetString(Write(Example));
         Assert.Contains(good, text, StringComparison.Ordinal);

@@ -20,7 +20,7 @@ public class CrashSpecs
     }
 
     [Fact]
-    public void What_was_synced_is_found_whatever_happens_and_the_rest_is_a_beginning_of_what_was_written()
+    public void After_any_crash_the_log_contains_all_synced_records_and_a_prefix_of_the_rest()
     {
         for (var seed = 0; seed < Seeds; seed++)
         {

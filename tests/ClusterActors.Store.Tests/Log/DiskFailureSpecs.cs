@@ -55,7 +55,7 @@ public class DiskFailureSpecs
     [InlineData("sync names")]
     [InlineData("sync")]
     [InlineData("write")]
-    public void A_disk_that_is_full_when_a_file_is_begun_leaves_the_log_as_it_was(string operation)
+    public void A_full_disk_during_segment_creation_leaves_the_log_unchanged(string operation)
     {
         var last = _log.Index.Last;
         _disk.Fails = failing => failing == operation;
@@ -70,7 +70,7 @@ public class DiskFailureSpecs
     }
 
     [Fact]
-    public void A_disk_that_has_no_room_for_a_new_file_is_tried_again_with_the_next_group()
+    public void Segment_creation_that_failed_for_lack_of_space_is_retried_on_a_later_append()
     {
         _disk.Fails = operation => operation == "create";
         Assert.Throws<LogNoRoomException>(() => _log.Append(Next(_log, valueBytes: 2000)));
@@ -88,7 +88,7 @@ public class DiskFailureSpecs
     }
 
     [Fact]
-    public void A_mark_that_cannot_be_written_fails_the_log_like_a_record()
+    public void A_failed_mark_write_fails_the_log()
     {
         _log.Flush();
         _log.Append(Next(_log));
@@ -100,7 +100,7 @@ public class DiskFailureSpecs
     }
 
     [Fact]
-    public void Records_that_the_disk_changed_are_not_handed_out()
+    public void Reading_corrupt_records_throws_LogDamagedException()
     {
         var (name, file) = _disk.Files.Single();
         using var log = LogExamples.Opened(OriginLog.Open(_disk, LogExamples.Small, 6));

@@ -34,7 +34,7 @@ public sealed class OriginLogSpecs : IDisposable
     }
 
     [Fact]
-    public void A_new_one_is_empty_and_the_first_record_is_number_1()
+    public void A_new_log_is_empty_and_its_first_record_has_sequence_1()
     {
         Assert.Equal((LogPoint.Beginning, LogPoint.Beginning, 0L), (_log.Index.Base, _log.Index.Last, _log.Index.Durable));
         Assert.Null(_log.ReadFrom(1, 1000));
@@ -47,14 +47,14 @@ public sealed class OriginLogSpecs : IDisposable
     }
 
     [Fact]
-    public void Where_there_is_none_it_is_missing_and_where_there_is_one_none_is_created()
+    public void Open_reports_a_missing_log_and_Create_rejects_an_existing_log()
     {
         Assert.IsType<LogOpening.Missing>(OriginLog.Open(Path.Combine(_files.Root, "nowhere"), LogExamples.Small, 0));
         Assert.Throws<InvalidOperationException>(() => OriginLog.Create(_directory, LogExamples.Small, LogPoint.Beginning));
     }
 
     [Fact]
-    public void What_is_appended_is_read_before_and_after_it_is_synced_and_after_it_is_opened_again()
+    public void Appended_records_are_readable_before_sync_after_sync_and_after_reopening()
     {
         var group = LogExamples.Group(1, 5);
 
@@ -74,7 +74,7 @@ public sealed class OriginLogSpecs : IDisposable
     [InlineData(300)]
     [InlineData(5000)]
     [InlineData(int.MaxValue)]
-    public void Records_are_read_over_the_ends_of_files_as_much_as_is_asked_for_and_one_at_least(int maxBytes)
+    public void Reads_span_segments_respect_the_byte_limit_and_return_at_least_one_record(int maxBytes)
     {
         using var written = new MemoryStream();
         for (var i = 0; i < 40; i++)
@@ -114,7 +114,7 @@ public sealed class OriginLogSpecs : IDisposable
     }
 
     [Fact]
-    public void A_group_that_is_larger_than_a_file_gets_one_of_its_own_and_is_whole()
+    public void A_group_larger_than_a_segment_is_stored_whole_in_its_own_segment()
     {
         var before = Fill(2);
         var group = LogExamples.Group(7, 3, RecordLimits.MaxValueBytes);
@@ -129,7 +129,7 @@ public sealed class OriginLogSpecs : IDisposable
     }
 
     [Fact]
-    public void A_first_group_that_is_larger_than_a_file_takes_the_place_of_the_empty_one()
+    public void A_first_group_larger_than_a_segment_replaces_the_empty_segment()
     {
         var group = LogExamples.Group(1, 1, 10_000);
 
@@ -142,7 +142,7 @@ public sealed class OriginLogSpecs : IDisposable
     }
 
     [Fact]
-    public void A_file_is_as_long_as_it_was_set_and_zero_behind_its_end()
+    public void A_segment_file_has_the_configured_size_and_is_zero_filled_after_its_records()
     {
         Fill(1);
         _log.Flush();
@@ -171,7 +171,7 @@ public sealed class OriginLogSpecs : IDisposable
     }
 
     [Fact]
-    public void Files_that_are_not_needed_are_dropped_whole_and_the_newest_stays()
+    public void DropBefore_deletes_whole_segments_and_keeps_the_newest()
     {
         Fill(groups: 40);
         var last = _log.Index.Last;
@@ -193,7 +193,7 @@ public sealed class OriginLogSpecs : IDisposable
     }
 
     [Fact]
-    public void One_that_follows_a_snapshot_begins_behind_it()
+    public void A_log_created_from_a_snapshot_starts_after_the_snapshot_point()
     {
         _log.Dispose();
         var point = new LogPoint(new LogTerm(2, 5), 1000);
@@ -209,7 +209,7 @@ public sealed class OriginLogSpecs : IDisposable
     }
 
     [Fact]
-    public void It_is_cut_after_every_record_and_goes_on_from_there()
+    public void The_log_can_be_truncated_after_any_record_and_appended_to_again()
     {
         var content = Fill(groups: 8, records: 2);
         var last = _log.Index.Last.Sequence;
@@ -229,7 +229,7 @@ public sealed class OriginLogSpecs : IDisposable
     }
 
     [Fact]
-    public void What_is_cut_can_be_set_aside_and_what_was_before_is_never_overwritten()
+    public void Truncated_records_can_be_saved_to_a_file_without_overwriting_earlier_files()
     {
         Fill(groups: 40);
         var cut = LogExamples.Content(_log)[(LogExamples.Group(1, 3).Bytes.Length * 1)..];
@@ -248,7 +248,7 @@ public sealed class OriginLogSpecs : IDisposable
     }
 
     [Fact]
-    public void A_cut_leaves_zeros_behind_it()
+    public void Truncation_zero_fills_the_rest_of_the_segment()
     {
         Fill(groups: 40);
         _log.CutAfter(4, null);
@@ -260,7 +260,7 @@ public sealed class OriginLogSpecs : IDisposable
     }
 
     [Fact]
-    public void A_directory_that_is_a_file_is_named()
+    public void Creating_a_log_at_the_path_of_a_file_throws_with_that_path()
     {
         var path = _files.Write("file", "x");
 
@@ -269,7 +269,7 @@ public sealed class OriginLogSpecs : IDisposable
     }
 
     [Fact]
-    public void Space_that_there_is_not_is_refused_before_anything_is_written_to_it()
+    public void Creating_a_file_larger_than_the_free_space_throws()
     {
         var failure = Assert.Throws<LogFailedException>(() => new LogDisk(_files.Root).Create("huge", 1L << 60));
 
@@ -280,6 +280,6 @@ public sealed class OriginLogSpecs : IDisposable
     [InlineData(0)]
     [InlineData(4095)]
     [InlineData((1024 * 1024 * 1024) + 1)]
-    public void A_size_of_files_that_makes_no_sense_is_refused(long bytes) =>
+    public void A_segment_size_out_of_range_is_rejected(long bytes) =>
         Assert.Throws<ArgumentOutOfRangeException>(() => new LogOptions { SegmentBytes = bytes });
 }

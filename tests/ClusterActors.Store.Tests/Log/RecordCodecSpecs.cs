@@ -38,7 +38,7 @@ public class RecordCodecSpecs
     }
 
     [Fact]
-    public void The_layout_is_the_one_that_is_written_down() => Assert.Equal(
+    public void A_record_has_the_documented_byte_layout() => Assert.Equal(
         [
             48, 0, 0, 0, // length
             0x46, 0xdd, 0xbf, 0x11, // crc32c
@@ -57,7 +57,7 @@ public class RecordCodecSpecs
     public void The_checksum_is_CRC_32C() => Assert.Equal(0xE3069283u, Crc32C.Of("123456789"u8)); // the check value of the catalogue
 
     [Property(MaxTest = 300)]
-    public void What_is_written_is_read(int seed)
+    public void Any_put_record_round_trips(int seed)
     {
         var random = new Random(seed);
         var key = new byte[random.Next(1, random.Next(2) == 0 ? 20 : RecordLimits.MaxKeyBytes + 1)];
@@ -90,7 +90,7 @@ public class RecordCodecSpecs
     }
 
     [Fact]
-    public void Every_beginning_of_a_record_asks_for_more()
+    public void Every_prefix_of_a_record_needs_more_input()
     {
         var bytes = Written(RecordOperation.Put, new byte[10], new byte[100], 1);
         for (var length = 0; length < bytes.Length; length++)
@@ -98,7 +98,7 @@ public class RecordCodecSpecs
     }
 
     [Fact]
-    public void Every_flipped_bit_is_seen()
+    public void Every_flipped_bit_is_detected()
     {
         var bytes = Written(RecordOperation.Put, new byte[10], new byte[100], 1);
         for (var bit = 0; bit < bytes.Length * 8; bit++)
@@ -110,7 +110,7 @@ public class RecordCodecSpecs
     }
 
     [Property(MaxTest = 1000)]
-    public void Whatever_comes_it_never_throws(byte[] bytes, int length, bool isLengthRight)
+    public void Reading_arbitrary_bytes_does_not_throw(byte[] bytes, int length, bool isLengthRight)
     {
         if (bytes is null)
             return;
@@ -138,7 +138,7 @@ public class RecordCodecSpecs
 
     [Theory]
     [MemberData(nameof(Wrong))]
-    public void What_no_record_says_is_named_although_the_checksum_is_right(int at, byte value, string reason) =>
+    public void An_invalid_field_is_rejected_with_a_reason_despite_a_valid_checksum(int at, byte value, string reason) =>
         Assert.Equal(reason, Reason(Changed(Written(RecordOperation.Put, "key"u8.ToArray(), "v"u8.ToArray(), 1), at, value)));
 
     [Theory]
@@ -146,11 +146,11 @@ public class RecordCodecSpecs
     [InlineData(43u)]
     [InlineData(1024u * 1024 + 1024 + 44 + 1)]
     [InlineData(uint.MaxValue)]
-    public void A_length_that_no_record_has_is_refused_before_anything_is_waited_for(uint length) =>
+    public void An_invalid_record_length_is_rejected_without_waiting_for_more_input(uint length) =>
         Assert.Equal($"a record of {length} bytes; the valid range is 44 to 1049644", Reason(BitConverter.GetBytes(length)));
 
     [Fact]
-    public void What_could_not_be_read_is_not_written()
+    public void Writing_an_invalid_record_throws()
     {
         Assert.Throws<ArgumentException>(() => Written(RecordOperation.Put, [], [1], 0));
         Assert.Throws<ArgumentException>(() => Written(RecordOperation.Put, new byte[1025], [1], 0));

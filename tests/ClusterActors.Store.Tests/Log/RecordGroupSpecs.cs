@@ -12,7 +12,7 @@ public class RecordGroupSpecs
     }
 
     [Fact]
-    public void What_a_writer_wrote_is_a_group()
+    public void A_written_group_round_trips()
     {
         var written = LogExamples.Group(7, 3);
 
@@ -23,7 +23,7 @@ public class RecordGroupSpecs
     }
 
     [Fact]
-    public void The_terms_in_it_are_told()
+    public void A_group_lists_the_first_point_of_each_term()
     {
         byte[] bytes =
         [
@@ -39,14 +39,14 @@ public class RecordGroupSpecs
     }
 
     [Fact]
-    public void Nothing_is_no_group()
+    public void An_empty_group_can_be_neither_read_nor_written()
     {
         Assert.Equal("byte 0: the record is incomplete", Reason([]));
         Assert.Throws<InvalidOperationException>(new GroupWriter(LogExamples.Term, 1).Finish);
     }
 
     [Fact]
-    public void A_gap_an_older_term_and_half_a_record_are_named_with_their_place()
+    public void A_gap_an_older_term_or_a_damaged_record_is_reported_with_its_offset()
     {
         var one = LogExamples.Group(new LogTerm(2, 1), 7, 1).Bytes.ToArray();
         var length = one.Length;

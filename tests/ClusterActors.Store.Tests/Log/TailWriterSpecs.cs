@@ -14,7 +14,7 @@ public sealed class TailWriterSpecs : IDisposable
     [InlineData(4096 * 20)]
     [InlineData((4096 * 20) + 4095)]
     [InlineData(5000)]
-    public void Whoever_opens_the_file_finds_all_that_was_flushed_and_zeros_behind(int size)
+    public void A_reader_sees_all_flushed_bytes_followed_by_zeros(int size)
     {
         var random = new Random(size);
         var disk = new LogDisk(_directory);
@@ -46,7 +46,7 @@ public sealed class TailWriterSpecs : IDisposable
     }
 
     [Fact]
-    public void What_was_not_flushed_is_written_when_the_file_is_closed()
+    public void Unflushed_bytes_are_written_when_the_file_is_closed()
     {
         var disk = new LogDisk(_directory);
         using (var file = disk.Create("log", 10_000))

@@ -48,7 +48,7 @@ public class TornTailSpecs
     }
 
     [Fact]
-    public void A_tail_that_is_torn_at_any_byte_is_cut_there_and_whole_records_of_it_stay()
+    public void A_log_torn_at_any_byte_of_its_tail_opens_with_all_durable_records()
     {
         var end = Append(records: 3, valueBytes: 60);
         for (var at = _durableEnd; at <= end; at++)
@@ -65,7 +65,7 @@ public class TornTailSpecs
     }
 
     [Fact]
-    public void The_cut_is_told_and_leaves_zeros()
+    public void A_torn_tail_is_reported_and_zero_filled()
     {
         var end = Append(records: 2, valueBytes: 60);
         _newest.Content[end - 1] ^= 1;
@@ -80,7 +80,7 @@ public class TornTailSpecs
     }
 
     [Fact]
-    public void A_byte_that_is_wrong_anywhere_costs_no_durable_record()
+    public void A_corrupt_byte_at_any_position_never_silently_loses_a_durable_record()
     {
         var end = Append(records: 2, valueBytes: 60);
         var refused = 0;
@@ -118,7 +118,7 @@ public class TornTailSpecs
     [Theory]
     [InlineData(1)] // a page of zeros in the middle
     [InlineData(0xa5)] // and one of garbage
-    public void A_hole_that_a_crash_left_in_front_of_what_it_wrote_is_a_torn_tail(byte fill)
+    public void A_hole_before_unsynced_records_is_treated_as_a_torn_tail(byte fill)
     {
         var end = Append(records: 3, valueBytes: 60);
         _newest.Content.AsSpan((int)_durableEnd, 50).Fill(fill == 1 ? (byte)0 : fill);
@@ -130,7 +130,7 @@ public class TornTailSpecs
     }
 
     [Fact]
-    public void A_record_below_a_mark_is_damage_although_it_is_in_the_newest_file()
+    public void A_corrupt_record_before_a_sync_mark_is_damage_even_in_the_newest_segment()
     {
         var at = (int)_durableEnd - SegmentMark.Bytes - 1;
         _newest.Content[at] ^= 1;
@@ -142,7 +142,7 @@ public class TornTailSpecs
     }
 
     [Fact]
-    public void What_the_copies_have_committed_is_never_cut()
+    public void Records_committed_by_the_replicas_are_never_truncated()
     {
         var end = Append(records: 2, valueBytes: 60);
         _newest.Content[end - 1] ^= 1;
@@ -152,14 +152,14 @@ public class TornTailSpecs
     }
 
     [Fact]
-    public void A_log_that_ends_before_what_the_copies_have_committed_is_damaged_although_it_looks_whole()
+    public void An_intact_log_that_ends_before_the_commit_point_of_the_replicas_is_damaged()
     {
         Assert.Contains("data is missing; records through 13 are committed", Damage(Open(_disk, 13)).Reason, StringComparison.Ordinal);
         Assert.IsType<LogOpening.Opened>(Open(_disk, 12));
     }
 
     [Fact]
-    public void What_is_refused_is_not_changed()
+    public void Opening_a_damaged_log_does_not_modify_it()
     {
         _newest.Content[(int)_durableEnd - SegmentMark.Bytes - 1] ^= 1;
         var before = (byte[])_newest.Content.Clone();
@@ -172,7 +172,7 @@ public class TornTailSpecs
     }
 
     [Fact]
-    public void A_file_that_is_missing_in_the_middle_is_damage_and_so_is_one_of_another_name()
+    public void A_missing_or_renamed_middle_segment_is_damage()
     {
         using (var log = LogExamples.Opened(Open(_disk)))
             LogExamples.Fill(log, groups: 4, valueBytes: 400);
@@ -188,7 +188,7 @@ public class TornTailSpecs
     }
 
     [Fact]
-    public void A_newest_file_that_is_still_empty_is_opened_and_one_that_is_not_finished_is_forgotten()
+    public void An_empty_newest_segment_is_opened_and_an_unfinished_segment_is_deleted()
     {
         var last = new LogPoint(LogExamples.Term, Durable);
         using (ActiveSegment.Create(_disk, last, LogOptions.MinSegmentBytes, 0))
@@ -201,7 +201,7 @@ public class TornTailSpecs
     }
 
     [Fact]
-    public void What_stands_in_a_value_is_never_taken_for_a_mark()
+    public void A_forged_mark_inside_a_value_is_ignored()
     {
         // A client that knows how logs are written stores a mark; it cannot know the id.
         var mark = new byte[500];
@@ -220,7 +220,7 @@ public class TornTailSpecs
     }
 
     [Fact]
-    public void A_mark_of_another_file_means_nothing()
+    public void A_mark_from_another_segment_is_truncated_as_a_torn_tail()
     {
         SegmentMark.Write(_newest.Content.AsSpan((int)_durableEnd), Durable, UInt128.One);
 
@@ -230,7 +230,7 @@ public class TornTailSpecs
     }
 
     [Fact]
-    public void A_segment_of_a_newer_version_is_no_damage()
+    public void A_segment_in_a_newer_format_is_reported_as_newer_and_not_as_damaged()
     {
         var header = _newest.Content.AsSpan(0, SegmentHeader.Bytes);
         header[6] = 2;

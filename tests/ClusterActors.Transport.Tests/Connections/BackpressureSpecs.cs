@@ -41,7 +41,7 @@ public abstract class BackpressureSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task It_is_read_again_once_half_of_the_high_water_is_out()
+    public async Task Reading_resumes_when_pending_output_drops_to_half_the_high_water_mark()
     {
         var (peer, server) = await PairAsync(MeteredEcho, SmallReceiveBuffer);
         var bytes = Random(FarMoreThanBuffersHold);
@@ -55,7 +55,7 @@ public abstract class BackpressureSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task Meanwhile_others_are_served_by_the_same_loop()
+    public async Task A_backpressured_connection_does_not_block_other_connections_on_its_loop()
     {
         var (peer, server) = await PairAsync(MeteredEcho, SmallReceiveBuffer);
         var sending = peer.SendAsync(new byte[FarMoreThanBuffersHold]);
@@ -71,7 +71,7 @@ public abstract class BackpressureSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task Who_asks_is_told_once_that_most_of_the_output_is_out()
+    public async Task OutputRanLow_is_sent_once_on_request_when_pending_output_drains()
     {
         var (peer, server) = await PairAsync(Quiet, SmallReceiveBuffer);
         Assert.False(await TestConnection.AskAsync(server.Actor, connection =>

@@ -33,7 +33,7 @@ public abstract class BatchSpecs(PollEngine engine) : TlsContract(engine)
     protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
 
     [Fact]
-    public async Task Each_gets_its_own_bytes_back()
+    public async Task Connections_in_one_batch_each_receive_their_own_echo()
     {
         var peers = new List<TcpPeer>();
         for (var i = 0; i < 70; i++)
@@ -53,7 +53,7 @@ public abstract class BatchSpecs(PollEngine engine) : TlsContract(engine)
     }
 
     [Fact]
-    public async Task Each_gets_its_own_bytes_back_encrypted()
+    public async Task TLS_connections_in_one_batch_each_receive_their_own_echo()
     {
         var streams = new List<SslStream>();
         for (var i = 0; i < 40; i++)
@@ -77,7 +77,7 @@ public abstract class BatchSpecs(PollEngine engine) : TlsContract(engine)
     }
 
     [Fact]
-    public async Task One_that_is_paused_by_another_of_its_round_loses_nothing()
+    public async Task A_connection_paused_by_another_in_the_same_batch_loses_no_bytes()
     {
         var (paused, server) = await PairAsync(Echo);
         var (other, _) = await PairAsync(Echo);
@@ -103,7 +103,7 @@ public abstract class BatchSpecs(PollEngine engine) : TlsContract(engine)
     }
 
     [Fact]
-    public async Task What_an_actor_was_told_comes_before_bytes_that_arrived_later()
+    public async Task An_actor_message_is_handled_before_bytes_that_arrived_later()
     {
         var (peer, server) = await PairAsync(Echo);
 

@@ -13,7 +13,7 @@ public class BuffersSpecs
     [InlineData(3 * MiB)]
     [InlineData(5 * MiB)]
     [InlineData(9 * MiB)]
-    public void Memory_is_never_much_more_than_what_is_asked_for(int length)
+    public void A_rented_buffer_is_at_most_twice_the_requested_size(int length)
     {
         foreach (var longer in new[] { Buffers.Rent(32 * MiB), Buffers.Rent(64 * MiB) })
             Buffers.Return(longer);

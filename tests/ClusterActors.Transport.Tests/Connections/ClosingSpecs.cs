@@ -33,7 +33,7 @@ public abstract class ClosingSpecs(PollEngine engine) : TransportContract(engine
     };
 
     [Fact]
-    public async Task All_that_waits_is_sent_before_the_end_of_the_stream()
+    public async Task Close_sends_all_pending_output_before_the_end_of_the_stream()
     {
         var (peer, server) = await PairAsync(Recording, SmallReceiveBuffer);
 
@@ -46,7 +46,7 @@ public abstract class ClosingSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task A_far_end_that_does_not_close_is_waited_for_no_longer_than_the_timeout()
+    public async Task Close_times_out_if_the_peer_does_not_close()
     {
         var (peer, server) = await PairAsync(Recording);
         server.Actor.Tell(Close);
@@ -60,7 +60,7 @@ public abstract class ClosingSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task A_deadline_set_while_closing_does_not_make_it_wait_longer()
+    public async Task A_deadline_set_while_closing_does_not_extend_the_close_timeout()
     {
         var (_, server) = await PairAsync(Recording);
         server.Actor.Tell(Close);
@@ -72,7 +72,7 @@ public abstract class ClosingSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task A_far_end_that_does_not_read_is_waited_for_no_longer_than_the_timeout()
+    public async Task Close_times_out_if_the_peer_does_not_read()
     {
         var (_, server) = await PairAsync(Recording, SmallReceiveBuffer);
         server.Actor.Tell(WriteMuchAndClose);
@@ -84,7 +84,7 @@ public abstract class ClosingSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task A_far_end_that_does_not_stop_sending_is_not_heard_and_holds_up_nobody()
+    public async Task Close_discards_input_and_times_out_if_the_peer_keeps_sending()
     {
         var (peer, server) = await PairAsync(Recording);
         server.Actor.Tell(Close);
@@ -99,7 +99,7 @@ public abstract class ClosingSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task A_far_end_that_has_finished_sending_still_gets_what_waits()
+    public async Task Close_sends_pending_output_to_a_peer_that_has_half_closed()
     {
         var (peer, server) = await PairAsync(Recording, SmallReceiveBuffer);
         await TestConnection.DoAsync(server.Actor, connection => connection.PauseReading());
@@ -127,7 +127,7 @@ public abstract class ClosingSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task Closing_before_it_is_open_ends_its_actor()
+    public async Task Closing_a_connection_before_it_opens_stops_its_actor()
     {
         var peer = await ConnectAsync(Host.Listen(connection => Props.Create(() => new TurnedAwayConnection(connection, Journal))));
 
@@ -137,7 +137,7 @@ public abstract class ClosingSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task What_is_written_after_the_last_output_is_dropped()
+    public async Task Output_written_after_the_closing_flush_is_dropped()
     {
         var (peer, server) = await PairAsync(Recording);
         server.Actor.Tell(Close);
@@ -166,7 +166,7 @@ public abstract class ClosingSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task An_actor_that_stops_takes_its_connection_with_it()
+    public async Task Stopping_the_actor_closes_its_connection()
     {
         var (peer, server) = await PairAsync(Recording);
 

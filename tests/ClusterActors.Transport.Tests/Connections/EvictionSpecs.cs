@@ -23,15 +23,15 @@ public abstract class EvictionSpecs(PollEngine engine) : TransportContract(engin
         private static EvictionActor.Candidate Holder(long bytes, double weight, long shared = 0) => new(null, bytes, shared, weight);
 
         [Fact]
-        public void Nobody_goes_while_there_is_room() =>
+        public void No_connection_is_evicted_within_the_limit() =>
             Assert.Empty(EvictionActor.Choose([Holder(800, 800)], held: 800, limit: 800));
 
         [Fact]
-        public void Those_that_weigh_the_most_go_until_an_eighth_is_free() =>
+        public void The_heaviest_connections_are_evicted_until_an_eighth_of_the_limit_is_free() =>
             Assert.Equal([900, 300], EvictionActor.Choose([Holder(10, 10), Holder(50, 900), Holder(60, 300), Holder(90, 90)], held: 801, limit: 800).Select(one => one.Weight));
 
         [Fact]
-        public void Of_what_is_shared_only_that_is_free_which_nobody_else_waits_for() =>
+        public void Shared_output_counts_as_freed_only_when_no_remaining_connection_needs_it() =>
             Assert.Equal([700, 600], EvictionActor.Choose([Holder(0, 100, 100), Holder(0, 700, 700), Holder(0, 600, 600)], held: 900, limit: 800).Select(one => one.Weight));
     }
 
@@ -70,7 +70,7 @@ public abstract class EvictionSpecs(PollEngine engine) : TransportContract(engin
     }
 
     [Fact]
-    public async Task Half_messages_of_many_are_bounded_and_who_sends_whole_ones_is_served()
+    public async Task Memory_for_partial_messages_is_bounded_and_a_client_with_complete_messages_is_served()
     {
         var port = Host.Listen(connection => Props.Create(() => new FramedConnection(connection, Journal)));
         var half = FramedConnection.Frame(new byte[300 * 1024])[..(200 * 1024)];
@@ -89,7 +89,7 @@ public abstract class EvictionSpecs(PollEngine engine) : TransportContract(engin
     }
 
     [Fact]
-    public async Task A_message_that_is_not_complete_in_time_ends_its_connection()
+    public async Task A_message_that_is_not_completed_within_the_timeout_closes_its_connection()
     {
         var (peer, _) = await PairAsync(connection => Props.Create(() => new FramedConnection(connection, Journal)));
         var message = FramedConnection.Frame(Random(1000));
@@ -112,7 +112,7 @@ public abstract class EvictionSpecs(PollEngine engine) : TransportContract(engin
     }
 
     [Fact]
-    public async Task Each_message_has_a_time_of_its_own()
+    public async Task The_message_timeout_restarts_for_each_message()
     {
         var (peer, _) = await PairAsync(connection => Props.Create(() => new FramedConnection(connection, Journal)));
         var message = FramedConnection.Frame(Random(1000));

@@ -14,7 +14,7 @@ public abstract class FailingActorSpecs(PollEngine engine) : TransportContract(e
     public sealed class With_sockets() : FailingActorSpecs(PollEngine.Sockets);
 
     [Fact]
-    public async Task One_that_throws_closes_its_own_connection_and_no_other()
+    public async Task An_actor_that_throws_on_input_closes_only_its_own_connection()
     {
         var (other, _) = await PairAsync(Echo);
         var (peer, _) = await PairAsync(connection => Props.Create(() => new ThrowingConnection(connection, Journal)));
@@ -28,7 +28,7 @@ public abstract class FailingActorSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task One_that_throws_at_a_message_closes_its_connection()
+    public async Task An_actor_that_throws_on_a_message_closes_its_connection()
     {
         var (peer, server) = await PairAsync(Echo);
 
@@ -40,7 +40,7 @@ public abstract class FailingActorSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task One_that_claims_more_bytes_than_came_closes_its_connection()
+    public async Task An_actor_that_consumes_more_bytes_than_arrived_closes_its_connection()
     {
         var (other, _) = await PairAsync(Echo);
         var (peer, _) = await PairAsync(connection => Props.Create(() => new OverclaimingConnection(connection, Journal)));
@@ -54,7 +54,7 @@ public abstract class FailingActorSpecs(PollEngine engine) : TransportContract(e
     [Theory]
     [InlineData(false)] // its constructor throws
     [InlineData(true)] // it has opened its connection and throws then
-    public async Task One_that_cannot_start_leaves_nothing_behind(bool opensFirst)
+    public async Task An_actor_that_fails_to_start_leaks_no_connection_or_descriptor(bool opensFirst)
     {
         var (other, _) = await PairAsync(Echo);
         var port = Host.Listen(connection => Props.Create(() => new UnstartableConnection(connection, Journal, opensFirst)));
@@ -63,7 +63,7 @@ public abstract class FailingActorSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task A_factory_that_throws_leaves_nothing_behind()
+    public async Task A_factory_that_throws_leaks_no_connection_or_descriptor()
     {
         var (other, _) = await PairAsync(Echo);
         var port = Host.Listen(_ => throw new InvalidOperationException("this factory fails on purpose"));
@@ -72,7 +72,7 @@ public abstract class FailingActorSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task A_socket_that_is_not_connected_gets_none_and_is_closed()
+    public async Task An_unconnected_socket_is_closed_and_not_counted_as_a_connection()
     {
         var (other, _) = await PairAsync(Echo);
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -21,7 +21,7 @@ public abstract class FarEndSpecs(PollEngine engine) : TransportContract(engine)
     protected override ConnectionSettings Settings { get; } = new() { OutputLimit = MoreThanBuffersHold };
 
     [Fact]
-    public async Task Its_end_of_stream_ends_the_connection()
+    public async Task End_of_stream_from_the_peer_closes_the_connection()
     {
         var (peer, _) = await PairAsync(Framed);
         await peer.SendAsync(FramedConnection.Frame("all of it"u8));
@@ -36,7 +36,7 @@ public abstract class FarEndSpecs(PollEngine engine) : TransportContract(engine)
     [InlineData(1)] // inside the header
     [InlineData(4)] // after the header
     [InlineData(99)] // inside the payload
-    public async Task Its_end_of_stream_inside_a_frame_is_not_taken_for_a_clean_end(int sent)
+    public async Task End_of_stream_inside_a_frame_is_not_reported_as_a_clean_close(int sent)
     {
         var (peer, _) = await PairAsync(Framed);
         await peer.SendAsync(FramedConnection.Frame(new byte[100]).AsMemory(0, sent));
@@ -47,7 +47,7 @@ public abstract class FarEndSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task Once_it_has_finished_sending_it_still_gets_all_its_answers()
+    public async Task A_peer_that_has_half_closed_still_receives_all_replies()
     {
         var (peer, _) = await PairAsync(Echo, SmallReceiveBuffer);
         var bytes = Random(MoreThanBuffersHold);
@@ -61,7 +61,7 @@ public abstract class FarEndSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task Its_reset_breaks_the_connection()
+    public async Task A_reset_by_the_peer_breaks_the_connection()
     {
         var (peer, _) = await PairAsync(Echo);
 
@@ -71,7 +71,7 @@ public abstract class FarEndSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task Its_reset_while_output_waits_breaks_the_connection()
+    public async Task A_reset_by_the_peer_with_output_pending_breaks_the_connection()
     {
         var (peer, server) = await PairAsync(Echo, SmallReceiveBuffer);
         await TestConnection.DoAsync(server.Actor, connection => connection.Output.Write(new byte[MoreThanBuffersHold]));
@@ -83,7 +83,7 @@ public abstract class FarEndSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task Gone_before_it_is_served_it_leaves_nothing_behind()
+    public async Task A_peer_that_resets_before_it_is_served_leaks_no_connection()
     {
         var port = ListenEcho();
         using (await Host.HoldLoopAsync())

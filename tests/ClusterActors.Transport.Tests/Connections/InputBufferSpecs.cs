@@ -10,7 +10,7 @@ public sealed class InputBufferSpecs
     public sealed class Empty
     {
         [Fact]
-        public void It_holds_no_memory()
+        public void An_emptied_buffer_releases_its_memory()
         {
             using var buffer = new InputBuffer();
             buffer.Keep([1, 2, 3]);
@@ -25,7 +25,7 @@ public sealed class InputBufferSpecs
     public sealed class With_a_part_of_a_frame
     {
         [Fact]
-        public void A_header_that_promises_much_gets_no_more_room_than_has_come_twice_over()
+        public void A_huge_declared_length_grows_the_buffer_only_in_proportion_to_the_bytes_received()
         {
             using var buffer = new InputBuffer();
             buffer.Keep(new byte[10_000]);
@@ -36,7 +36,7 @@ public sealed class InputBufferSpecs
         }
 
         [Fact]
-        public void A_few_bytes_behind_a_large_frame_do_not_hold_its_memory()
+        public void A_few_bytes_left_after_a_large_frame_do_not_retain_its_memory()
         {
             using var buffer = new InputBuffer();
             buffer.Keep(new byte[1024 * 1024]);
@@ -51,7 +51,7 @@ public sealed class InputBufferSpecs
     {
         /// <param name="steps">Above zero: so many times 97 bytes arrive, as far as there is room; otherwise all but as many are taken.</param>
         [Property(MaxTest = 1000)]
-        public void It_holds_what_arrived_and_was_not_taken(int[] steps)
+        public void The_buffer_contains_exactly_the_unconsumed_bytes(int[] steps)
         {
             using var buffer = new InputBuffer();
             var model = new List<byte>();

@@ -13,7 +13,7 @@ public sealed class OutputBufferSpecs
         [Theory]
         [InlineData(0)]
         [InlineData(5)] // its own memory would be used again from the front
-        public void Bytes_that_others_wait_for_too_are_not_changed_by_writing_on(int sent)
+        public void Writing_after_borrowed_shared_bytes_does_not_modify_them(int sent)
         {
             var shared = "shared"u8.ToArray();
             using var buffer = new OutputBuffer();
@@ -27,7 +27,7 @@ public sealed class OutputBufferSpecs
         }
 
         [Fact]
-        public void Nothing_is_pending()
+        public void A_new_buffer_has_no_pending_bytes()
         {
             using var buffer = new OutputBuffer();
 
@@ -36,7 +36,7 @@ public sealed class OutputBufferSpecs
         }
 
         [Fact]
-        public void It_can_be_used_again_after_all_was_sent()
+        public void The_buffer_is_reusable_after_all_bytes_are_sent()
         {
             using var buffer = new OutputBuffer();
             Write(buffer, [1, 2, 3]);
@@ -82,7 +82,7 @@ public sealed class OutputBufferSpecs
     {
         /// <param name="steps">Above zero: so many times 61 bytes are written; otherwise as many are sent, if there are.</param>
         [Property(MaxTest = 1000)]
-        public void It_gives_back_what_was_written_in_order(int[] steps)
+        public void The_buffer_contains_the_unsent_bytes_in_write_order(int[] steps)
         {
             using var buffer = new OutputBuffer();
             var model = new List<byte>();

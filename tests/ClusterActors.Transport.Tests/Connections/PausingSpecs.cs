@@ -15,7 +15,7 @@ public abstract class PausingSpecs(PollEngine engine) : TransportContract(engine
     private static readonly TestConnection.Do Resume = new(connection => connection.ResumeReading());
 
     [Fact]
-    public async Task What_was_not_taken_comes_again_when_reading_goes_on()
+    public async Task Unconsumed_bytes_are_delivered_again_when_reading_resumes()
     {
         var (peer, server) = await PairAsync(connection => Props.Create(() => new PausingConnection(connection, Journal, false)));
         await peer.SendAsync("abc"u8.ToArray());
@@ -28,7 +28,7 @@ public abstract class PausingSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task New_bytes_wait_and_come_behind_what_was_left()
+    public async Task Bytes_that_arrive_during_a_pause_are_delivered_after_the_unconsumed_bytes()
     {
         var (peer, server) = await PairAsync(connection => Props.Create(() => new PausingConnection(connection, Journal, false)));
         await peer.SendAsync("ab"u8.ToArray());
@@ -45,7 +45,7 @@ public abstract class PausingSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task A_pause_that_ends_within_the_delivery_brings_the_rest_at_once()
+    public async Task Resuming_within_a_delivery_delivers_the_remaining_bytes_immediately()
     {
         var (peer, _) = await PairAsync(connection => Props.Create(() => new PausingConnection(connection, Journal, true)));
 
@@ -57,7 +57,7 @@ public abstract class PausingSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task A_pause_between_deliveries_holds_the_next_one_back()
+    public async Task A_pause_between_deliveries_delays_the_next_delivery_until_reading_resumes()
     {
         var (peer, server) = await PairAsync(connection => Props.Create(() => new RecordingConnection(connection, Journal)));
         await TestConnection.DoAsync(server.Actor, connection => connection.PauseReading());
@@ -87,7 +87,7 @@ public abstract class PausingSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task The_end_of_the_stream_is_seen_when_reading_goes_on()
+    public async Task End_of_stream_is_reported_only_after_reading_resumes()
     {
         var (peer, server) = await PairAsync(connection => Props.Create(() => new RecordingConnection(connection, Journal)));
         await TestConnection.DoAsync(server.Actor, connection => connection.PauseReading());

@@ -39,7 +39,7 @@ public abstract class PrefaceSpecs(PollEngine engine) : TlsContract(engine)
     [InlineData(1023)] // one byte less than is read at once
     [InlineData(1024)]
     [InlineData(10_000)]
-    public async Task What_follows_it_arrives_whole(int length)
+    public async Task Bytes_after_the_preface_arrive_intact(int length)
     {
         var (peer, server) = await PairAsync(connection => Echo(Prefaced(connection)));
         var content = Random(100_000);
@@ -52,7 +52,7 @@ public abstract class PrefaceSpecs(PollEngine engine) : TlsContract(engine)
     }
 
     [Fact]
-    public async Task It_may_come_byte_by_byte_and_the_connection_may_move_meanwhile()
+    public async Task A_preface_may_arrive_byte_by_byte_while_the_connection_moves_between_loops()
     {
         var (peer, _) = await PairAsync(connection => Echo(Prefaced(connection)));
         foreach (var one in Mark(5))
@@ -67,7 +67,7 @@ public abstract class PrefaceSpecs(PollEngine engine) : TlsContract(engine)
     }
 
     [Fact]
-    public async Task There_may_be_none()
+    public async Task A_connection_without_a_preface_keeps_its_bytes_and_remote_address()
     {
         var (peer, server) = await PairAsync(connection => Echo(Prefaced(connection)));
 
@@ -81,7 +81,7 @@ public abstract class PrefaceSpecs(PollEngine engine) : TlsContract(engine)
     [Theory]
     [InlineData(0)]
     [InlineData(3)]
-    public async Task A_far_end_that_says_nothing_or_half_of_it_ends_as_any_other(int sent)
+    public async Task End_of_stream_before_or_inside_the_preface_closes_the_connection_normally(int sent)
     {
         var (peer, _) = await PairAsync(connection => Echo(Prefaced(connection)));
         await peer.SendAsync(Mark(5).AsMemory(0, sent));
@@ -95,7 +95,7 @@ public abstract class PrefaceSpecs(PollEngine engine) : TlsContract(engine)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task TLS_begins_behind_it(bool isThere)
+    public async Task TLS_starts_after_an_optional_preface(bool isThere)
     {
         var (peer, _) = await PairAsync(connection => Echo(With(Prefaced(connection), new TlsRole.Public(Certificate))));
         if (isThere)

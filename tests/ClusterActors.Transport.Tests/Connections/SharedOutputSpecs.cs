@@ -24,7 +24,7 @@ public abstract class SharedOutputSpecs(PollEngine engine) : TransportContract(e
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public async Task What_is_shared_and_what_is_not_arrive_in_the_order_in_which_they_were_written(int seed)
+    public async Task Shared_and_private_output_arrive_in_write_order(int seed)
     {
         var random = new Random(seed);
         var (peer, server) = await PairAsync(Echo, SmallReceiveBuffer);
@@ -46,7 +46,7 @@ public abstract class SharedOutputSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task Many_that_wait_for_the_same_bytes_take_the_memory_of_one()
+    public async Task Output_shared_by_many_connections_is_counted_once_in_memory()
     {
         const int Readers = 20;
         var port = Host.Listen(Echo);
@@ -70,7 +70,7 @@ public abstract class SharedOutputSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task A_connection_that_ends_lets_go_of_what_it_waited_for()
+    public async Task A_closed_connection_releases_its_shared_output()
     {
         var (peer, server) = await PairAsync(Echo, SmallReceiveBuffer);
         await TestConnection.DoAsync(server.Actor, connection => Send(connection, new byte[16 * MiB]));
@@ -82,7 +82,7 @@ public abstract class SharedOutputSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task Others_are_heard_while_much_is_sent_to_many()
+    public async Task Input_is_read_while_a_large_broadcast_is_being_sent()
     {
         const int Readers = 60;
         var port = Host.Listen(Echo);

@@ -25,7 +25,7 @@ public abstract class SlowConsumerSpecs(PollEngine engine) : TransportContract(e
     };
 
     [Fact]
-    public async Task Writing_on_behind_more_waiting_output_than_the_limit_closes_it()
+    public async Task Writing_while_pending_output_exceeds_the_limit_closes_the_connection()
     {
         var (peer, server) = await PairAsync(Silent, SmallReceiveBuffer);
         server.Actor.Tell(new TestConnection.Do(connection => connection.Output.Write(new byte[3 * MoreThanBuffersHold])));
@@ -56,7 +56,7 @@ public abstract class SlowConsumerSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task One_message_above_the_limit_arrives_whole()
+    public async Task A_single_message_above_the_limit_arrives_whole()
     {
         var (peer, server) = await PairAsync(Silent, SmallReceiveBuffer);
 
@@ -67,7 +67,7 @@ public abstract class SlowConsumerSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task Output_of_which_nothing_leaves_for_the_timeout_closes_it()
+    public async Task Output_without_progress_for_the_timeout_closes_the_connection()
     {
         var (peer, server) = await PairAsync(Silent, SmallReceiveBuffer);
         server.Actor.Tell(new TestConnection.Do(connection => connection.Output.Write(new byte[MoreThanBuffersHold])));

@@ -29,7 +29,7 @@ public sealed class TcpProbeSpecs : IDisposable
     }
 
     [Fact]
-    public void The_system_probes_as_seldom_as_before_when_asking_has_ended()
+    public void Ending_a_probe_restores_the_keepalive_settings()
     {
         _near.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60);
         _near.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 10);
@@ -47,7 +47,7 @@ public sealed class TcpProbeSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_far_end_receives_until_it_has_everything()
+    public async Task IsReceiving_is_true_until_the_peer_has_acknowledged_all_output()
     {
         var probe = new TcpProbe(_near);
         Assert.False(probe.IsReceiving(Long));

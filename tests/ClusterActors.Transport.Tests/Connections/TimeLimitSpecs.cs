@@ -16,7 +16,7 @@ public abstract class TimeLimitSpecs(PollEngine engine) : TransportContract(engi
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
 
     [Fact]
-    public async Task A_deadline_is_told_when_it_has_come_and_only_once()
+    public async Task DeadlinePassed_is_sent_once_when_the_deadline_expires()
     {
         var (_, server) = await PairAsync(Recording);
         await TestConnection.DoAsync(server.Actor, connection => connection.SetDeadline(5 * Second));
@@ -43,7 +43,7 @@ public abstract class TimeLimitSpecs(PollEngine engine) : TransportContract(engi
     }
 
     [Fact]
-    public async Task A_deadline_can_be_taken_back()
+    public async Task A_cleared_deadline_does_not_fire()
     {
         var (_, server) = await PairAsync(Recording);
         await TestConnection.DoAsync(server.Actor, connection => connection.SetDeadline(5 * Second));
@@ -54,7 +54,7 @@ public abstract class TimeLimitSpecs(PollEngine engine) : TransportContract(engi
     }
 
     [Fact]
-    public async Task A_deadline_beyond_all_time_never_comes()
+    public async Task A_deadline_of_TimeSpan_MaxValue_does_not_fire()
     {
         var (_, server) = await PairAsync(Recording);
         await TestConnection.DoAsync(server.Actor, connection => connection.SetDeadline(TimeSpan.MaxValue));
@@ -64,7 +64,7 @@ public abstract class TimeLimitSpecs(PollEngine engine) : TransportContract(engi
     }
 
     [Fact]
-    public async Task Silence_is_told_once()
+    public async Task WentIdle_is_sent_once_when_the_idle_limit_is_reached()
     {
         var (_, server) = await PairAsync(Recording);
         await TestConnection.DoAsync(server.Actor, connection => connection.SetIdleLimit(5 * Second));
@@ -78,7 +78,7 @@ public abstract class TimeLimitSpecs(PollEngine engine) : TransportContract(engi
     }
 
     [Fact]
-    public async Task Bytes_end_a_silence_and_the_next_one_is_told_again()
+    public async Task Incoming_bytes_reset_the_idle_time_and_WentIdle_is_sent_again()
     {
         var (peer, server) = await PairAsync(Recording);
         await TestConnection.DoAsync(server.Actor, connection => connection.SetIdleLimit(5 * Second));
@@ -96,7 +96,7 @@ public abstract class TimeLimitSpecs(PollEngine engine) : TransportContract(engi
     }
 
     [Fact]
-    public async Task A_limit_that_is_set_again_is_told_again()
+    public async Task Setting_the_idle_limit_again_sends_WentIdle_again()
     {
         var (_, server) = await PairAsync(Recording);
         await TestConnection.DoAsync(server.Actor, connection => connection.SetIdleLimit(5 * Second));
@@ -109,7 +109,7 @@ public abstract class TimeLimitSpecs(PollEngine engine) : TransportContract(engi
     }
 
     [Fact]
-    public async Task Nobody_is_called_silent_while_he_is_not_listened_to()
+    public async Task A_connection_does_not_go_idle_while_reading_is_paused()
     {
         var (_, server) = await PairAsync(Recording);
         await TestConnection.DoAsync(server.Actor, connection => connection.SetIdleLimit(5 * Second));

@@ -30,7 +30,7 @@ public sealed class TlsRecordSpecs : IDisposable
     [InlineData(100)]
     [InlineData(5_000)]
     [InlineData(16 * 1024)]
-    public void What_has_no_room_is_kept(int room)
+    public void Decrypted_bytes_that_do_not_fit_the_buffer_are_returned_by_later_calls(int room)
     {
         var bytes = Encrypted(16 * 1024, out var plain);
         Arrive(_server, bytes);
@@ -67,7 +67,7 @@ public sealed class TlsRecordSpecs : IDisposable
     [InlineData(0)] // of another type
     [InlineData(3)] // 65 KB long, by its header
     [InlineData(20)] // changed on its way
-    public void A_record_that_is_not_right_ends_the_session_at_once(int position)
+    public void A_corrupt_record_fails_the_session_immediately(int position)
     {
         var bytes = Encrypted(100, out _);
         bytes[position] ^= 0xff;
@@ -79,7 +79,7 @@ public sealed class TlsRecordSpecs : IDisposable
     }
 
     [Fact]
-    public void An_end_in_the_middle_of_a_record_is_none()
+    public void End_of_stream_inside_a_record_is_a_failure_and_not_a_clean_close()
     {
         Arrive(_server, Encrypted(100, out _)[..50]);
         Assert.Equal(0, _server.Decrypt(_buffer));
@@ -93,7 +93,7 @@ public sealed class TlsRecordSpecs : IDisposable
     }
 
     [Fact]
-    public void Each_side_hears_the_goodbye_of_the_other()
+    public void Each_side_receives_the_close_notify_of_the_other()
     {
         _client.SendCloseNotify();
         Arrive(_server, Leave(_client));
@@ -110,7 +110,7 @@ public sealed class TlsRecordSpecs : IDisposable
     }
 
     [Fact]
-    public void Nothing_is_decrypted_after_the_end()
+    public void A_disposed_session_decrypts_nothing()
     {
         Arrive(_server, Encrypted(100, out _));
 

@@ -7,7 +7,7 @@ namespace ClusterActors.Transport.Tests.Connections;
 public sealed class TlsSessionSpecs
 {
     [Fact]
-    public void A_goodbye_that_TLS_refuses_to_say_ends_the_session_alone()
+    public void A_close_notify_that_TLS_rejects_fails_the_session_without_throwing()
     {
         // Refused here because nothing is agreed yet; a far end that holds back half of a message brings it about later.
         using var session = new TlsSession(TlsRole.Dialer.Instance);

@@ -59,7 +59,7 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
     // Whatever the sizes of writes, records and segments are, and wherever the far end stops to read or to write.
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task Every_byte_comes_back_also_to_a_far_end_that_sends_no_more(int seed)
+    public async Task Every_byte_is_echoed_to_a_peer_that_has_half_closed(int seed)
     {
         var random = new Random(seed);
         var (peer, stream, _) = await SecureAsync(Echo, receiveBuffer: random.Next(2) * 16 * 1024, cut: random.Next(1, 60_000));
@@ -102,7 +102,7 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
     }
 
     [Fact]
-    public async Task What_comes_together_with_the_end_of_the_handshake_is_delivered()
+    public async Task Data_that_arrives_with_the_end_of_the_handshake_is_delivered()
     {
         var (peer, _) = await PairAsync(connection => Echo(With(connection, Role)));
         await using var stream = new SslStream(new NetworkStream(peer.Socket));
@@ -120,7 +120,7 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
     }
 
     [Fact]
-    public async Task Both_sides_know_the_certificate_by_the_same_name()
+    public async Task The_channel_binding_is_the_SHA256_hash_of_the_server_certificate()
     {
         var (_, stream, server) = await SecureAsync(Echo);
         await using (stream)
@@ -137,7 +137,7 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
 
     // It would be fetched on the thread that serves all the others.
     [Fact]
-    public async Task A_dialer_fetches_nothing_that_a_certificate_names()
+    public async Task A_dialer_does_not_fetch_URLs_from_the_server_certificate()
     {
         using var issuer = new DistantIssuer();
         var (peer, server) = await PairAsync(connection => Echo(With(connection, TlsRole.Dialer.Instance)));
@@ -152,7 +152,7 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
     }
 
     [Fact]
-    public async Task Output_for_a_slow_reader_is_whole_and_goes_on_from_another_loop()
+    public async Task Output_for_a_slow_reader_stays_intact_when_the_connection_moves_between_loops()
     {
         var (_, stream, server) = await SecureAsync(Echo, receiveBuffer: 16 * 1024);
         await using (stream)
@@ -170,7 +170,7 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
     }
 
     [Fact]
-    public async Task All_that_waits_is_sent_before_the_end()
+    public async Task Close_sends_all_pending_output_before_the_end_of_the_stream()
     {
         var (peer, stream, server) = await SecureAsync(Echo, receiveBuffer: 16 * 1024);
         await using (stream)
@@ -195,7 +195,7 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
     [Theory]
     [InlineData(true)] // says goodbye first
     [InlineData(false)]
-    public async Task The_far_end_may_close(bool politely)
+    public async Task A_peer_close_with_or_without_close_notify_is_an_end_of_stream(bool politely)
     {
         var (peer, stream, _) = await SecureAsync(Echo);
         if (politely)
@@ -207,7 +207,7 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
     }
 
     [Fact]
-    public async Task A_connection_of_ours_dials_one_of_ours()
+    public async Task Dialer_and_listener_connections_exchange_data_and_agree_on_the_channel_binding()
     {
         var port = Host.Listen(connection => Echo(With(connection, new TlsRole.Listener(Certificate, TakesPlain: false))));
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
@@ -230,7 +230,7 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
     [Theory]
     [InlineData("C")]
     [InlineData("CshBBrain and whatever follows")]
-    public async Task Who_does_not_begin_with_TLS_is_served_where_that_is_allowed(string text)
+    public async Task A_plaintext_client_is_served_when_plaintext_is_allowed(string text)
     {
         var (peer, server) = await PairAsync(connection => Echo(With(connection, Role)));
         var bytes = System.Text.Encoding.ASCII.GetBytes(text);
@@ -246,7 +246,7 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
     [Theory]
     [InlineData("C")]
     [InlineData("\u0016\u0003\u0001\u0000\u0005hello")] // a record that holds no hello
-    public async Task Who_speaks_no_TLS_where_he_must_is_closed_with_a_reason(string text)
+    public async Task A_client_without_valid_TLS_is_closed_with_a_reason_when_TLS_is_required(string text)
     {
         var (peer, server) = await PairAsync(connection => Props.Create(() => new ExplainingConnection(With(connection, new TlsRole.Listener(Certificate, TakesPlain: false)), Journal)));
 
@@ -258,7 +258,7 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
     }
 
     [Fact]
-    public async Task A_far_end_that_leaves_in_the_middle_of_the_handshake_is_gone()
+    public async Task A_peer_that_closes_during_the_handshake_is_disconnected()
     {
         var (peer, _) = await PairAsync(connection => Echo(With(connection, Role)));
         await peer.SendAsync(new byte[] { 22, 3, 1, 2, 0 });

@@ -28,7 +28,7 @@ public abstract class TlsUnderPressureSpecs(PollEngine engine) : TlsContract(eng
     protected override ConnectionSettings Settings { get; } = new() { OutputLimit = 64 * MiB, CloseTimeout = TimeSpan.FromSeconds(2) };
 
     [Fact]
-    public async Task Many_small_records_do_not_keep_the_loop_from_other_connections()
+    public async Task Many_small_records_are_decrypted_in_bounded_batches()
     {
         const int records = 20_000;
         var (peer, stream, _) = await SecureAsync(Record);
@@ -55,7 +55,7 @@ public abstract class TlsUnderPressureSpecs(PollEngine engine) : TlsContract(eng
     }
 
     [Fact]
-    public async Task Who_begins_with_endless_small_records_is_closed_before_they_cost_much()
+    public async Task A_handshake_of_tiny_records_is_aborted_after_64_KiB()
     {
         var (peer, server) = await PairAsync(connection => Record(With(connection, Role)));
 
@@ -68,7 +68,7 @@ public abstract class TlsUnderPressureSpecs(PollEngine engine) : TlsContract(eng
     }
 
     [Fact]
-    public async Task A_goodbye_that_comes_together_with_the_last_bytes_is_seen_without_the_end_of_the_socket()
+    public async Task A_close_notify_that_arrives_with_the_last_bytes_ends_the_stream_while_the_socket_is_open()
     {
         var (_, stream, _) = await SecureAsync(Record);
         await using (stream)
@@ -85,7 +85,7 @@ public abstract class TlsUnderPressureSpecs(PollEngine engine) : TlsContract(eng
     }
 
     [Fact]
-    public async Task A_far_end_that_breaks_off_while_much_waits_for_it_is_gone_at_once()
+    public async Task A_reset_by_the_peer_with_output_pending_breaks_the_connection()
     {
         var (peer, stream, server) = await SecureAsync(Record, receiveBuffer: 16 * 1024);
         await TestConnection.DoAsync(server.Actor, connection => connection.Output.Write(new byte[32 * MiB]));
@@ -98,7 +98,7 @@ public abstract class TlsUnderPressureSpecs(PollEngine engine) : TlsContract(eng
     }
 
     [Fact]
-    public async Task What_it_has_come_to_can_be_asked_for_after_the_end()
+    public async Task The_TLS_outcome_is_still_available_after_the_connection_closes()
     {
         var (peer, stream, server) = await SecureAsync(Record);
 

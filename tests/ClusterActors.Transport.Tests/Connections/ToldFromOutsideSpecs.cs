@@ -13,7 +13,7 @@ public abstract class ToldFromOutsideSpecs(PollEngine engine) : TransportContrac
     public sealed class With_sockets() : ToldFromOutsideSpecs(PollEngine.Sockets);
 
     [Fact]
-    public async Task A_message_that_was_first_is_handled_before_the_bytes()
+    public async Task A_message_queued_before_the_bytes_is_handled_first()
     {
         var (peer, server) = await PairAsync(Recording);
         using (await Host.HoldLoopAsync())
@@ -27,7 +27,7 @@ public abstract class ToldFromOutsideSpecs(PollEngine engine) : TransportContrac
     }
 
     [Fact]
-    public async Task Bytes_that_had_to_wait_for_their_actor_are_kept_apart_from_those_of_others()
+    public async Task Bytes_that_wait_for_a_busy_actor_do_not_mix_with_those_of_other_connections()
     {
         var (held, server) = await PairAsync(Framed);
         var (other, _) = await PairAsync(Framed);
@@ -52,7 +52,7 @@ public abstract class ToldFromOutsideSpecs(PollEngine engine) : TransportContrac
     }
 
     [Fact]
-    public async Task After_a_pause_that_was_first_the_bytes_wait()
+    public async Task A_pause_queued_before_the_bytes_delays_their_delivery()
     {
         var (peer, server) = await PairAsync(Recording);
         using (await Host.HoldLoopAsync())
@@ -68,7 +68,7 @@ public abstract class ToldFromOutsideSpecs(PollEngine engine) : TransportContrac
     }
 
     [Fact]
-    public async Task After_a_close_that_was_first_the_bytes_are_not_delivered()
+    public async Task A_close_queued_before_the_bytes_prevents_their_delivery()
     {
         var (peer, server) = await PairAsync(Recording);
         using (await Host.HoldLoopAsync())
@@ -83,7 +83,7 @@ public abstract class ToldFromOutsideSpecs(PollEngine engine) : TransportContrac
     }
 
     [Fact]
-    public async Task An_actor_that_was_stopped_first_gets_no_bytes_and_harms_no_other()
+    public async Task An_actor_stopped_before_its_bytes_arrive_receives_none_and_other_connections_continue()
     {
         var (other, _) = await PairAsync(Framed);
         for (var i = 0; i < 20; i++)
@@ -104,7 +104,7 @@ public abstract class ToldFromOutsideSpecs(PollEngine engine) : TransportContrac
     }
 
     [Fact]
-    public async Task Many_messages_from_many_threads_lose_and_reorder_neither_themselves_nor_the_bytes()
+    public async Task Messages_from_many_threads_and_socket_bytes_all_arrive_in_order()
     {
         const int tellers = 4;
         const int each = 20_000;

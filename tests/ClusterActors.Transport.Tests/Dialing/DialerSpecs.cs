@@ -38,7 +38,7 @@ public abstract class DialerSpecs(PollEngine engine) : TransportContract(engine)
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("localhost")] // the second address it tries is the one that answers
-    public async Task A_dialed_socket_does_not_delay_small_writes_and_probes_silent_ends(string host)
+    public async Task A_dialed_socket_has_NoDelay_and_keepalive_enabled(string host)
     {
         using var socket = await DialAsync(host, ListenEcho().Endpoint.Port);
 
@@ -73,7 +73,7 @@ public abstract class DialerSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task A_far_end_that_answers_late_is_waited_for()
+    public async Task The_dialer_waits_for_a_peer_that_accepts_late()
     {
         using var full = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         full.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -89,7 +89,7 @@ public abstract class DialerSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task Where_nobody_listens_it_is_refused()
+    public async Task Dialing_a_closed_port_fails_with_connection_refused()
     {
         var failure = await Assert.ThrowsAsync<SocketException>(() => DialAsync("127.0.0.1", FreePort.Next()));
 
@@ -97,7 +97,7 @@ public abstract class DialerSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task A_name_that_nobody_has_is_said_to_be_unknown()
+    public async Task Dialing_an_unknown_host_fails_with_a_name_resolution_error()
     {
         var failure = await Assert.ThrowsAsync<SocketException>(() => DialAsync("no-such-host.invalid", 1));
 
@@ -105,7 +105,7 @@ public abstract class DialerSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task A_far_end_that_does_not_answer_is_given_up_when_the_time_is_over()
+    public async Task Dialing_an_unresponsive_peer_is_cancelled_at_the_timeout()
     {
         using var full = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         full.Bind(new IPEndPoint(IPAddress.Loopback, 0));

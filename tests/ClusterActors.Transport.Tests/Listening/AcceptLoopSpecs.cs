@@ -20,7 +20,7 @@ public abstract class AcceptLoopSpecs(PollEngine engine) : TransportContract(eng
     [InlineData("0.0.0.0", "127.0.0.1")] // every IPv4 address
     [InlineData("::", "127.0.0.1")] // dual stack, by IPv4: the far end is shown without the mapping
     [InlineData("::", "::1")] // dual stack, by IPv6
-    public async Task It_listens_on_addresses_of_both_families(string listening, string dialed)
+    public async Task The_listener_accepts_connections_on_IPv4_IPv6_and_dual_stack_addresses(string listening, string dialed)
     {
         var port = Host.Listen(Echo, new IPEndPoint(IPAddress.Parse(listening), 0));
         var peer = await ConnectAsync(new IPEndPoint(IPAddress.Parse(dialed), port.Endpoint.Port));
@@ -34,7 +34,7 @@ public abstract class AcceptLoopSpecs(PollEngine engine) : TransportContract(eng
     }
 
     [Fact]
-    public async Task Closing_it_keeps_its_connections_and_frees_its_port()
+    public async Task Closing_the_listener_keeps_its_connections_and_frees_its_port()
     {
         var port = ListenEcho();
         var peer = await ConnectAsync(port);
@@ -54,7 +54,7 @@ public abstract class AcceptLoopSpecs(PollEngine engine) : TransportContract(eng
     }
 
     [Fact]
-    public async Task Its_thread_has_the_name_of_its_port()
+    public async Task The_accept_thread_is_named_after_its_port()
     {
         var port = ListenEcho();
 
@@ -62,7 +62,7 @@ public abstract class AcceptLoopSpecs(PollEngine engine) : TransportContract(eng
     }
 
     [Fact]
-    public async Task It_accepts_no_more_than_may_wait_for_a_loop()
+    public async Task Accepting_pauses_when_AdmittedAtOnce_connections_are_waiting_for_a_loop()
     {
         var port = Host.Listen(Echo, settings: new ListenSettings { AdmittedAtOnce = 2 });
         var peers = new List<TcpPeer>();
@@ -83,7 +83,7 @@ public abstract class AcceptLoopSpecs(PollEngine engine) : TransportContract(eng
     }
 
     [Fact]
-    public async Task While_no_loop_runs_it_turns_connections_away_and_tells_its_owner()
+    public async Task Without_a_running_loop_the_listener_closes_new_connections_and_reports_the_pause()
     {
         var port = ListenEcho();
         await Host.StopLoopsAsync();

@@ -13,7 +13,7 @@ public sealed class ListenFailureSpecs() : TransportContract(PollEngine.Auto)
     private const int PrivilegedPort = 81;
 
     [Fact]
-    public void A_port_in_use_is_said_to_be_in_use()
+    public void Listening_on_a_port_in_use_fails_with_a_clear_error()
     {
         using var other = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         other.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -27,7 +27,7 @@ public sealed class ListenFailureSpecs() : TransportContract(PollEngine.Auto)
     }
 
     [Fact]
-    public void A_port_in_use_for_one_family_is_in_use_for_both()
+    public void A_dual_stack_listener_fails_if_the_port_is_in_use_for_IPv4()
     {
         using var other = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         other.Bind(new IPEndPoint(IPAddress.Any, 0));
@@ -40,7 +40,7 @@ public sealed class ListenFailureSpecs() : TransportContract(PollEngine.Auto)
     }
 
     [Fact]
-    public void An_address_of_another_machine_is_said_to_be_none_of_this_one()
+    public void Listening_on_a_non_local_address_fails_with_a_clear_error()
     {
         // TEST-NET-1 of RFC 5737, which no machine has.
         var endpoint = new IPEndPoint(IPAddress.Parse("192.0.2.1"), 9090);
@@ -51,7 +51,7 @@ public sealed class ListenFailureSpecs() : TransportContract(PollEngine.Auto)
     }
 
     [SkippableFact]
-    public async Task A_port_that_needs_privileges_is_said_to_need_them()
+    public async Task Listening_on_a_privileged_port_without_privileges_fails_with_a_clear_error()
     {
         Requires.Linux("privileged ports");
         var first = int.Parse(await File.ReadAllTextAsync("/proc/sys/net/ipv4/ip_unprivileged_port_start"), CultureInfo.InvariantCulture);

@@ -24,7 +24,7 @@ public abstract class IoActorSpecs(PollEngine engine) : TransportContract(engine
     protected override ConnectionSettings Settings { get; } = new() { OutputLimit = MoreThanBuffersHold };
 
     [Fact]
-    public async Task Each_loop_is_a_thread_with_its_number()
+    public async Task Each_loop_runs_on_a_thread_named_after_its_number()
     {
         await Eventually.EqualsAsync(2, CountLoopThreads, "threads of loops");
 
@@ -59,7 +59,7 @@ public abstract class IoActorSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task When_the_loops_stop_while_sockets_are_on_their_way_these_are_closed_too()
+    public async Task Stopping_the_loops_closes_sockets_that_are_still_queued_for_a_loop()
     {
         var port = ListenEcho();
         var peers = new List<TcpPeer>();
@@ -79,7 +79,7 @@ public abstract class IoActorSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task When_one_lane_ends_unexpectedly_its_sockets_are_closed_and_the_others_go_on()
+    public async Task A_failed_lane_closes_its_sockets_and_the_other_lanes_keep_serving()
     {
         var port = ListenEcho();
         var peers = new List<TcpPeer>();
@@ -108,7 +108,7 @@ public abstract class IoActorSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task When_the_loops_stop_a_flood_of_output_does_not_hold_them_up()
+    public async Task Pending_output_does_not_block_stopping_the_loops()
     {
         var (peer, server) = await PairAsync(Echo, receiveBuffer: 16 * 1024);
         await TestConnection.DoAsync(server.Actor, connection => connection.Output.Write(new byte[MoreThanBuffersHold]));
@@ -119,7 +119,7 @@ public abstract class IoActorSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task A_loop_that_cannot_be_made_changes_nothing_and_later_ones_can()
+    public async Task A_failed_resize_keeps_the_loop_count_and_a_later_resize_succeeds()
     {
         var made = 0;
         var group = new LoopGroup(Settings);
@@ -137,7 +137,7 @@ public abstract class IoActorSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task A_second_one_in_the_same_system_is_refused()
+    public async Task A_second_IoActor_in_the_same_actor_system_is_refused()
     {
         var group = new LoopGroup(Settings);
         var second = Host.System.ActorOf(IoActor.Props(group, 1, Engine, Host.Time));
@@ -150,7 +150,7 @@ public abstract class IoActorSpecs(PollEngine engine) : TransportContract(engine
     }
 
     [Fact]
-    public async Task Timers_run_before_there_is_a_loop()
+    public async Task The_scheduler_is_used_before_the_first_loop_is_created()
     {
         var order = new List<string>();
         using var system = ActorSystem.Create(

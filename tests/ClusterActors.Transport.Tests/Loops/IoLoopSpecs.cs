@@ -17,7 +17,7 @@ public abstract class IoLoopSpecs(PollEngine engine) : TransportContract(engine)
     public sealed class With_sockets() : IoLoopSpecs(PollEngine.Sockets);
 
     [Fact]
-    public async Task Everything_an_actor_does_is_done_on_the_thread_of_its_loop()
+    public async Task All_callbacks_of_an_actor_run_on_the_thread_of_its_loop()
     {
         var (peer, server) = await PairAsync(connection => Props.Create(() => new ThreadNotingConnection(connection, Journal)));
         Assert.Equal("io-loop-0", await TestConnection.AskAsync(server.Actor, _ => Thread.CurrentThread.Name));
@@ -31,7 +31,7 @@ public abstract class IoLoopSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task An_actor_that_keeps_itself_busy_does_not_keep_the_loop_from_its_sockets()
+    public async Task A_busy_actor_does_not_starve_other_connections_on_its_loop()
     {
         var (peer, _) = await PairAsync(Echo);
         var (_, busy) = await PairAsync(connection => Props.Create(() => new BusyConnection(connection, Journal)));
@@ -43,7 +43,7 @@ public abstract class IoLoopSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task A_peer_that_floods_does_not_keep_the_loop_from_others()
+    public async Task A_flooding_peer_does_not_starve_other_connections_on_its_loop()
     {
         var (flooding, _) = await PairAsync(connection => Props.Create(() => new TestConnection(connection, Journal)));
         var flood = FloodAsync(flooding);
@@ -61,7 +61,7 @@ public abstract class IoLoopSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task What_comes_to_a_loop_that_has_ended_is_passed_on()
+    public async Task Work_posted_to_a_stopped_loop_is_still_executed()
     {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var taken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -84,7 +84,7 @@ public abstract class IoLoopSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task What_a_round_has_gathered_goes_on_before_a_lane_that_leaves()
+    public async Task Round_end_callbacks_run_before_a_lane_moves_to_another_loop()
     {
         var first = new IoLoop(100, Engine.Create(), Host.Time, _ => { });
         var second = new IoLoop(101, Engine.Create(), Host.Time, _ => { });

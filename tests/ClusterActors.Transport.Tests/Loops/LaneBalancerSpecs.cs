@@ -8,19 +8,19 @@ public sealed class LaneBalancerSpecs
     private const int Leaves = -1;
 
     [Fact]
-    public void Balanced_lanes_stay_where_they_are() =>
+    public void Balanced_lanes_are_not_moved() =>
         Assert.Empty(LaneBalancer.Balance([(0, 3), (1, 3), (0, 4), (1, 4)], 2));
 
     [Fact]
-    public void A_single_connection_is_not_moved_about() =>
+    public void A_single_connection_is_not_moved() =>
         Assert.Empty(LaneBalancer.Balance([(0, 0), (1, 1), (0, 0), (1, 0)], 2));
 
     [Fact]
-    public void Half_of_the_lanes_go_to_a_second_loop() =>
+    public void Half_of_the_lanes_move_to_an_added_second_loop() =>
         Assert.Equal(4, LaneBalancer.Balance([.. Enumerable.Repeat((0, 10), 8)], 2).Count(move => move.Loop == 1));
 
     [Fact]
-    public void A_fourth_loop_takes_its_share_of_each_other_and_nothing_else_moves()
+    public void An_added_fourth_loop_receives_its_share_with_the_fewest_moves_of_busy_lanes()
     {
         List<(int Loop, int Connections)> lanes = [];
         for (var lane = 0; lane < 24; lane++)
@@ -47,7 +47,7 @@ public sealed class LaneBalancerSpecs
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Whatever_is_given_every_lane_has_a_loop_and_the_loops_are_alike(int seed)
+    public void Any_input_yields_a_loop_for_every_lane_and_an_even_load(int seed)
     {
         var random = new Random(seed);
         for (var round = 0; round < 2_000; round++)

@@ -37,7 +37,7 @@ public abstract class LoopGroupSpecs(PollEngine engine) : TransportContract(engi
     }
 
     [Fact]
-    public async Task New_ones_go_where_the_fewest_are()
+    public async Task New_connections_go_to_the_least_loaded_loop()
     {
         var port = ListenWhere();
         var leaving = new List<TcpPeer>();
@@ -57,7 +57,7 @@ public abstract class LoopGroupSpecs(PollEngine engine) : TransportContract(engi
     }
 
     [Fact]
-    public async Task Short_connections_one_after_the_other_use_every_loop()
+    public async Task Sequential_short_connections_use_every_loop()
     {
         var port = ListenWhere();
         var threads = new HashSet<string>();

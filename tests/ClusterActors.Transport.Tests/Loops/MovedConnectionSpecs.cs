@@ -24,7 +24,7 @@ public abstract class MovedConnectionSpecs(PollEngine engine) : TransportContrac
     protected override ConnectionSettings Settings { get; } = new() { OutputLimit = 2 * Large };
 
     [Fact]
-    public async Task Output_that_waits_for_a_slow_reader_goes_on_from_the_new_loop()
+    public async Task Pending_output_for_a_slow_reader_is_sent_from_the_new_loop()
     {
         var (peer, server) = await PairAsync(Echo, receiveBuffer: 16 * 1024);
         var bytes = Random(Large);
@@ -37,7 +37,7 @@ public abstract class MovedConnectionSpecs(PollEngine engine) : TransportContrac
     }
 
     [Fact]
-    public async Task A_peer_that_was_not_read_while_its_output_waited_is_read_from_the_new_loop()
+    public async Task A_backpressured_peer_is_read_again_on_the_new_loop()
     {
         var (peer, _) = await PairAsync(Echo, receiveBuffer: 16 * 1024);
         var bytes = Random(Large);
@@ -50,7 +50,7 @@ public abstract class MovedConnectionSpecs(PollEngine engine) : TransportContrac
     }
 
     [Fact]
-    public async Task A_paused_connection_stays_paused_and_goes_on_from_the_new_loop()
+    public async Task A_paused_connection_stays_paused_after_a_move_and_can_resume()
     {
         var (peer, server) = await PairAsync(connection => Props.Create(() => new RecordingConnection(connection, Journal)));
         await TestConnection.DoAsync(server.Actor, connection => connection.PauseReading());
@@ -64,7 +64,7 @@ public abstract class MovedConnectionSpecs(PollEngine engine) : TransportContrac
     }
 
     [Fact]
-    public async Task What_was_written_just_before_the_move_is_sent_from_the_new_loop()
+    public async Task Output_written_just_before_a_move_is_sent_from_the_new_loop()
     {
         var (peer, server) = await AloneOnItsLoopAsync(Echo);
 
@@ -74,7 +74,7 @@ public abstract class MovedConnectionSpecs(PollEngine engine) : TransportContrac
     }
 
     [Fact]
-    public async Task What_was_held_back_and_let_go_just_before_the_move_is_delivered_on_the_new_loop()
+    public async Task Input_resumed_just_before_a_move_is_delivered_on_the_new_loop()
     {
         var (peer, server) = await AloneOnItsLoopAsync(connection => Props.Create(() => new PausingConnection(connection, Journal, false)));
         await peer.SendAsync("held"u8.ToArray());
@@ -86,7 +86,7 @@ public abstract class MovedConnectionSpecs(PollEngine engine) : TransportContrac
     }
 
     [Fact]
-    public async Task What_an_actor_was_told_before_the_move_and_has_not_come_to_is_done_on_the_new_loop()
+    public async Task An_actor_message_queued_during_a_move_is_handled_on_the_new_loop()
     {
         var (_, server) = await AloneOnItsLoopAsync(Echo);
         Task<IoActor.Resized> resizing;
@@ -102,7 +102,7 @@ public abstract class MovedConnectionSpecs(PollEngine engine) : TransportContrac
     }
 
     [Fact]
-    public async Task A_far_end_that_closed_meanwhile_is_noticed()
+    public async Task A_peer_close_is_detected_after_a_move()
     {
         var (peer, server) = await PairAsync(Echo);
         await TestConnection.DoAsync(server.Actor, connection => connection.PauseReading());
@@ -133,7 +133,7 @@ public abstract class MovedConnectionSpecs(PollEngine engine) : TransportContrac
     }
 
     [Fact]
-    public async Task Deadlines_and_idle_limits_go_along()
+    public async Task Deadlines_and_idle_limits_still_fire_after_a_move()
     {
         var (_, server) = await PairAsync(Echo);
         await TestConnection.DoAsync(server.Actor, connection =>

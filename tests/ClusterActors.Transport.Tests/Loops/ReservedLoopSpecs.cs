@@ -39,7 +39,7 @@ public abstract class ReservedLoopSpecs(PollEngine engine) : TransportContract(e
     private static Task<string?> ThreadOf(ConnectionNews.Opened server) => TestConnection.AskAsync(server.Actor, _ => Thread.CurrentThread.Name);
 
     [Fact]
-    public async Task Those_who_ask_for_it_share_its_thread_and_others_never_do()
+    public async Task Only_connections_that_request_the_reserved_loop_run_on_its_thread()
     {
         var reserved = new[] { await PairOnReservedAsync(), await PairOnReservedAsync() };
         var usual = new[] { await PairAsync(Echo), await PairAsync(Echo), await PairAsync(Echo) };
@@ -53,7 +53,7 @@ public abstract class ReservedLoopSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task While_it_waits_the_others_are_served()
+    public async Task A_blocked_reserved_loop_does_not_delay_other_connections()
     {
         var (waiting, server) = await PairOnReservedAsync();
         var (peer, _) = await PairAsync(Echo);
@@ -70,7 +70,7 @@ public abstract class ReservedLoopSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task It_stays_when_loops_come_and_go()
+    public async Task The_reserved_loop_is_unaffected_by_resizing()
     {
         var (peer, server) = await PairOnReservedAsync();
         var thread = await ThreadOf(server);
@@ -84,7 +84,7 @@ public abstract class ReservedLoopSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task What_waits_for_the_disk_can_be_called_when_all_that_was_written_is_sent()
+    public async Task CallAfterSending_runs_after_the_written_output_is_sent()
     {
         var (peer, server) = await PairOnReservedAsync();
         using var received = new ManualResetEventSlim();
@@ -102,7 +102,7 @@ public abstract class ReservedLoopSpecs(PollEngine engine) : TransportContract(e
     }
 
     [Fact]
-    public async Task What_waits_for_more_is_called_when_something_comes_and_when_nothing_does()
+    public async Task CallAfterNextRound_runs_on_the_next_input_or_at_its_timeout()
     {
         var (peer, server) = await PairOnReservedAsync();
         var calls = Enumerable.Range(0, 2).Select(_ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).ToArray();

@@ -19,7 +19,7 @@ public abstract class ResizeSpecs(PollEngine engine) : TransportContract(engine)
     protected override int Loops => 2;
 
     [Fact]
-    public async Task Loops_that_are_added_are_threads_with_numbers_of_their_own()
+    public async Task Added_loops_run_on_threads_with_new_numbers()
     {
         Assert.Equal(new IoActor.Resized(2, 4), await Host.ResizeAsync(4));
 
@@ -55,7 +55,7 @@ public abstract class ResizeSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task The_connections_of_removed_loops_are_served_by_those_that_are_left()
+    public async Task Connections_of_removed_loops_are_served_by_the_remaining_loops()
     {
         await Host.ResizeAsync(4);
         var port = ListenEcho();
@@ -70,7 +70,7 @@ public abstract class ResizeSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task Connections_that_are_there_are_shared_with_added_loops()
+    public async Task Existing_connections_are_rebalanced_onto_added_loops()
     {
         await Host.ResizeAsync(1);
         var port = ListenEcho();
@@ -86,7 +86,7 @@ public abstract class ResizeSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task Resizes_that_come_at_once_are_done_one_after_the_other()
+    public async Task Concurrent_resizes_run_sequentially()
     {
         var answers = await Task.WhenAll(Host.ResizeAsync(3), Host.ResizeAsync(1), Host.ResizeAsync(2));
 
@@ -94,7 +94,7 @@ public abstract class ResizeSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task Bytes_on_their_way_are_neither_lost_nor_doubled_nor_swapped()
+    public async Task Bytes_in_flight_during_resizes_are_not_lost_duplicated_or_reordered()
     {
         var port = Host.Listen(connection => Props.Create(() => new NumberedConnection(connection, Journal)));
         var echoes = new List<Task>();
@@ -120,7 +120,7 @@ public abstract class ResizeSpecs(PollEngine engine) : TransportContract(engine)
     }
 
     [Fact]
-    public async Task Sockets_that_arrive_while_loops_come_and_go_are_all_served()
+    public async Task Connections_accepted_during_resizes_are_all_served()
     {
         var port = ListenEcho();
         using var over = new CancellationTokenSource();

@@ -9,7 +9,7 @@ namespace ClusterActors.Web.Tests.Api;
 public sealed class ApiSpecs
 {
     [Fact]
-    public async Task A_server_is_changed_as_from_the_console()
+    public async Task API_commands_are_executed_audited_and_return_their_console_command_line()
     {
         await using var node = await WebNode.StartAsync("worker.threads=2");
         await ReadyAsync(node);
@@ -46,7 +46,7 @@ public sealed class ApiSpecs
     [InlineData("/api/v1/servers/node-1/disconnect", """{"client":7}""", 404, "unknown-client", "")]
     [InlineData("/api/v1/authority", """{"node":"nobody"}""", 404, "unknown-node", "no server 'nobody' that could become leader")]
     [InlineData("/api/v1/dances", "{}", 404, "unknown-action", "There is no POST /api/v1/dances here")]
-    public async Task What_is_wrong_is_said(string path, string json, int status, string code, string beginning)
+    public async Task An_invalid_request_returns_its_status_code_and_a_problem_detail(string path, string json, int status, string code, string beginning)
     {
         await using var node = await WebNode.StartAsync();
         await ReadyAsync(node);
@@ -59,7 +59,7 @@ public sealed class ApiSpecs
     }
 
     [Fact]
-    public async Task The_fleet_comes_as_events_and_the_last_hour_at_once()
+    public async Task The_API_streams_fleet_events_and_returns_the_history()
     {
         await using var node = await WebNode.StartAsync();
         await ReadyAsync(node);
@@ -78,7 +78,7 @@ public sealed class ApiSpecs
     }
 
     [Fact]
-    public async Task A_server_without_a_fleet_shows_itself_and_takes_no_commands()
+    public async Task A_standalone_server_lists_itself_and_rejects_commands()
     {
         await using var node = await WebNode.StartAsync("clustersSwitch=0", "clustersServer=127.0.0.1:1");
 
@@ -93,7 +93,7 @@ public sealed class ApiSpecs
     }
 
     [Fact]
-    public async Task A_server_without_a_fleet_shows_its_partitions()
+    public async Task A_standalone_server_lists_its_partitions()
     {
         await using var node = await WebNode.StartAsync(null, ["clustersSwitch=0", "worker.handler=store", "fleetStore.partitions=1"]);
         using var client = new ClientWebSocket();
@@ -122,7 +122,7 @@ public sealed class ApiSpecs
     }
 
     [Fact]
-    public async Task A_part_of_the_server_logs_more_when_it_is_told_to()
+    public async Task The_log_level_of_a_part_can_be_changed_and_an_unknown_part_is_rejected()
     {
         await using var node = await WebNode.StartAsync();
 
@@ -136,7 +136,7 @@ public sealed class ApiSpecs
     }
 
     [Fact]
-    public async Task The_document_names_every_path_there_is()
+    public async Task The_OpenAPI_document_lists_every_route()
     {
         await using var node = await WebNode.StartAsync();
         var document = await GetAsync(node, "/api/v1/openapi.json");

@@ -14,7 +14,7 @@ public class ConsoleLineSpecs
     [InlineData("""{"command":"adopt","origin":"worker-2"}""", "backup adopt worker-2 --by worker-1")]
     [InlineData("""{"client":7,"reason":"it's late"}""", @"disconnect worker-1 7 --reason 'it'\''s late'")]
     [InlineData("""{"address":"10.0.0.7"}""", "disconnect worker-1 --address 10.0.0.7")]
-    public void Says_what_does_the_same_on_the_console(string json, string line)
+    public void An_API_request_is_formatted_as_the_equivalent_console_command(string json, string line)
     {
         ArgumentNullException.ThrowIfNull(json);
         var command = json.Contains("\"command\"", StringComparison.Ordinal)

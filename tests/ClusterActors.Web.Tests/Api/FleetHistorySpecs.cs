@@ -14,7 +14,7 @@ public class FleetHistorySpecs
     private static string Json(FleetHistory history) => JsonSerializer.Serialize(history.ToJson(), ApiJson.Options);
 
     [Fact]
-    public void Shows_each_server_at_each_time_and_null_where_nothing_is_known()
+    public void The_history_has_a_series_per_server_with_null_for_missing_samples()
     {
         var history = FleetHistory.Empty
             .Add([Server("a", 1, 100), Server("b", 5)], Begin)
@@ -49,7 +49,7 @@ public class FleetHistorySpecs
     }
 
     [Fact]
-    public void Of_very_many_servers_keeps_the_sum()
+    public void Above_the_server_limit_the_history_stores_one_aggregate_series()
     {
         var many = Enumerable.Range(0, FleetHistory.MaxServers + 1).Select(number => Server($"w{number}", 2)).ToList();
 
@@ -59,7 +59,7 @@ public class FleetHistorySpecs
     }
 
     [Fact]
-    public void Keeps_an_hour_and_takes_a_sample_when_it_is_due()
+    public void The_history_retains_one_hour_and_a_sample_is_due_after_each_step()
     {
         var history = FleetHistory.Empty;
         Assert.True(history.IsDue(Begin));

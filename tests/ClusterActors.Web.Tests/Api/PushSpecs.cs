@@ -132,7 +132,7 @@ public sealed class PushSpecs(PushFleet fleet) : IClassFixture<PushFleet>
     [InlineData("GET", "/api/v1/servers/w-1/clients", null, HttpStatusCode.Forbidden)]
     [InlineData("GET", "/api/v1/fleet", null, HttpStatusCode.Forbidden)]
     [InlineData("POST", "/api/v1/session", $$"""{"secret":"{{PushFleet.PushSecret}}"}""", HttpStatusCode.Unauthorized)]
-    public async Task The_push_secret_allows_nothing_else(string method, string path, string? body, HttpStatusCode status)
+    public async Task The_push_secret_is_rejected_on_other_endpoints(string method, string path, string? body, HttpStatusCode status)
     {
         using var response = await fleet.Manager.SendAsync(method, path, body, Bearer);
 
@@ -143,7 +143,7 @@ public sealed class PushSpecs(PushFleet fleet) : IClassFixture<PushFleet>
     [InlineData(null)]
     [InlineData(PushFleet.ViewerSecret)]
     [InlineData("secret-of-somebody-else")]
-    public async Task Only_backends_and_operators_may_push_or_see_who_is_online(string? secret)
+    public async Task Only_backends_and_operators_may_push_or_query_presence(string? secret)
     {
         using var publisher = fleet.Publisher(secret: secret);
         using var operators = fleet.Publisher(secret: PushFleet.FleetSecret);
@@ -187,7 +187,7 @@ public sealed class PushSpecs(PushFleet fleet) : IClassFixture<PushFleet>
     [InlineData("disconnect", """{"user":"a","reason":"\n"}""", "1 to 123 bytes")]
     [InlineData("presence", null, "Specify a user, a group, or a hub")]
     [InlineData("presence?user=&hub=/a", null, "Specify a user, a group, or a hub")]
-    public async Task An_invalid_request_gets_an_error_that_says_what_is_wrong(string route, string? body, string detail)
+    public async Task An_invalid_request_returns_400_with_a_reason(string route, string? body, string detail)
     {
         foreach (var node in fleet.Nodes.Take(2))
         {

@@ -34,7 +34,7 @@ public sealed class HealthSpecs
     }
 
     [Fact]
-    public async Task What_is_not_open_yet_is_said_with_what_it_waits_for()
+    public async Task Readiness_reports_unopened_ports_and_the_reason_for_the_wait()
     {
         await using var node = await WebNode.StartAsync("clustersSwitch=0");
         var (startup, readiness) = (new Startup(clusterPort: true, businessPorts: 1), Readiness.Of(node.System));
@@ -51,7 +51,7 @@ public sealed class HealthSpecs
     [InlineData(1, "")]
     [InlineData(2, "0")]
     [InlineData(3, "0")]
-    public async Task A_node_that_reaches_no_other_is_live_but_not_ready(int role, string canVote)
+    public async Task A_node_that_reaches_no_other_node_is_live_but_not_ready(int role, string canVote)
     {
         var ports = Enumerable.Range(0, 3).Select(_ => FreePort.Next()).ToList();
         await using var node = await WebNode.StartAsync(
@@ -93,7 +93,7 @@ public sealed class HealthSpecs
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_is_no_reason_not_to_start()
+    public async Task The_node_starts_on_another_HTTP_port_if_the_configured_port_is_in_use()
     {
         using var taken = TcpPort.Open();
         await using var node = await WebNode.StartAsync($"http.port={taken.Port}");

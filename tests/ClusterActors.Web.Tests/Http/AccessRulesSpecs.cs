@@ -21,7 +21,7 @@ public class AccessRulesSpecs
     [InlineData("s", true, true, true, AccessScope.Viewer, "o--")] // on its way to a secret
     [InlineData("so", true, false, false, AccessScope.Viewer, "oo-")]
     [InlineData("sov", false, false, false, AccessScope.Anonymous, "oov")]
-    public void The_secrets_decide_who_may_do_what(string secrets, bool anonymousView, bool insecure, bool onLoopback, AccessScope everyone, string proven)
+    public void The_configured_secrets_determine_anonymous_and_signed_in_access_scopes(string secrets, bool anonymousView, bool insecure, bool onLoopback, AccessScope everyone, string proven)
     {
         ArgumentNullException.ThrowIfNull(secrets);
         var rules = AccessRules.Of(
@@ -65,10 +65,10 @@ public class AccessRulesSpecs
     [InlineData("POST", "/api/v1/pushy", 2)]
     [InlineData("DELETE", "/api/v1/anything", 2)]
     [InlineData("POST", "/", 2)]
-    public void What_changes_something_takes_an_operator(string method, string path, int need) => Assert.Equal((RequiredAccess)need, Guard.RequiredAccessOf(method, path));
+    public void The_required_access_depends_on_the_method_and_path(string method, string path, int need) => Assert.Equal((RequiredAccess)need, Guard.RequiredAccessOf(method, path));
 
     [Fact]
-    public void Wrong_secrets_are_slowed_down_and_forgotten()
+    public void The_sign_in_delay_grows_to_a_maximum_and_resets_after_a_quiet_period()
     {
         var now = DateTimeOffset.UnixEpoch;
         var wrong = SignInBackoff.None.Add(now);

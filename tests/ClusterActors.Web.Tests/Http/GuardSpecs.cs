@@ -13,7 +13,7 @@ public sealed class GuardSpecs
     private static IEnumerable<string> WithSecret(TemporaryFiles files) => [$"security.secretFile=\"{files.Write("secret", Secret + "\n")}\""];
 
     [Fact]
-    public async Task Without_secrets_this_machine_may_do_everything_and_pages_of_others_nothing()
+    public async Task Without_secrets_local_requests_are_allowed_and_cross_site_requests_are_refused()
     {
         await using var node = await WebNode.StartAsync();
         var own = node.Client.BaseAddress!.Authority;
@@ -43,7 +43,7 @@ public sealed class GuardSpecs
     }
 
     [Fact]
-    public async Task A_secret_is_shown_as_a_token_or_by_signing_in()
+    public async Task A_secret_authenticates_as_a_bearer_token_or_through_a_session_cookie()
     {
         using var browser = new SocketsHttpHandler();
         await using var node = await WebNode.StartAsync(WithSecret, ["security.anonymousView=off"], browser);
@@ -81,7 +81,7 @@ public sealed class GuardSpecs
     }
 
     [Fact]
-    public async Task It_speaks_https_with_a_certificate()
+    public async Task The_HTTP_port_serves_HTTPS_when_a_certificate_is_configured()
     {
         using var authority = new TestAuthority();
         using var certificate = authority.Issue();

@@ -13,7 +13,7 @@ public sealed partial class MetricsEndpointsSpecs
     private static Task<string> ScrapeAsync(WebNode node) => node.Client.GetStringAsync(new Uri("/metrics", UriKind.Relative));
 
     [Fact]
-    public async Task A_scrape_shows_the_node_alone_with_what_it_counted_before_and_the_runtime()
+    public async Task A_scrape_has_runtime_metrics_and_earlier_counts_of_only_its_own_node()
     {
         await using var node = await WebNode.StartAsync("worker.maxClientCount=77");
         await using var other = await WebNode.StartAsync("node=node-2");
@@ -34,7 +34,7 @@ public sealed partial class MetricsEndpointsSpecs
     }
 
     [Fact]
-    public async Task Where_only_those_with_a_secret_may_look_a_scrape_needs_it()
+    public async Task A_scrape_needs_a_secret_when_anonymous_view_is_off()
     {
         await using var node = await WebNode.StartAsync(
             files => [$"security.secretFile=\"{files.Write("secret", Secret + "\n")}\""], ["security.anonymousView=off"]);

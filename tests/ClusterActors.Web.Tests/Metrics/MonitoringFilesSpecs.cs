@@ -14,7 +14,7 @@ public sealed partial class MonitoringFilesSpecs
     private static string Root { get; } = FindRoot();
 
     [Fact]
-    public async Task All_metrics_are_explained_and_those_that_are_used_exist()
+    public async Task All_metrics_are_documented_and_alerts_and_dashboards_use_only_existing_metrics()
     {
         // Manager and worker with data and a certificate: such a node has every instrument but those of rooms.
         using var authority = new TestAuthority();
@@ -47,7 +47,7 @@ public sealed partial class MonitoringFilesSpecs
     }
 
     [Fact]
-    public async Task Every_alert_is_explained()
+    public async Task Every_alert_is_documented()
     {
         var manual = await ReadAsync("docs/operate/monitor.md");
 

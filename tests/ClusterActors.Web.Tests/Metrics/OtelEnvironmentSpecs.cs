@@ -19,7 +19,7 @@ public sealed class OtelEnvironmentSpecs
     [InlineData(Endpoint + " SDK_DISABLED=true", null, null)]
     [InlineData("METRICS_EXPORTER=otlp", null, "OTEL_EXPORTER_OTLP_ENDPOINT is not an http or https URL")]
     [InlineData("EXPORTER_OTLP_ENDPOINT=collector:4317", null, "OTEL_EXPORTER_OTLP_ENDPOINT is not an http or https URL")]
-    public void The_variables_decide_where_metrics_go(string variables, string? host, string? warning)
+    public void OTEL_environment_variables_select_the_metrics_collector(string variables, string? host, string? warning)
     {
         ArgumentNullException.ThrowIfNull(variables);
         var values = variables.Split(' ', StringSplitOptions.RemoveEmptyEntries)

@@ -38,7 +38,7 @@ public sealed class OtlpExportSpecs : IDisposable
     }
 
     [Fact]
-    public async Task The_collector_of_the_environment_gets_the_metrics_of_the_node_at_its_end_at_the_latest()
+    public async Task Metrics_are_exported_to_the_configured_collector_by_shutdown()
     {
         var sent = await ExportOnceAsync();
 

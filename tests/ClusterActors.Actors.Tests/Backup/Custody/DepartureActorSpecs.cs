@@ -74,7 +74,7 @@ public sealed class DepartureActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task The_last_worker_stops_at_once_with_a_warning()
+    public async Task The_last_worker_stops_immediately_with_a_warning()
     {
         HandOver(Eventually.Limit);
         await ReplyAsync(new LastCopiesReply(["a"], CanHandOver: false, []).ToReply());

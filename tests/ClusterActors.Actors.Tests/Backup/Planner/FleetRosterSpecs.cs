@@ -17,7 +17,7 @@ public class FleetRosterSpecs
     [InlineData("rss", 5, false)]
     [InlineData("rrd", 0, false)]
     [InlineData("sss", 3600, true)]
-    public void A_fleet_of_three_becomes_smaller_only_by_plan(string workers, int seconds, bool isLarge)
+    public void A_fleet_of_three_counts_as_small_only_after_planned_departures(string workers, int seconds, bool isLarge)
     {
         var facts = workers.Select((_, index) => Report(index, 'r')).Aggregate(new PlannerFacts { Rules = Rules, StartedAt = default }, (all, report) => all.With(report));
         var roster = FleetRoster.Small.Next(facts);

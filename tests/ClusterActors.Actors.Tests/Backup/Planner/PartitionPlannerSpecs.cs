@@ -99,7 +99,7 @@ public class PartitionPlannerSpecs
     }
 
     [Fact]
-    public void A_partition_that_lost_all_its_workers_is_not_created_again_and_says_what_to_do()
+    public void A_partition_that_lost_all_its_workers_is_not_recreated_and_its_status_gives_the_fix()
     {
         var fleet = new PlannedFleet(seed: 1, partitions: 1, copies: 1, workers: 3);
         fleet.Settle();

@@ -34,7 +34,7 @@ public class RegisterRecoverySpecs
         Newer, new RegisterRecovery(Facts(OriginRegister.Empty, Report("w3", Newer) with { Primaries = [new PrimaryReport(0, OriginState.Serving)] })).Restore(0)?.Active);
 
     [Fact]
-    public void No_failover_is_ordered_from_a_register_that_has_gone_back()
+    public void No_failover_is_ordered_from_a_register_that_was_rolled_back()
     {
         var register = new OriginRegister(2, Older);
         PartitionsReport[] Reports(Ownership known) => [.. Older.Set.Replicas.Select(replica => Report(replica.Node, known) with { Replicas = [new ReplicaReport(0, replica.Store, 60_000)] })];

@@ -12,7 +12,7 @@ public class AskingAgainSpecs
     private static FailoverState Begin() => new() { Rules = Rules, Node = "worker-1", Own = null, IsOrdered = false, IsForced = false };
 
     [Fact]
-    public void It_asks_soon_at_first_and_then_as_often_as_it_always_does()
+    public void Register_reads_back_off_from_a_short_pause_to_the_poll_interval()
     {
         var step = FailoverRules.Start(Begin(), TimeSpan.Zero);
         var now = TimeSpan.Zero;
@@ -33,7 +33,7 @@ public class AskingAgainSpecs
     }
 
     [Fact]
-    public void An_answer_makes_it_patient_anew()
+    public void A_register_reply_resets_the_failure_count()
     {
         var step = FailoverRules.Start(Begin(), TimeSpan.Zero);
         step = FailoverRules.Step(step.State, Nobody, TimeSpan.Zero);

@@ -25,7 +25,7 @@ public class BlockedPrimarySpecs
     }
 
     [Fact]
-    public void It_keeps_its_replica_if_it_was_blocked_itself()
+    public void A_primary_that_was_blocked_itself_keeps_its_replica()
     {
         _now += TimeSpan.FromSeconds(20);
 
@@ -36,7 +36,7 @@ public class BlockedPrimarySpecs
     }
 
     [Fact]
-    public void It_drops_a_replica_that_was_silent_while_the_primary_ran()
+    public void A_running_primary_drops_a_silent_replica()
     {
         for (var second = 0; second < 20; second++)
         {

@@ -42,7 +42,7 @@ public class ExpiryClockSpecs
     }
 
     [Property(MaxTest = 300)]
-    public void What_this_owner_wrote_lives_exactly_as_long_as_it_was_to_whatever_the_clock_of_the_day_does(int seed)
+    public void Entries_written_by_this_primary_expire_on_time_regardless_of_wall_clock_jumps(int seed)
     {
         var random = new Random(seed);
         var server = new Server();
@@ -67,7 +67,7 @@ public class ExpiryClockSpecs
     }
 
     [Property(MaxTest = 300)]
-    public void An_older_entry_is_hidden_by_the_clock_of_the_day_and_deleted_only_when_an_hour_of_clocks_agrees(int seed)
+    public void An_older_entry_is_hidden_by_the_wall_clock_and_deleted_only_if_the_last_hour_agrees(int seed)
     {
         var random = new Random(seed);
         var server = new Server();
@@ -104,7 +104,7 @@ public class ExpiryClockSpecs
     }
 
     [Fact]
-    public void What_was_over_at_the_start_is_hidden_at_once_and_deleted_after_an_hour()
+    public void An_entry_already_expired_at_the_start_is_hidden_immediately_and_deleted_after_an_hour()
     {
         var server = new Server();
         Assert.Equal((true, false), (server.IsOver(Server.Older, Noon - 1), server.IsOverForGood(Server.Older, Noon - 1)));
@@ -117,7 +117,7 @@ public class ExpiryClockSpecs
     }
 
     [Fact]
-    public void A_clock_that_was_wrong_at_the_start_and_is_put_back_shows_what_it_had_hidden()
+    public void Correcting_a_clock_that_was_ahead_at_the_start_makes_hidden_entries_visible_again()
     {
         var server = new Server(Noon + Day);
         Assert.True(server.IsOver(Server.Older, Noon + Minute));
@@ -129,7 +129,7 @@ public class ExpiryClockSpecs
     }
 
     [Fact]
-    public void A_clock_that_stays_ahead_is_believed_after_an_hour()
+    public void A_clock_that_stays_ahead_is_trusted_after_an_hour()
     {
         var server = new Server();
         server.Pass(Minute);
@@ -157,7 +157,7 @@ public class ExpiryClockSpecs
     }
 
     [Fact]
-    public void After_any_number_of_jumps_no_life_is_too_short()
+    public void No_entry_expires_early_after_many_clock_jumps()
     {
         var server = new Server();
         var written = new List<(EntryVersion Version, long Expiry)>();

@@ -48,7 +48,7 @@ public class BentRuleSpecs(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void The_simulation_notices_when(string name)
+    public void The_simulation_detects_a_deliberately_broken_rule(string name)
     {
         var bend = Array.Find(Bends, one => one.Name == name)!;
         for (var seed = bend.From; seed < bend.From + Seeds; seed++)
@@ -63,7 +63,7 @@ public class BentRuleSpecs(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_seed_that_fails_tells_its_story_and_it_is_the_same_each_time()
+    public void A_failing_seed_produces_the_same_trace_each_time()
     {
         var bend = Bends.Single(one => one.WipedOwnerIsNew);
         var (seed, violation) = Enumerable.Range(0, Seeds).Select(seed => (seed, SimulationRun.Try(seed, bend))).First(run => run.Item2 is not null);

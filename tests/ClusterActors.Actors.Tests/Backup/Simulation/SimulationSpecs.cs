@@ -12,7 +12,7 @@ public class SimulationSpecs(ITestOutputHelper output)
     private const string SeedsVariable = "CLUSTERACTORS_BACKUP_SEEDS";
 
     [Fact]
-    public void Whatever_goes_wrong_no_acknowledged_write_is_lost_and_no_read_is_stale_and_service_returns() =>
+    public void Random_faults_cause_no_lost_write_or_stale_read_and_service_recovers() =>
         Run(0, SeedCount, Bend.None);
 
     [Fact]
@@ -21,13 +21,13 @@ public class SimulationSpecs(ITestOutputHelper output)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_disk_of_a_worker_or_voter_that_goes_back_in_time_loses_no_acknowledged_write(bool isPartition) =>
+    public void A_rolled_back_worker_or_voter_disk_loses_no_acknowledged_write(bool isPartition) =>
         Run(0, SeedCount, Bend.None with { DisksGoBack = true, IsPartition = isPartition });
 
     /// <summary>The seeds that the other spec leaves out.</summary>
     [Fact]
     [Trait("Category", "Slow")]
-    public void Whatever_goes_wrong_no_acknowledged_write_is_lost_and_no_read_is_stale_and_service_returns_with_many_seeds() => Run(Seeds, SlowSeeds, Bend.None);
+    public void Random_faults_cause_no_lost_write_or_stale_read_and_service_recovers_with_many_seeds() => Run(Seeds, SlowSeeds, Bend.None);
 
     private static int SeedCount => int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds;
 

@@ -47,7 +47,7 @@ public class HoconParserSpecs
         [InlineData("{ a = 1 }", "1")]
         [InlineData("{ \"a\": 1, \"b\": 2 }", "1")] // JSON
         [InlineData("\uFEFFa = 1\n", "1")]
-        public void Are_read(string text, string value) => Assert.Equal(value, Value(text, "a"));
+        public void Scalars_and_lists_are_parsed(string text, string value) => Assert.Equal(value, Value(text, "a"));
 
         [Theory]
         [InlineData("a.b = 1")]
@@ -61,22 +61,22 @@ public class HoconParserSpecs
         [InlineData("a = { c = 2 } { b = 1 }")]
         [InlineData("a = { b = 1 }\na = ${a} { c = 2 }")]
         [InlineData("base = { b = 1, c = 2 }\na = ${base} { c = 3 }")]
-        public void Stand_in_sections_that_are_merged(string text) => Assert.Equal("1", Value(text, "a", "b"));
+        public void Sections_with_the_same_name_are_merged(string text) => Assert.Equal("1", Value(text, "a", "b"));
 
         [Fact]
-        public void Know_the_line_they_were_written_at() =>
+        public void A_value_records_its_source_line() =>
             Assert.Equal("text line 4", Parse("# one\na {\n  x = 1\n  b = 2\n}").Find(["a", "b"])!.Origin.ToString());
 
         [Fact]
-        public void Of_a_quoted_name_with_a_dot_stand_in_no_section() => Assert.Equal("1", Value("\"a.b\" = 1", "a.b"));
+        public void A_dot_in_a_quoted_key_creates_no_section() => Assert.Equal("1", Value("\"a.b\" = 1", "a.b"));
 
         [Fact]
-        public void Of_a_name_with_blanks_keep_them() => Assert.Equal("1", Value("a \"b\" c = 1", "a b c"));
+        public void Spaces_inside_a_key_are_preserved() => Assert.Equal("1", Value("a \"b\" c = 1", "a b c"));
 
         [Theory]
         [InlineData("a { b = 1 }\na = null\na { c = 2 }")]
         [InlineData("a { b = 1 }\na = null, a.c = 2")]
-        public void That_were_cleared_do_not_come_back(string text) =>
+        public void A_section_cleared_with_null_is_not_merged_with_a_later_one(string text) =>
             Assert.Equal(["c"], ((HoconSection)Parse(text).Find(["a"])!).Members.Keys);
     }
 
@@ -106,16 +106,16 @@ public class HoconParserSpecs
         [InlineData("a = ${NOWHERE}\na = 1", "1")] // what is replaced is never looked for
         [InlineData("SET = null\na = x\na = ${SET}", "null")] // and null hides the environment
         [InlineData("a = \"${SET}\"", "${SET}")] // quoted text is as it stands
-        public void Take_the_last_value_or_the_environment(string text, string value) => Assert.Equal(value, Value(text, "a"));
+        public void A_substitution_resolves_to_the_last_value_or_an_environment_variable(string text, string value) => Assert.Equal(value, Value(text, "a"));
 
         [Fact]
-        public void Leave_a_name_out_of_which_nothing_is_known() => Assert.Null(Value("a = ${?UNSET}", "a"));
+        public void An_unresolved_optional_substitution_leaves_the_key_unset() => Assert.Null(Value("a = ${?UNSET}", "a"));
 
         [Theory]
         [InlineData("worker-1\r", "worker-1")] // a file of variables that was saved on Windows
         [InlineData("\"worker-1\"", "worker-1")] // Docker keeps the quotes of such a file
         [InlineData("null", "null")]
-        public void Take_a_variable_without_what_its_file_put_around_it(string variable, string value)
+        public void Quotes_and_carriage_returns_are_stripped_from_an_environment_variable(string variable, string value)
         {
             var written = HoconParser.Parse("a = ${X}", "text", HoconContext.None);
 
@@ -127,7 +127,7 @@ public class HoconParserSpecs
         [InlineData("a0 = [x]", "a{0} = ${{a{1}}} ${{a{1}}}")] // lists
         [InlineData("a0 = [x]", "a{0} = [${{a{1}}}, ${{a{1}}}]")] // lists of lists
         [InlineData("a0 {{ x = 1 }}", "a{0} {{ x = ${{a{1}}}, y = ${{a{1}}} }}")] // sections
-        public void That_double_each_other_are_refused_before_they_fill_the_memory(string first, string next)
+        public void Exponentially_growing_substitutions_are_refused_before_they_exhaust_memory(string first, string next)
         {
             var lines = Enumerable.Range(1, 40).Select(line => string.Format(CultureInfo.InvariantCulture, next, line, line - 1));
             var before = GC.GetAllocatedBytesForCurrentThread();
@@ -177,7 +177,7 @@ public class HoconParserSpecs
         [InlineData("b = [1]\na = x${b}", 2, "a list or a section cannot be joined with text")]
         [InlineData("a = \"\\q\"", 1, "\\q is not an escape; write \\\\ for a backslash")]
         [InlineData("a = \"\\u00g0\"", 1, "\\u needs four hexadecimal digits")]
-        public void Are_told_with_their_line(string text, int line, string message)
+        public void Syntax_errors_are_reported_with_their_line(string text, int line, string message)
         {
             var mistake = Assert.Throws<HoconSyntaxException>(() => Parse(text));
 
@@ -185,7 +185,7 @@ public class HoconParserSpecs
         }
 
         [Fact]
-        public void Of_nesting_without_end_do_not_exhaust_the_stack() =>
+        public void Very_deep_nesting_is_an_error_and_does_not_overflow_the_stack() =>
             Assert.Throws<HoconSyntaxException>(() => Parse(string.Concat(Enumerable.Repeat("a{", 100_000))));
     }
 
@@ -193,7 +193,7 @@ public class HoconParserSpecs
     public void Any_text_is_read_or_refused_and_never_hangs(string? text) => ReadOrRefuse(text ?? string.Empty);
 
     [Property(MaxTest = 500)]
-    public void Any_shuffle_of_its_own_signs_is_read_or_refused(byte[] choices)
+    public void Any_sequence_of_HOCON_syntax_characters_is_parsed_or_refused(byte[] choices)
     {
         const string signs = "{}[]=,:\"\\\n $?#/.+a1";
         ReadOrRefuse(string.Concat(choices.Select(choice => signs[choice % signs.Length])));

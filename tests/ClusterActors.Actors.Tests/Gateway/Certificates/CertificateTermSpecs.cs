@@ -19,6 +19,6 @@ public class CertificateTermSpecs
     [InlineData(6, 2, null)]
     [InlineData(6, 0.5, 1)]
     [InlineData(1, 0.1, null)] // made anew every day
-    public void A_warning_is_due_30_days_7_days_and_a_day_before_the_end(double term, double left, int? due) =>
+    public void A_warning_is_due_30_days_7_days_and_one_day_before_expiry(double term, double left, int? due) =>
         Assert.Equal(due, (int?)CertificateTerm.Warning(End.AddDays(-term), End, End.AddDays(-left))?.TotalDays);
 }

@@ -51,7 +51,7 @@ public sealed class PortCertificateSpecs : IDisposable
 
     [Theory]
     [MemberData(nameof(Savings))]
-    public void How_a_text_was_saved_does_not_matter(string how, Func<string, byte[]> save)
+    public void A_PEM_file_loads_regardless_of_encoding_line_endings_and_surrounding_text(string how, Func<string, byte[]> save)
     {
         var loaded = Load(save(Own + _between.Chain), save(Key));
 
@@ -88,7 +88,7 @@ public sealed class PortCertificateSpecs : IDisposable
     }
 
     [Fact]
-    public void A_PFX_file_has_everything_in_it()
+    public void A_PFX_file_supplies_the_certificate_its_chain_and_its_key()
     {
         X509Certificate2Collection all = [_between.Certificate, _own];
 
@@ -97,10 +97,10 @@ public sealed class PortCertificateSpecs : IDisposable
     }
 
     [Fact]
-    public void Single_ones_may_be_in_DER() => Assert.True(Load(_own.RawData, _own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKey()).Certificate.HasPrivateKey);
+    public void A_single_certificate_and_its_key_load_from_DER() => Assert.True(Load(_own.RawData, _own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKey()).Certificate.HasPrivateKey);
 
     [Fact]
-    public void What_cannot_be_used_is_named_with_its_setting_and_cause()
+    public void An_unusable_file_causes_an_error_that_names_the_setting_and_the_cause()
     {
         using var other = _root.Issue("other");
         var locked = Bytes(_own.GetECDsaPrivateKey()!.ExportEncryptedPkcs8PrivateKeyPem(Password, Encryption));
@@ -148,7 +148,7 @@ public sealed class PortCertificateSpecs : IDisposable
     }
 
     [Fact]
-    public void Content_of_another_kind_is_named()
+    public void A_file_with_the_wrong_type_of_content_causes_an_error_that_names_the_type()
     {
         var key = _own.GetECDsaPrivateKey()!;
         var edwards = PemEncoding.WriteString("PRIVATE KEY", [.. Convert.FromHexString("302e020100300506032b657004220420"), .. new byte[32]]);
@@ -198,7 +198,7 @@ public sealed class PortCertificateSpecs : IDisposable
     }
 
     [Fact]
-    public void What_clients_may_object_to_is_warned_about()
+    public void A_missing_intermediate_or_a_client_only_certificate_causes_a_warning()
     {
         var warning = Assert.Single(Load(Bytes(Own), Bytes(Key)).Warnings);
         Assert.StartsWith("The certificate chat.example.com comes without that of CN=between", warning, StringComparison.Ordinal);

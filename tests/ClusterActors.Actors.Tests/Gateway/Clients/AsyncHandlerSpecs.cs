@@ -57,7 +57,7 @@ public abstract class AsyncHandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task Calls_for_one_client_follow_each_other_whether_they_wait_or_not()
+    public async Task Calls_for_one_client_run_in_sequence_whether_or_not_they_await()
     {
         var handler = new Handler
         {
@@ -89,7 +89,7 @@ public abstract class AsyncHandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task While_a_call_waits_others_are_served_and_its_client_is_not()
+    public async Task An_awaiting_call_delays_the_next_message_of_its_client_but_not_other_clients()
     {
         var gate = new TaskCompletionSource();
         var handler = new Handler
@@ -118,7 +118,7 @@ public abstract class AsyncHandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task What_blocks_behind_an_await_holds_up_nobody_else()
+    public async Task A_call_that_blocks_after_an_await_does_not_delay_other_clients()
     {
         using var gate = new ManualResetEventSlim();
         var handler = new Handler
@@ -158,7 +158,7 @@ public abstract class AsyncHandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task What_a_call_has_sent_arrives_while_it_blocks_again_and_again()
+    public async Task A_reply_is_delivered_while_its_call_is_still_blocked()
     {
         using var turn = new SemaphoreSlim(0);
         var handler = new Handler
@@ -184,7 +184,7 @@ public abstract class AsyncHandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_call_that_yields_until_another_client_speaks_lets_that_one_speak()
+    public async Task A_call_that_yields_in_a_loop_does_not_starve_other_clients()
     {
         var spoken = new TaskCompletionSource();
         var handler = new Handler
@@ -212,7 +212,7 @@ public abstract class AsyncHandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task Code_that_blocks_until_another_call_of_its_own_has_yielded_goes_on()
+    public async Task A_call_that_blocks_on_its_own_yielding_task_does_not_deadlock()
     {
         static async Task<string> AnswerAsync(string text)
         {
@@ -243,7 +243,7 @@ public abstract class AsyncHandlerSpecs(string execution)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_failure_closes_its_client_with_1011_behind_what_was_sent(bool late)
+    public async Task A_handler_exception_closes_the_client_with_1011_after_the_earlier_replies(bool late)
     {
         var handler = new Handler
         {
@@ -269,7 +269,7 @@ public abstract class AsyncHandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_client_that_goes_cancels_its_call_and_is_told_of_behind_it()
+    public async Task A_disconnect_cancels_the_running_call_and_then_calls_OnDisconnectedAsync()
     {
         var handler = new Handler
         {
@@ -293,7 +293,7 @@ public abstract class AsyncHandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_message_can_be_read_behind_an_await_and_no_longer_than_its_call()
+    public async Task A_message_is_readable_after_an_await_and_invalid_after_its_call_completes()
     {
         var kept = new ConcurrentQueue<ReceivedMessage>();
         var handler = new Handler
@@ -317,7 +317,7 @@ public abstract class AsyncHandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task It_reads_and_writes_json()
+    public async Task A_handler_reads_and_sends_JSON_messages()
     {
         var handler = new Handler
         {
@@ -339,7 +339,7 @@ public abstract class AsyncHandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task What_it_sends_to_all_reaches_all_in_its_order()
+    public async Task Broadcasts_of_a_handler_arrive_in_order()
     {
         const int messages = 200;
         await using var node = await StartAsync(new Teller());
@@ -354,7 +354,7 @@ public abstract class AsyncHandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task Answers_many_times_as_long_as_the_questions_wait_for_the_client_to_take_them()
+    public async Task Large_replies_to_a_slow_client_apply_backpressure_and_all_arrive()
     {
         const int questions = 200;
         const int size = 256 * 1024;
@@ -423,7 +423,7 @@ public sealed class AsyncHandlersOnLoopsSpecs() : AsyncHandlerSpecs("auto")
     }
 
     [Fact]
-    public async Task A_call_goes_on_in_the_pool_although_another_one_ends_its_wait_on_the_loop()
+    public async Task A_call_continues_on_the_thread_pool_when_its_task_is_completed_on_the_event_loop()
     {
         await using var node = await TestNode.StartAsync("clustersSwitch = 0, worker.readerWriters = 1", new Meeting());
         using var waiting = await FramePeer.OpenAsync(node.BusinessPort);
@@ -437,7 +437,7 @@ public sealed class AsyncHandlersOnLoopsSpecs() : AsyncHandlerSpecs("auto")
     }
 
     [Fact]
-    public async Task One_that_blocks_all_the_same_is_named_once_in_the_log()
+    public async Task A_handler_that_blocks_the_event_loop_is_logged_once()
     {
         await using var node = await TestNode.StartAsync("clustersSwitch = 0", new Blocking());
         using var client = await FramePeer.OpenAsync(node.BusinessPort);

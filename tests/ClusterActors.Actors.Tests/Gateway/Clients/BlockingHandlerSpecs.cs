@@ -30,7 +30,7 @@ public sealed class BlockingHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Clients_are_spread_over_the_threads_and_each_stays_with_its_own()
+    public async Task Clients_are_spread_over_the_threads_and_each_stays_on_one_thread()
     {
         using var first = await FramePeer.OpenAsync(_node!.BusinessPort);
         using var second = await FramePeer.OpenAsync(_node.BusinessPort);
@@ -50,7 +50,7 @@ public sealed class BlockingHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task While_one_client_is_blocked_the_others_are_served_and_the_loop_reads_on()
+    public async Task A_blocked_call_does_not_stop_the_event_loop_from_serving_other_clients()
     {
         using var blocked = await FramePeer.OpenAsync(_node!.BusinessPort);
         await blocked.SendAsync(Wire.Text("block"), Wire.Text("behind it"));
@@ -73,7 +73,7 @@ public sealed class BlockingHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_answer_that_is_ready_does_not_wait_for_the_handler_that_blocks_behind_it()
+    public async Task A_finished_reply_is_sent_although_the_next_call_on_the_thread_blocks()
     {
         // The third client shares the thread of the first, and both messages reach it in one round of the loop.
         using var quick = await OpenAsync();
@@ -90,7 +90,7 @@ public sealed class BlockingHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Work_that_waits_for_a_blocked_thread_is_reported()
+    public async Task Work_for_a_blocked_thread_is_reported_as_queue_length()
     {
         using var blocked = await FramePeer.OpenAsync(_node!.BusinessPort);
         await blocked.SendTextAsync("block");

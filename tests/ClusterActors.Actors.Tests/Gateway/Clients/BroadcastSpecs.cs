@@ -10,7 +10,7 @@ public abstract class BroadcastSpecs(string execution)
         $"clustersSwitch = 0, worker {{ handler = broadcast, execution = {execution}, readerWriters = 3, threads = 2 }}\n{hocon}", handler);
 
     [Fact]
-    public async Task Every_client_on_every_loop_gets_every_message_once_and_each_senders_in_order()
+    public async Task Every_client_on_every_loop_gets_each_broadcast_once_and_in_order_per_sender()
     {
         const int Senders = 4;
         const int Messages = 50;
@@ -50,7 +50,7 @@ public abstract class BroadcastSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_client_that_reads_nothing_is_closed_alone()
+    public async Task A_client_that_does_not_read_is_closed_without_affecting_other_clients()
     {
         await using var node = await StartAsync(hocon: "connection { maxMessageBytes = 64KiB, outputHighWater = 64KiB, outputLimit = 512KiB }");
         using var stuck = await FramePeer.OpenAsync(node.BusinessPort, receiveBuffer: 4096);
@@ -73,7 +73,7 @@ public abstract class BroadcastSpecs(string execution)
     }
 
     [Fact]
-    public async Task What_is_said_to_all_on_connecting_reaches_the_new_client_too()
+    public async Task A_broadcast_from_OnConnected_also_reaches_the_new_client()
     {
         ScriptedHandler? handler = null;
         handler = new ScriptedHandler(neverBlocks: true) { Connected = _ => handler!.Host.SayToAll("one more") };
@@ -88,7 +88,7 @@ public abstract class BroadcastSpecs(string execution)
     }
 
     [Fact]
-    public async Task What_is_said_to_all_when_clients_have_gone_arrives_however_many_go_at_once()
+    public async Task Every_broadcast_from_OnDisconnected_arrives_when_many_clients_leave_concurrently()
     {
         ScriptedHandler? handler = null;
         handler = new ScriptedHandler(neverBlocks: true) { Disconnected = _ => handler!.Host.SayToAll("one less") };
@@ -105,7 +105,7 @@ public abstract class BroadcastSpecs(string execution)
     }
 
     [Fact]
-    public async Task Any_thread_may_send_to_all_until_too_much_is_under_way()
+    public async Task Broadcasts_from_a_thread_outside_the_handler_reach_all_clients_in_order()
     {
         var handler = new ScriptedHandler(neverBlocks: true);
         await using var node = await StartAsync(handler);
@@ -127,7 +127,7 @@ public abstract class BroadcastSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_message_that_fails_after_sending_to_all_has_sent_to_all()
+    public async Task A_broadcast_is_delivered_although_its_call_throws_afterwards()
     {
         ScriptedHandler? handler = null;
         handler = new ScriptedHandler(neverBlocks: true)

@@ -17,7 +17,7 @@ public sealed class CapacitySpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _node!.DisposeAsync();
 
     [Fact]
-    public async Task A_full_server_refuses_raw_clients_in_words_and_WebSockets_with_503()
+    public async Task A_full_server_refuses_raw_clients_with_an_error_line_and_WebSockets_with_503()
     {
         using var first = await FramePeer.OpenAsync(Port);
         using var second = await FramePeer.UpgradeAsync(Port);
@@ -38,7 +38,7 @@ public sealed class CapacitySpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_place_that_becomes_free_is_given_again()
+    public async Task A_freed_connection_slot_is_reused()
     {
         using var stays = await FramePeer.OpenAsync(Port);
         for (var i = 0; i < 5; i++)
@@ -54,7 +54,7 @@ public sealed class CapacitySpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_connection_that_has_not_opened_takes_no_place()
+    public async Task A_connection_without_a_handshake_uses_no_connection_slot()
     {
         using var silent = await FramePeer.ConnectAsync(Port);
         using var other = await FramePeer.ConnectAsync(Port);
@@ -67,7 +67,7 @@ public sealed class CapacitySpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_refused_client_gives_back_no_place_that_it_never_had()
+    public async Task A_refused_client_does_not_release_a_connection_slot()
     {
         using var first = await FramePeer.OpenAsync(Port);
         using var second = await FramePeer.OpenAsync(Port);

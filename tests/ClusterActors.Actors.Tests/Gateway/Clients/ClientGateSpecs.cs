@@ -19,7 +19,7 @@ public class ClientGateSpecs
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task It_sees_who_comes_and_what_it_says_is_known_from_then_on(bool neverBlocks)
+    public async Task The_gate_sees_the_request_and_its_admission_is_available_to_the_handler(bool neverBlocks)
     {
         ClientRequest? seen = null;
         await using var node = await StartAsync(
@@ -49,7 +49,7 @@ public class ClientGateSpecs
     }
 
     [Fact]
-    public async Task A_raw_client_shows_its_token_in_the_handshake()
+    public async Task The_gate_receives_the_token_from_the_handshake_of_a_raw_client()
     {
         var token = new string('t', 5000);
         await using var node = await StartAsync(request => ValueTask.FromResult(ClientAdmission.Accept(request.Token == token && !request.IsWebSocket ? "ann" : "nobody")));
@@ -62,7 +62,7 @@ public class ClientGateSpecs
     }
 
     [Fact]
-    public async Task Who_is_turned_away_is_told_why_and_takes_no_place()
+    public async Task A_refused_client_receives_the_reason_and_uses_no_connection_slot()
     {
         await using var node = await StartAsync(_ => ValueTask.FromResult(ClientAdmission.Refuse("ann may not come in today", 404)));
 
@@ -76,7 +76,7 @@ public class ClientGateSpecs
     }
 
     [Fact]
-    public async Task One_that_fails_turns_everybody_away_and_is_logged()
+    public async Task A_gate_that_throws_refuses_the_client_with_500_and_is_logged()
     {
         await using var node = await StartAsync(_ => throw new InvalidOperationException("no database"));
 
@@ -85,7 +85,7 @@ public class ClientGateSpecs
     }
 
     [Fact]
-    public async Task One_that_takes_too_long_makes_nobody_else_wait()
+    public async Task A_slow_gate_call_times_out_without_delaying_other_clients()
     {
         await using var node = await TestNode.StartAsync(
             "clustersSwitch = 0, connection.handshakeTimeout = 1s, worker.maxClientCount = 3",
@@ -107,7 +107,7 @@ public class ClientGateSpecs
     }
 
     [Fact]
-    public async Task A_client_stays_as_long_as_it_may()
+    public async Task A_client_is_closed_with_1008_when_its_admission_expires()
     {
         await using var node = await StartAsync(_ => ValueTask.FromResult(ClientAdmission.Accept("ann") with { Until = DateTimeOffset.UtcNow.AddSeconds(1) }));
         using var client = await FramePeer.UpgradeAsync(node.BusinessPort);

@@ -13,7 +13,7 @@ public sealed class ClientLimitSpecs
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Who_sends_more_messages_than_it_may_is_read_more_slowly_and_loses_none(bool onLoops)
+    public async Task A_client_over_the_message_rate_is_throttled_and_loses_no_messages(bool onLoops)
     {
         var handler = new ScriptedHandler(onLoops);
         await using var node = await StartAsync("worker { readerWriters = 1, limits { messagesPerSecond = 10, burst = 1s } }", handler);
@@ -35,7 +35,7 @@ public sealed class ClientLimitSpecs
     }
 
     [Fact]
-    public async Task While_it_is_not_read_a_client_does_not_count_as_silent_and_its_ping_and_close_are_answered_in_the_end()
+    public async Task A_throttled_client_is_not_closed_as_idle_and_its_ping_and_close_are_answered_later()
     {
         await using var node = await StartAsync(
             "worker.limits { bytesPerSecond = 100, burst = 1s }\nconnection { maxMessageBytes = 2048, idleTimeout = 10s, pingAfter = 4s }");
@@ -54,7 +54,7 @@ public sealed class ClientLimitSpecs
     }
 
     [Fact]
-    public async Task A_compressed_message_counts_as_what_it_has_become()
+    public async Task A_compressed_message_counts_with_its_decompressed_size()
     {
         await using var node = await StartAsync("worker.limits { bytesPerSecond = 100, burst = 1s }\nconnection { maxMessageBytes = 2048, compression = on }");
         using var socket = new ClientWebSocket();
@@ -73,7 +73,7 @@ public sealed class ClientLimitSpecs
     }
 
     [Fact]
-    public async Task While_it_is_not_read_a_client_can_be_closed()
+    public async Task A_throttled_client_can_be_closed()
     {
         var handler = new ScriptedHandler(neverBlocks: true);
         await using var node = await StartAsync("worker.limits { messagesPerSecond = 1, burst = 1s }", handler);
@@ -88,7 +88,7 @@ public sealed class ClientLimitSpecs
     }
 
     [Fact]
-    public async Task One_address_has_so_many_connections_and_further_ones_are_refused_politely()
+    public async Task Connections_over_the_limit_per_address_are_refused_with_a_reason()
     {
         var handler = new ScriptedHandler(neverBlocks: true);
         await using var node = await StartAsync("worker.limits.connectionsPerAddress = 2", handler);
@@ -124,7 +124,7 @@ public sealed class ClientLimitSpecs
     }
 
     [Fact]
-    public async Task Places_of_an_address_whose_connections_are_lost_are_free_within_seconds()
+    public async Task An_address_at_its_limit_has_its_dead_connections_probed_and_their_slots_freed()
     {
         await using var node = await StartAsync("worker.limits.connectionsPerAddress = 1");
         using var lost = await FramePeer.UpgradeAsync(node.BusinessPort);
@@ -139,7 +139,7 @@ public sealed class ClientLimitSpecs
     }
 
     [Fact]
-    public async Task So_many_come_in_within_a_second_and_those_refused_do_not_count()
+    public async Task Connections_over_the_rate_limit_are_refused_and_do_not_count_against_it()
     {
         await using var node = await StartAsync("worker.limits.newConnectionsPerSecond = 2");
         using var first = await FramePeer.OpenAsync(node.BusinessPort);

@@ -26,7 +26,7 @@ public class ClientMoveSpecs
     public void A_stall_causes_no_burst() => Assert.Equal(20, Move(clients: 1000, int.MaxValue, seconds: 10).Advance(TimeSpan.FromSeconds(8)).Count);
 
     [Fact]
-    public void A_client_that_asks_during_the_move_goes_last_and_one_that_has_left_is_skipped()
+    public void A_client_that_asks_to_move_last_is_deferred_and_a_disconnected_client_is_skipped()
     {
         var move = Move(clients: 5, int.MaxValue, seconds: 0.5);
         Assert.Equal([1], move.Advance(Step));

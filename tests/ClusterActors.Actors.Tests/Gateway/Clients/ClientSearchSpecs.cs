@@ -30,7 +30,7 @@ public sealed class ClientSearchSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
-    public async Task Are_told_the_newest_first_and_who_each_is()
+    public async Task Clients_are_listed_newest_first_with_their_details_and_can_be_filtered()
     {
         using var ann = await WebSocketPeer.ConnectAsync(_node.BusinessPorts[0], "/?user=ann");
         using var raw = await FramePeer.OpenAsync(_node.BusinessPorts[1]);
@@ -47,7 +47,7 @@ public sealed class ClientSearchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Get_many_page_by_page()
+    public async Task A_long_client_list_is_returned_in_pages()
     {
         var peers = await Task.WhenAll(Enumerable.Range(0, 25).Select(i => WebSocketPeer.ConnectAsync(_node.BusinessPort, $"/?user=u{i}")));
         var (seen, before) = (new List<ClientView>(), (long?)null);
@@ -69,7 +69,7 @@ public sealed class ClientSearchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Close_those_who_are_meant_with_a_reason_and_nobody_else()
+    public async Task Disconnect_closes_only_the_matching_clients_and_sends_the_reason()
     {
         using var ann = await FramePeer.UpgradeAsync(_node.BusinessPort, "/?user=ann");
         using var again = await FramePeer.UpgradeAsync(_node.BusinessPort, "/?user=ann");

@@ -10,7 +10,7 @@ public class CompressionSpecs
     [InlineData("connection.compression = on")]
     [InlineData("connection.compression = on, worker.execution = threads")]
     [InlineData("connection.compression = off")]
-    public async Task A_client_that_offers_it_is_served_whatever_the_answer_is(string setting)
+    public async Task A_client_that_offers_compression_is_served_whether_compression_is_on_or_off(string setting)
     {
         await using var node = await TestNode.StartAsync($"clustersSwitch = 0, {setting}");
         using var socket = new ClientWebSocket();

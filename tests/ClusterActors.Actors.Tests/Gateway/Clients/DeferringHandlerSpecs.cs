@@ -65,7 +65,7 @@ public sealed class DeferringHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task While_answers_are_owed_the_thread_serves_others_and_the_client_is_not_read()
+    public async Task A_pending_deferral_pauses_its_client_while_the_thread_serves_other_clients()
     {
         using var writer = await OpenAsync();
         var others = new List<FramePeer> { await OpenAsync(), await OpenAsync(), await OpenAsync() };
@@ -88,7 +88,7 @@ public sealed class DeferringHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Answers_come_in_the_order_of_the_questions()
+    public async Task Deferred_and_immediate_replies_arrive_in_request_order()
     {
         using var client = await OpenAsync();
         await client.SendAsync(Wire.Text("a"), Wire.Text("write"), Wire.Text("write"), Wire.Text("b"), Wire.Text("write"), Wire.Text("c"));
@@ -105,7 +105,7 @@ public sealed class DeferringHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_may_go_while_answers_are_owed()
+    public async Task A_client_that_disconnects_with_a_pending_deferral_is_reported_and_never_settled()
     {
         using var stays = await OpenAsync();
         using (var client = await OpenAsync())
@@ -127,7 +127,7 @@ public sealed class DeferringHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_failure_behind_answers_that_are_owed_closes_the_client_behind_those()
+    public async Task A_handler_exception_closes_the_client_after_its_deferred_replies_are_sent()
     {
         using var client = await OpenAsync();
         await client.SendAsync(Wire.Text("write"), Wire.Text("bad"), Wire.Text("not handled"));
@@ -140,7 +140,7 @@ public sealed class DeferringHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_close_waits_for_what_is_owed()
+    public async Task A_close_waits_for_deferred_replies()
     {
         using var client = await OpenAsync();
         await client.SendAsync(Wire.Text("write"), Wire.Text("a"), Wire.Close(1000));
@@ -154,7 +154,7 @@ public sealed class DeferringHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_thread_that_retires_ends_when_what_is_owed_to_its_clients_is_there()
+    public async Task Clients_of_a_retiring_thread_get_their_deferred_replies_and_move_to_another_thread()
     {
         var clients = new List<FramePeer>();
         for (var i = 0; i < 4; i++)
@@ -182,7 +182,7 @@ public sealed class DeferringHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Clients_move_to_another_loop_while_answers_are_owed()
+    public async Task Clients_with_pending_deferrals_move_to_another_loop_and_get_their_replies()
     {
         var clients = new List<FramePeer>();
         for (var i = 0; i < 8; i++)
@@ -203,7 +203,7 @@ public sealed class DeferringHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_handler_on_a_loop_cannot_owe()
+    public async Task Defer_throws_in_a_handler_that_sets_NeverBlocks()
     {
         Exception? thrown = null;
         var handler = new ScriptedHandler(neverBlocks: true)
@@ -222,7 +222,7 @@ public sealed class DeferringHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Answers_many_times_as_long_as_the_questions_wait_for_the_client_to_take_them()
+    public async Task Large_replies_to_a_slow_client_apply_backpressure_and_all_arrive()
     {
         const int questions = 200;
         const int size = 256 * 1024;

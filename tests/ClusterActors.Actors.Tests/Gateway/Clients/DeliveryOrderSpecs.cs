@@ -62,7 +62,7 @@ public sealed class DeliveryOrderSpecs
 
     [Theory]
     [MemberData(nameof(DispatchScript.AsyncModes), MemberType = typeof(DispatchScript))]
-    public async Task They_arrive_in_order_after_an_await(Mode mode)
+    public async Task Sends_and_a_close_after_an_await_arrive_in_order(Mode mode)
     {
         _script.MessageAsync = async (client, text, _) =>
         {
@@ -75,7 +75,7 @@ public sealed class DeliveryOrderSpecs
     }
 
     [Fact]
-    public async Task They_arrive_in_order_from_a_thread_outside_any_call()
+    public async Task Sends_and_a_close_from_a_thread_outside_any_call_arrive_in_order()
     {
         await using var node = await _script.StartAsync(Mode.Inline);
 

@@ -39,7 +39,7 @@ public abstract class EchoSpecs(string execution) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_WebSocket_gets_text_and_binary_back_as_they_came()
+    public async Task A_WebSocket_gets_text_and_binary_messages_back_unchanged()
     {
         using var client = await WebSocketPeer.ConnectAsync(Port);
 
@@ -65,7 +65,7 @@ public abstract class EchoSpecs(string execution) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_longest_message_comes_back_whole()
+    public async Task A_message_of_the_maximum_size_is_echoed_completely()
     {
         using var client = await WebSocketPeer.ConnectAsync(Port);
         var message = Enumerable.Range(0, 1028 * 1024).Select(i => (byte)(i * 31)).ToArray();
@@ -76,7 +76,7 @@ public abstract class EchoSpecs(string execution) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_byte_more_is_closed_as_too_big()
+    public async Task A_message_one_byte_over_the_limit_closes_the_connection_with_1009()
     {
         using var client = await FramePeer.UpgradeAsync(Port);
 
@@ -113,7 +113,7 @@ public abstract class EchoSpecs(string execution) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_WebSocket_that_closes_sees_its_status_come_back()
+    public async Task The_close_status_of_a_WebSocket_is_echoed()
     {
         using var client = await WebSocketPeer.ConnectAsync(Port);
         await client.SendTextAsync("x");
@@ -146,7 +146,7 @@ public abstract class EchoSpecs(string execution) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_that_sends_no_more_still_gets_its_answers()
+    public async Task A_half_closed_client_still_gets_its_replies()
     {
         using var client = await FramePeer.OpenAsync(Port);
 
@@ -173,7 +173,7 @@ public abstract class EchoSpecs(string execution) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_bad_opening_is_refused_in_the_words_of_the_handshake()
+    public async Task An_invalid_opening_is_refused_with_a_handshake_error_line()
     {
         using var client = await FramePeer.ConnectAsync(Port);
 
@@ -183,7 +183,7 @@ public abstract class EchoSpecs(string execution) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Many_clients_at_once_get_their_own_messages()
+    public async Task Concurrent_clients_each_get_their_own_messages_back()
     {
         await Task.WhenAll(Enumerable.Range(0, 40).Select(async number =>
         {

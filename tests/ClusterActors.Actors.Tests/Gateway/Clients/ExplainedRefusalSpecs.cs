@@ -16,7 +16,7 @@ public sealed class ExplainedRefusalSpecs
     }
 
     [Fact]
-    public async Task A_WebSocket_client_that_asks_gets_the_status_as_a_close_code()
+    public async Task A_WebSocket_that_requests_an_explanation_gets_the_refusal_status_as_a_close_code()
     {
         await using var node = await TestNode.StartAsync("clustersSwitch = 0", new Gate());
 
@@ -26,7 +26,7 @@ public sealed class ExplainedRefusalSpecs
     }
 
     [Fact]
-    public async Task A_full_worker_explains_that_and_still_reports_that_it_is_no_manager_port()
+    public async Task A_full_worker_closes_with_4503_but_a_request_for_a_manager_gets_4421()
     {
         await using var node = await TestNode.StartAsync("clustersSwitch = 0, worker.maxClientCount = 1", new Gate());
         using var admitted = await OpenAsync(node, "/open?clusteractors=explain");
@@ -39,7 +39,7 @@ public sealed class ExplainedRefusalSpecs
     }
 
     [Fact]
-    public async Task A_manager_replies_to_a_client_that_asks_for_one()
+    public async Task A_manager_serves_a_client_that_requests_a_manager()
     {
         await using var manager = await TestNode.StartManagerAsync();
         using var client = await OpenAsync(manager, "/?clusteractors=ask&heartbeat=15");

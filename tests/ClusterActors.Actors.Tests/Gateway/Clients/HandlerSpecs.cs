@@ -11,7 +11,7 @@ public abstract class HandlerSpecs(string execution)
         $"clustersSwitch = 0, worker {{ execution = {execution}, readerWriters = 2, threads = 2 }}\n{hocon}", handler);
 
     [Fact]
-    public async Task Each_client_is_told_once_that_it_came_and_once_that_it_went_with_its_messages_between()
+    public async Task The_handler_gets_one_connect_then_the_messages_then_one_disconnect_for_each_client()
     {
         var handler = new ScriptedHandler(neverBlocks: true);
         await using var node = await StartAsync(handler);
@@ -32,7 +32,7 @@ public abstract class HandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_client_that_never_says_anything_is_told_of_too()
+    public async Task The_handler_gets_connect_and_disconnect_for_a_client_that_sends_nothing()
     {
         var handler = new ScriptedHandler(neverBlocks: true);
         await using var node = await StartAsync(handler);
@@ -44,7 +44,7 @@ public abstract class HandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_refused_opening_is_no_client()
+    public async Task A_refused_handshake_does_not_reach_the_handler()
     {
         var handler = new ScriptedHandler(neverBlocks: true);
         await using var node = await StartAsync(handler);
@@ -62,7 +62,7 @@ public abstract class HandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task What_is_said_on_connecting_comes_behind_the_handshake_and_before_the_first_answer()
+    public async Task A_message_sent_in_OnConnected_arrives_after_the_handshake_and_before_the_first_reply()
     {
         var handler = new ScriptedHandler(neverBlocks: true) { Connected = client => client.Say("welcome") };
         await using var node = await StartAsync(handler);
@@ -75,7 +75,7 @@ public abstract class HandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_message_that_fails_closes_its_client_with_1011_and_nobody_else()
+    public async Task A_handler_exception_closes_only_its_client_with_1011()
     {
         var handler = new ScriptedHandler(neverBlocks: true)
         {
@@ -101,7 +101,7 @@ public abstract class HandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_failure_on_connecting_closes_that_client_with_1011_behind_the_handshake()
+    public async Task An_exception_in_OnConnected_closes_the_client_with_1011_after_the_handshake()
     {
         var handler = new ScriptedHandler(neverBlocks: true) { Connected = _ => throw new InvalidOperationException("not you") };
         await using var node = await StartAsync(handler);
@@ -114,7 +114,7 @@ public abstract class HandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_failure_when_a_client_has_gone_is_logged_and_the_next_client_is_served()
+    public async Task An_exception_in_OnDisconnected_is_logged_and_the_next_client_is_served()
     {
         var handler = new ScriptedHandler(neverBlocks: true) { Disconnected = _ => throw new InvalidOperationException("gone wrong") };
         await using var node = await StartAsync(handler);
@@ -130,7 +130,7 @@ public abstract class HandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task Business_code_may_close_a_client_behind_its_answers()
+    public async Task A_handler_can_close_a_client_after_its_replies()
     {
         var handler = new ScriptedHandler(neverBlocks: true)
         {
@@ -171,7 +171,7 @@ public abstract class HandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_client_that_is_gone_takes_nothing()
+    public async Task Sending_to_a_disconnected_client_returns_false()
     {
         var sentAtTheEnd = new List<bool>();
         var handler = new ScriptedHandler(neverBlocks: true) { Disconnected = gone => sentAtTheEnd.Add(gone.Say("too late")) };
@@ -185,7 +185,7 @@ public abstract class HandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_client_may_be_sent_to_while_another_ones_message_is_handled()
+    public async Task A_call_for_one_client_can_send_to_another_client()
     {
         ScriptedHandler? relay = null;
         relay = new ScriptedHandler(neverBlocks: true)
@@ -209,7 +209,7 @@ public abstract class HandlerSpecs(string execution)
     }
 
     [Fact]
-    public async Task A_client_that_takes_nothing_of_a_flood_is_closed_and_reported_gone()
+    public async Task A_client_that_does_not_read_a_flood_of_messages_is_closed_and_reported_as_disconnected()
     {
         var handler = new ScriptedHandler(neverBlocks: true);
         await using var node = await StartAsync(handler, "connection { maxMessageBytes = 64KiB, outputHighWater = 64KiB, outputLimit = 256KiB }");

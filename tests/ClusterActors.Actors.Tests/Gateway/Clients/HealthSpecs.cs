@@ -11,7 +11,7 @@ public class HealthSpecs
     private const string NotNow = "HTTP/1.1 503 Service Unavailable";
 
     [Fact]
-    public async Task A_worker_is_well_until_it_drains_and_again_when_it_takes_clients()
+    public async Task A_worker_reports_healthy_except_while_it_is_draining()
     {
         await using var node = await TestNode.StartAsync("worker.maxClientCount = 1");
         await Fleet.ShowsAsync(node.ClusterPort, "node-1", "up");
@@ -33,7 +33,7 @@ public class HealthSpecs
     }
 
     [Fact]
-    public async Task A_server_that_only_manages_is_well()
+    public async Task A_manager_only_server_reports_healthy()
     {
         await using var node = await TestNode.StartManagerAsync();
 
@@ -41,7 +41,7 @@ public class HealthSpecs
     }
 
     [Fact]
-    public async Task Nobody_new_is_wanted_from_the_moment_in_which_the_node_begins_to_leave()
+    public async Task A_node_is_not_ready_from_the_start_of_its_shutdown()
     {
         using var system = ActorSystem.Create("leaving", "akka { loglevel = OFF, stdout-loglevel = OFF }");
         var readiness = Readiness.Of(system);
@@ -60,7 +60,7 @@ public class HealthSpecs
     }
 
     [Fact]
-    public async Task Health_checks_of_every_kind_leave_no_line_in_the_log_and_other_refusals_one()
+    public async Task Health_checks_are_not_logged_and_repeated_refusals_are_logged_once()
     {
         await using var node = await TestNode.StartAsync("clustersSwitch = 0");
         for (var i = 0; i < 20; i++)

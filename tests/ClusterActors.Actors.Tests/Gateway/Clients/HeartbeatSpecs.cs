@@ -34,7 +34,7 @@ public sealed class HeartbeatSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_WebSocket_gets_text_at_once_and_again_whenever_nothing_else_was_sent_for_as_long_as_it_asked()
+    public async Task A_WebSocket_gets_a_text_heartbeat_immediately_and_after_each_idle_interval()
     {
         using var client = await FramePeer.UpgradeAsync(_node!.BusinessPort, "/?heartbeat=15");
         Assert.Equal(Beat, await client.ReadAnyTextAsync());
@@ -47,7 +47,7 @@ public sealed class HeartbeatSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task It_comes_although_the_handler_is_busy_with_a_message_of_this_client()
+    public async Task A_heartbeat_is_sent_while_the_handler_is_busy_with_a_message_of_the_client()
     {
         using var client = await FramePeer.UpgradeAsync(_node!.BusinessPort, "/?lease=abc&heartbeat=15");
         Assert.Equal(Beat, await client.ReadAnyTextAsync());
@@ -61,7 +61,7 @@ public sealed class HeartbeatSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_raw_client_gets_pings()
+    public async Task A_raw_client_gets_heartbeats_as_pings()
     {
         using var client = await FramePeer.ConnectAsync(_node!.BusinessPort);
         await client.Tcp.SendAsync(Wire.Ascii(Encoding.ASCII.GetString(Wire.Request()).Replace("Protocol:", "Heartbeat:15\r\nProtocol:", StringComparison.Ordinal)));
@@ -76,7 +76,7 @@ public sealed class HeartbeatSpecs : IAsyncLifetime
     [InlineData("/?heartbeat=on")]
     [InlineData("/?heartbeat=4")]
     [InlineData("/?heartbeat=301")]
-    public async Task Who_asks_for_none_or_for_something_else_gets_what_0_5_gave(string target)
+    public async Task A_client_with_a_missing_or_invalid_heartbeat_parameter_gets_no_heartbeats(string target)
     {
         using var client = await FramePeer.UpgradeAsync(_node!.BusinessPort, target);
 

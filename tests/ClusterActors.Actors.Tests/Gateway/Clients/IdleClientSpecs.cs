@@ -37,7 +37,7 @@ public sealed class IdleClientSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_CshBBrain_client_is_left_alone_since_it_would_choke_on_a_ping()
+    public async Task An_idle_CshBBrain_client_is_neither_pinged_nor_closed()
     {
         using var old = await FramePeer.OpenAsync(_node!.BusinessPort, "Protocol", "127.0.0.1");
         using var ours = await FramePeer.OpenAsync(_node.BusinessPort);
@@ -51,7 +51,7 @@ public sealed class IdleClientSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_HTTP_head_that_does_not_end_gets_408()
+    public async Task An_incomplete_HTTP_request_head_times_out_with_408()
     {
         using var client = await FramePeer.ConnectAsync(_node!.BusinessPort);
         await client.Tcp.SendAsync("GET / HTTP/1.1\r\nHost: x"u8.ToArray());

@@ -19,7 +19,7 @@ public sealed class IdleConnectionProbeSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _node!.DisposeAsync();
 
     [Fact]
-    public async Task Places_of_the_lost_are_free_within_seconds_and_those_who_answer_stay()
+    public async Task A_full_server_frees_the_slots_of_dead_clients_and_retains_responsive_clients()
     {
         using var lost = await FramePeer.UpgradeAsync(Port);
         using var lives = await FramePeer.OpenAsync(Port);
@@ -39,7 +39,7 @@ public sealed class IdleConnectionProbeSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_living_are_asked_once_however_many_are_refused()
+    public async Task A_responsive_client_is_pinged_once_however_many_clients_are_refused()
     {
         FramePeer[] clients = [await FramePeer.OpenAsync(Port), await FramePeer.OpenAsync(Port), await FramePeer.OpenAsync(Port)];
         await RefusedAsync();
@@ -55,7 +55,7 @@ public sealed class IdleConnectionProbeSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_is_still_receiving_an_answer_has_not_seen_the_ping_behind_it_and_stays()
+    public async Task A_client_that_is_still_receiving_a_large_reply_is_not_closed_for_a_missing_pong()
     {
         using var slow = await FramePeer.OpenAsync(Port, receiveBuffer: 4096);
         using var lost = await FramePeer.OpenAsync(Port);
@@ -81,7 +81,7 @@ public sealed class IdleConnectionProbeSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_full_cluster_port_gives_away_the_places_of_lost_links()
+    public async Task A_full_cluster_port_frees_the_slots_of_dead_links()
     {
         var time = new FakeTimeProvider();
         await using var manager = await TestNode.StartManagerAsync("links.maxCount = 1", time);

@@ -15,7 +15,7 @@ public sealed class LeaseSpecs
     }
 
     [Fact]
-    public async Task A_client_that_the_gate_refuses_has_still_reached_the_worker()
+    public async Task The_lease_of_a_client_that_the_gate_refuses_is_still_reported()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], handler: new ClosedGate());
@@ -32,7 +32,7 @@ public sealed class LeaseSpecs
     }
 
     [Fact]
-    public async Task Leases_of_the_header_and_of_the_query_are_told_once_in_the_next_report()
+    public async Task Leases_from_the_header_and_the_query_are_each_reported_once()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], "worker.handler = echo");
@@ -50,7 +50,7 @@ public sealed class LeaseSpecs
     }
 
     [Fact]
-    public async Task A_lease_that_is_none_is_refused()
+    public async Task A_malformed_lease_is_refused()
     {
         await using var node = await TestNode.StartAsync("clustersSwitch = 0");
         using var client = await FramePeer.ConnectAsync(node.BusinessPort);
@@ -61,7 +61,7 @@ public sealed class LeaseSpecs
     }
 
     [Fact]
-    public async Task A_client_that_is_refused_claims_nothing()
+    public async Task The_lease_of_a_client_that_a_full_worker_refuses_is_not_reported()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], "worker.maxClientCount = 1");

@@ -10,7 +10,7 @@ public class OriginSpecs
     [Theory]
     [InlineData("clustersSwitch = 0")]
     [InlineData("clustersRole = 2")] // its business port tells who the workers are, and gives leases
-    public async Task A_foreign_page_is_kept_out_and_pages_of_this_machine_are_not(string role)
+    public async Task A_foreign_origin_is_refused_and_local_origins_are_accepted(string role)
     {
         await using var node = await TestNode.StartAsync(role);
 
@@ -25,7 +25,7 @@ public class OriginSpecs
     }
 
     [Fact]
-    public async Task The_list_of_allowed_origins_takes_the_place_of_the_one_that_is_there()
+    public async Task Configured_allowed_origins_replace_the_default_list()
     {
         await using var node = await TestNode.StartAsync("clustersSwitch = 0, security.allowedOrigins = [\"https://Evil.example/\"]");
 
@@ -36,7 +36,7 @@ public class OriginSpecs
     [Theory]
     [InlineData("security.allowedOrigins = \"*\"")]
     [InlineData("bind = any")] // whoever wants may reach it without a browser
-    public async Task Every_page_is_let_in_where_that_is_wanted(string setting)
+    public async Task Any_origin_is_accepted_with_a_wildcard_or_a_public_bind_address(string setting)
     {
         await using var node = await TestNode.StartAsync($"clustersSwitch = 0, {setting}");
 
@@ -44,7 +44,7 @@ public class OriginSpecs
     }
 
     [Fact]
-    public async Task Files_are_kept_from_foreign_pages_too()
+    public async Task A_file_request_from_a_foreign_origin_gets_403()
     {
         await using var node = await TestNode.StartAsync("clustersSwitch = 0, worker { handler = chat, page = on }");
 

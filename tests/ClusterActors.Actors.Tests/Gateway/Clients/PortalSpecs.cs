@@ -26,7 +26,7 @@ public sealed class PortalSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_raw_client_is_told_a_worker()
+    public async Task A_raw_client_is_assigned_a_worker()
     {
         using var client = await FramePeer.OpenAsync(Port);
 
@@ -35,7 +35,7 @@ public sealed class PortalSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_WebSocket_is_told_a_worker()
+    public async Task A_WebSocket_is_assigned_a_worker()
     {
         using var client = await WebSocketPeer.ConnectAsync(Port);
 
@@ -48,7 +48,7 @@ public sealed class PortalSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_WebSocket_must_mask_here_too()
+    public async Task An_unmasked_WebSocket_frame_closes_the_connection_with_1002()
     {
         using var client = await FramePeer.UpgradeAsync(Port);
 
@@ -58,7 +58,7 @@ public sealed class PortalSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task It_takes_no_reports()
+    public async Task The_client_port_of_a_manager_rejects_worker_reports()
     {
         using var client = await FramePeer.OpenAsync(Port);
 
@@ -77,7 +77,7 @@ public sealed class PortalSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Its_places_are_counted_apart_from_those_of_the_cluster_port()
+    public async Task The_client_port_and_the_cluster_port_have_separate_connection_limits()
     {
         using var first = await FramePeer.OpenAsync(Port);
         using var second = await FramePeer.OpenAsync(Port);

@@ -25,7 +25,7 @@ public sealed class PostponingHandlerSpecs
     }
 
     [Fact]
-    public async Task Only_what_may_block_leaves_the_loop_and_the_order_stays()
+    public async Task Only_postponed_messages_move_to_a_worker_thread_and_order_is_preserved()
     {
         await using var node = await StartAsync(new ScriptedHandler(neverBlocks: false) { PostponesWhatBlocks = true, Message = Answer });
         using var client = await FramePeer.OpenAsync(node.BusinessPort);
@@ -39,7 +39,7 @@ public sealed class PostponingHandlerSpecs
     }
 
     [Fact]
-    public async Task When_every_handler_is_to_run_on_threads_it_does()
+    public async Task With_execution_set_to_threads_a_postponing_handler_runs_on_a_worker_thread()
     {
         await using var node = await StartAsync(
             new ScriptedHandler(neverBlocks: false) { PostponesWhatBlocks = true, Message = Answer }, "worker.execution = threads");
@@ -49,7 +49,7 @@ public sealed class PostponingHandlerSpecs
     }
 
     [Fact]
-    public async Task What_it_gathers_in_a_round_it_can_hand_on_at_its_end()
+    public async Task A_handler_can_complete_the_deferrals_of_a_round_when_the_round_ends()
     {
         var gathered = new ConcurrentQueue<IDeferral>();
         var handler = new ScriptedHandler(neverBlocks: false)

@@ -29,7 +29,7 @@ public sealed class ProxySpecs : IDisposable
     }
 
     [Fact]
-    public async Task The_header_of_a_trusted_proxy_says_who_the_client_is()
+    public async Task The_PROXY_header_of_a_trusted_proxy_sets_the_client_address()
     {
         await using var node = await TestNode.StartAsync(Trusting, new Mirror());
 
@@ -40,7 +40,7 @@ public sealed class ProxySpecs : IDisposable
     }
 
     [Fact]
-    public async Task So_does_the_header_of_its_request_unless_the_client_has_made_it_up()
+    public async Task X_Forwarded_For_from_a_trusted_proxy_sets_the_client_address_unless_the_client_sent_it()
     {
         await using var node = await TestNode.StartAsync(Trusting, new Mirror());
         var forwarded = Forwarded("1.1.1.1, 203.0.113.9");
@@ -72,7 +72,7 @@ public sealed class ProxySpecs : IDisposable
     }
 
     [Fact]
-    public async Task Nobody_else_is_believed()
+    public async Task An_untrusted_peer_has_X_Forwarded_For_ignored_and_its_PROXY_header_refused()
     {
         await using var node = await TestNode.StartAsync("clustersSwitch = 0, security.trustedProxies = [\"10.0.0.0/8\"]", new Mirror());
 
@@ -90,7 +90,7 @@ public sealed class ProxySpecs : IDisposable
     [Theory]
     [InlineData("PROXY TCP4 nobody\r\n", "is not PROXY TCP4 or TCP6")]
     [InlineData(Text + Text, "it is the second one")]
-    public async Task A_header_that_is_none_is_refused_in_words(string header, string part)
+    public async Task A_malformed_or_repeated_PROXY_header_is_refused_with_a_reason(string header, string part)
     {
         await using var node = await TestNode.StartAsync(Trusting, new Mirror());
         using var client = await FramePeer.ConnectAsync(node.BusinessPort);
@@ -101,7 +101,7 @@ public sealed class ProxySpecs : IDisposable
     }
 
     [Fact]
-    public async Task It_comes_ahead_of_TLS()
+    public async Task The_PROXY_header_is_read_before_the_TLS_handshake()
     {
         await using var node = await TestNode.StartAsync($"{Trusting}\n{Tls()}", new Mirror());
         using var client = await FramePeer.ConnectAsync(node.BusinessPort);
@@ -123,7 +123,7 @@ public sealed class ProxySpecs : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Health_checks_of_every_kind_are_well_and_quiet(bool isEncrypted)
+    public async Task Health_checks_with_or_without_a_PROXY_header_succeed_and_are_not_logged(bool isEncrypted)
     {
         await using var node = await TestNode.StartAsync($"{Trusting}\n{(isEncrypted ? Tls() : "")}");
         foreach (var header in new[] { [], Check, Wire.Ascii("PROXY UNKNOWN\r\n"), Binary })
@@ -154,7 +154,7 @@ public sealed class ProxySpecs : IDisposable
     }
 
     [Fact]
-    public async Task The_business_port_of_a_manager_believes_them_too()
+    public async Task The_client_port_of_a_manager_accepts_the_PROXY_header_of_a_trusted_proxy()
     {
         await using var manager = await TestNode.StartManagerAsync("security.trustedProxies = \"127.0.0.1\"");
         using var client = await FramePeer.ConnectAsync(manager.BusinessPort);

@@ -9,7 +9,7 @@ public sealed class PushSpecs
     private readonly PushWriter _writer = new();
 
     [Fact]
-    public void Frames_of_any_length_are_taken_in_their_order_and_counted()
+    public void Frames_of_any_length_are_merged_into_pushes_in_order_and_counted()
     {
         var random = new Random(1);
         var (expected, pushes, content) = (new ArrayBufferWriter<byte>(), new List<Push>(), 0);
@@ -32,7 +32,7 @@ public sealed class PushSpecs
     }
 
     [Fact]
-    public void Nothing_is_added_once_the_loop_has_taken_it()
+    public void A_push_cannot_be_extended_after_the_loop_has_dequeued_it()
     {
         var push = new Push(_writer.Frame(Opcode.Text, "a"u8), messages: 1, content: 1);
         push.Take(out _, out _);
@@ -41,7 +41,7 @@ public sealed class PushSpecs
     }
 
     [Fact]
-    public void Nothing_is_added_behind_a_frame_for_another_client()
+    public void A_push_cannot_be_extended_after_a_frame_for_another_client()
     {
         var push = new Push(_writer.Frame(Opcode.Text, "a"u8), messages: 1, content: 1);
         _writer.Frame(Opcode.Text, "for another"u8);

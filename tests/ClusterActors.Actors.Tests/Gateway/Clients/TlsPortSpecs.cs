@@ -26,7 +26,7 @@ public sealed class TlsPortSpecs : IDisposable
     [Theory]
     [InlineData("worker.execution = auto")]
     [InlineData("worker.execution = threads")]
-    public async Task A_WebSocket_comes_by_wss(string setting)
+    public async Task A_WebSocket_client_is_served_over_wss(string setting)
     {
         await using var node = await TestNode.StartAsync($"{Tls()}\n{setting}");
 
@@ -40,7 +40,7 @@ public sealed class TlsPortSpecs : IDisposable
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    public async Task A_raw_client_is_served_likewise(SslProtocols version)
+    public async Task A_raw_client_connects_over_TLS_1_2_and_TLS_1_3(SslProtocols version)
     {
         await using var node = await TestNode.StartAsync(Tls());
         await using var stream = await ShakeAsync(node.BusinessPort, version);
@@ -51,7 +51,7 @@ public sealed class TlsPortSpecs : IDisposable
     }
 
     [Fact]
-    public async Task The_business_port_of_a_manager_speaks_it_too()
+    public async Task The_client_port_of_a_manager_supports_TLS()
     {
         await using var manager = await TestNode.StartManagerAsync(Tls());
 
@@ -62,7 +62,7 @@ public sealed class TlsPortSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Who_comes_without_it_is_told_so()
+    public async Task A_client_that_connects_without_TLS_receives_an_error()
     {
         await using var node = await TestNode.StartAsync(Tls());
 
@@ -79,7 +79,7 @@ public sealed class TlsPortSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Who_begins_with_it_where_it_is_not_spoken_is_logged()
+    public async Task A_TLS_client_on_a_plain_port_fails_and_is_logged()
     {
         await using var node = await TestNode.StartAsync();
 
@@ -89,7 +89,7 @@ public sealed class TlsPortSpecs : IDisposable
     }
 
     [Fact]
-    public async Task The_client_gets_the_certificates_up_to_the_authority()
+    public async Task The_server_sends_the_intermediate_certificates_of_its_chain()
     {
         using var between = new TestAuthority("between", _authority);
         using var certificate = between.Issue();
@@ -104,7 +104,7 @@ public sealed class TlsPortSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Single_ports_may_differ()
+    public async Task A_port_can_override_the_certificate_or_turn_TLS_off()
     {
         using var other = _authority.Issue("other");
         var file = _files.Write("other.pem", other.ExportCertificatePem() + "\n" + TestAuthority.KeyOf(other));
@@ -124,7 +124,7 @@ public sealed class TlsPortSpecs : IDisposable
     [InlineData("ask", true, true)]
     [InlineData("require", false, false)]
     [InlineData("require", true, true)]
-    public async Task Clients_show_certificates_of_their_own(string demand, bool hasOne, bool isServed)
+    public async Task A_client_without_a_certificate_is_refused_only_when_certificates_are_required(string demand, bool hasOne, bool isServed)
     {
         await using var node = await TestNode.StartAsync(Tls($"clientCertificates = {demand}, clientAuthorities = \"{_files.Write("clients.pem", _authority.Chain)}\""));
         using var certificate = _authority.Issue("bo", isClient: true);
@@ -137,7 +137,7 @@ public sealed class TlsPortSpecs : IDisposable
     [Theory]
     [InlineData("ask")]
     [InlineData("require")]
-    public async Task A_certificate_of_somebody_else_lets_nobody_in(string demand)
+    public async Task A_client_certificate_from_an_unknown_authority_is_refused(string demand)
     {
         await using var node = await TestNode.StartAsync(Tls($"clientCertificates = {demand}, clientAuthorities = \"{_files.Write("clients.pem", _authority.Chain)}\""));
         using var stranger = new TestAuthority();
@@ -147,7 +147,7 @@ public sealed class TlsPortSpecs : IDisposable
     }
 
     [Fact]
-    public async Task New_clients_get_the_certificate_that_a_link_leads_to_now_and_those_that_are_there_stay()
+    public async Task A_changed_certificate_symlink_applies_to_new_clients_and_existing_clients_stay_connected()
     {
         Requires.Linux("symbolic links");
         var time = new FakeTimeProvider(DateTimeOffset.UnixEpoch.AddYears(56));
@@ -172,7 +172,7 @@ public sealed class TlsPortSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Files_that_do_not_go_together_change_nothing_and_are_warned_about_when_it_lasts()
+    public async Task A_lasting_mismatch_of_key_and_certificate_logs_a_warning_and_the_old_certificate_stays_in_use()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UnixEpoch.AddYears(56));
         await using var node = await TestNode.StartAsync(Tls(), time: time);
@@ -196,7 +196,7 @@ public sealed class TlsPortSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_certificate_that_ends_is_warned_about()
+    public async Task An_expiring_or_expired_certificate_logs_a_warning()
     {
         var now = DateTimeOffset.UnixEpoch.AddYears(56);
         var time = new FakeTimeProvider(now);

@@ -11,7 +11,7 @@ public sealed class UnfinishedMessageSpecs
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Are_told_so_when_the_rest_does_not_come_in_time(bool inFragments)
+    public async Task A_message_that_is_not_completed_in_time_closes_the_connection_with_1008(bool inFragments)
     {
         var time = new FakeTimeProvider();
         await using var node = await TestNode.StartAsync("clustersSwitch = 0, worker.handler = echo, connection { messageTimeout = 20s, idleTimeout = off }", time: time);
@@ -26,7 +26,7 @@ public sealed class UnfinishedMessageSpecs
     }
 
     [Fact]
-    public async Task Are_closed_when_there_are_too_many_while_others_are_served()
+    public async Task Incomplete_messages_over_the_total_input_limit_close_their_senders_but_not_other_clients()
     {
         await using var node = await TestNode.StartAsync("clustersSwitch = 0, worker.handler = echo, connection { maxMessageBytes = 64KiB, totalInputLimit = 256KiB }");
         var half = Wire.Frame(Wire.BinaryOpcode, new byte[60 * 1024], fin: false);

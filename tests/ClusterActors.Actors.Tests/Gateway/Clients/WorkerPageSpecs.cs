@@ -7,7 +7,7 @@ namespace ClusterActors.Actors.Tests.Gateway.Clients;
 public class WorkerPageSpecs
 {
     [Fact]
-    public async Task A_browser_gets_the_page_with_the_managers_it_may_ask_and_chats_on_the_same_port()
+    public async Task The_client_port_serves_the_chat_page_with_the_manager_list_and_the_chat_itself()
     {
         await using var node = await TestNode.StartAsync(
             "clustersSwitch = 0, worker { handler = chat, page = on, pageManagers = [\"10.0.0.1:9090\", \"[::1]:9091\"], maxClientCount = 1 }");
@@ -29,7 +29,7 @@ public class WorkerPageSpecs
     }
 
     [Fact]
-    public async Task Any_handler_has_a_page_of_its_own()
+    public async Task A_custom_page_file_is_served_with_the_manager_list_filled_in()
     {
         using var files = new TemporaryFiles();
         var file = files.Write("shop.html", "<meta name=managers content='{managers}'>Größe");

@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Gateway.Java;
 public sealed class AllocationReplySpecs
 {
     [Fact]
-    public async Task A_request_without_seq_is_answered_in_the_old_form_and_one_with_seq_in_ours()
+    public async Task A_request_without_seq_gets_the_legacy_reply_format_and_a_request_with_seq_the_current_one()
     {
         await using var manager = await TestNode.StartManagerAsync("compat.allocationReply = cshbbrain");
         using var worker = await FramePeer.OpenAsync(manager.ClusterPort, host: "127.0.0.1:9999");
@@ -21,7 +21,7 @@ public sealed class AllocationReplySpecs
     }
 
     [Fact]
-    public async Task A_refusal_is_one_of_ours()
+    public async Task A_refusal_uses_the_current_reply_format()
     {
         await using var manager = await TestNode.StartManagerAsync("compat.allocationReply = cshbbrain");
         using var client = await FramePeer.OpenAsync(manager.ClusterPort);

@@ -19,7 +19,7 @@ public sealed class JavaManagerSpecs
     private const string Hasty = "connection.handshakeTimeout = 200ms";
 
     [Fact]
-    public async Task A_manager_that_ignores_Clusters_is_dialed_as_what_it_is()
+    public async Task A_manager_that_ignores_the_Clusters_handshake_is_redialed_with_the_legacy_handshake()
     {
         using var java = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([java.Port], Hasty);
@@ -35,7 +35,7 @@ public sealed class JavaManagerSpecs
     }
 
     [Fact]
-    public async Task It_gets_reports_of_the_first_row_alone_and_answers_them()
+    public async Task A_Java_manager_gets_reports_with_only_the_legacy_fields()
     {
         using var java = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([java.Port], Hasty);
@@ -53,7 +53,7 @@ public sealed class JavaManagerSpecs
     }
 
     [Fact]
-    public async Task It_gets_no_report_before_there_is_a_port_since_it_would_send_everybody_to_port_0()
+    public async Task A_Java_manager_gets_no_report_until_a_client_port_is_open()
     {
         using var java = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([java.Port], $"port = []\n{Hasty}");
@@ -72,7 +72,7 @@ public sealed class JavaManagerSpecs
     }
 
     [Fact]
-    public async Task A_worker_that_has_no_other_managers_serves_its_own_data()
+    public async Task A_worker_with_only_a_Java_manager_serves_its_local_store()
     {
         using var java = new ManagerStub();
         var starting = TestNode.StartWorkerAsync([java.Port], $"worker.handler = data, authority.lease = 2s\n{Hasty}");
@@ -86,7 +86,7 @@ public sealed class JavaManagerSpecs
     }
 
     [Fact]
-    public async Task Answers_to_its_commands_avoid_the_length_that_it_chokes_on()
+    public async Task Replies_to_a_Java_manager_are_never_127_bytes_long()
     {
         using var java = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([java.Port], $"report.interval = 1h\n{Hasty}");
@@ -105,7 +105,7 @@ public sealed class JavaManagerSpecs
     }
 
     [Fact]
-    public async Task Nothing_is_sent_before_its_answer()
+    public async Task Nothing_is_sent_to_a_Java_manager_before_its_handshake_reply()
     {
         using var java = new ManagerStub();
         using var ours = new ManagerStub();
@@ -126,7 +126,7 @@ public sealed class JavaManagerSpecs
     }
 
     [Fact]
-    public async Task Its_failures_are_logged_in_words_and_not_answered()
+    public async Task A_failure_from_a_Java_manager_is_logged_readably_and_gets_no_reply()
     {
         using var java = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([java.Port], Hasty);
@@ -140,7 +140,7 @@ public sealed class JavaManagerSpecs
     }
 
     [Fact]
-    public async Task A_manager_of_ours_that_was_only_slow_gets_whole_reports_in_the_end()
+    public async Task A_slow_manager_mistaken_for_a_Java_manager_is_redialed_and_gets_full_reports()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], Hasty);
@@ -163,7 +163,7 @@ public sealed class JavaManagerSpecs
     }
 
     [Fact]
-    public async Task A_refusal_in_words_is_no_reason_to_take_a_manager_for_an_old_one()
+    public async Task An_explicit_refusal_does_not_trigger_the_legacy_handshake()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], "connection.handshakeTimeout = 30s");
@@ -181,7 +181,7 @@ public sealed class JavaManagerSpecs
     }
 
     [Property]
-    public bool No_report_has_a_length_it_chokes_on(
+    public bool A_report_for_a_Java_manager_is_never_127_bytes_long(
         NonNegativeInt cores, NonNegativeInt loops, NonNegativeInt threads, NonNegativeInt clients, NonNegativeInt links, byte scale)
     {
         var output = new ArrayBufferWriter<byte>();

@@ -29,11 +29,11 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _manager!.DisposeAsync();
 
     [Fact]
-    public void The_recorded_bytes_are_the_recorded_ones() =>
+    public void The_recorded_handshake_and_report_have_their_original_lengths() =>
         Assert.Equal((76, 110), (Opening.Length, Report.Length));
 
     [Fact]
-    public async Task Its_handshake_is_answered_with_four_lines_in_one_segment_and_nothing_else()
+    public async Task The_Java_handshake_is_answered_with_exactly_four_lines_in_one_segment()
     {
         using var java = await FramePeer.ConnectAsync(Port);
         await java.Tcp.SendAsync(Opening);
@@ -47,7 +47,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Its_reports_are_not_answered_since_the_oldest_fail_at_the_frame_behind_an_answer()
+    public async Task Reports_of_a_Java_worker_get_no_reply_unless_they_have_a_seq()
     {
         using var java = await LinkAsync();
         _time.Advance(TimeSpan.FromSeconds(60));
@@ -58,7 +58,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Another_program_that_speaks_like_it_gets_its_answer()
+    public async Task Another_program_that_uses_the_legacy_handshake_gets_a_reply_to_its_report()
     {
         using var peer = await FramePeer.OpenAsync(Port, "Protocol", "127.0.0.1");
 
@@ -66,7 +66,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_command_that_it_answers_is_the_first_frame_it_gets()
+    public async Task A_command_is_the_first_frame_that_a_Java_worker_receives()
     {
         using var java = await LinkAsync();
         await java.Tcp.SendAsync(Report);
@@ -81,7 +81,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Before_its_first_report_it_is_shown_as_linked()
+    public async Task A_Java_worker_is_shown_as_linked_before_its_first_report()
     {
         using var java = await LinkAsync();
 
@@ -96,7 +96,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_that_never_reports_is_not_promised_any_clients()
+    public async Task The_status_of_a_Java_worker_that_never_reports_notes_that_it_gets_no_clients()
     {
         using var java = await LinkAsync();
         await _manager!.HasLoggedAsync("a CshBBrain (Java) server at 127.0.0.1 connected on link");
@@ -108,7 +108,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_that_is_too_slow_with_its_handshake_is_in_the_log()
+    public async Task A_handshake_timeout_is_logged_with_advice_to_restart_a_Java_server()
     {
         await using var manager = await TestNode.StartManagerAsync("connection.handshakeTimeout = 200ms");
         using var java = await FramePeer.ConnectAsync(manager.ClusterPort);
@@ -118,7 +118,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_that_goes_before_it_has_reported_is_shown_no_more()
+    public async Task A_Java_worker_that_disconnects_before_its_first_report_is_removed_from_the_view()
     {
         using (await LinkAsync())
             await _manager!.HasLoggedAsync("a CshBBrain (Java) server at 127.0.0.1 connected on link");
@@ -132,7 +132,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task At_a_manager_that_does_not_command_status_and_log_say_that_it_gets_no_clients()
+    public async Task A_manager_that_is_not_the_leader_warns_that_its_Java_worker_gets_no_clients()
     {
         // The voter that could elect somebody never answers.
         using var other = new ManagerStub();
@@ -148,7 +148,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task At_its_pace_it_is_up_and_allocated_to()
+    public async Task A_Java_worker_that_reports_every_30_seconds_stays_up_and_is_assigned_clients()
     {
         using var java = await LinkAsync();
         Assert.Null(await Fleet.FindAsync(Port, Node));
@@ -166,7 +166,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task It_is_late_only_after_ninety_seconds()
+    public async Task A_Java_worker_is_late_only_after_90_seconds()
     {
         using var java = await LinkAsync();
         await ReportAsync(java);
@@ -180,7 +180,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Silence_of_an_hour_brings_it_neither_a_ping_nor_a_close()
+    public async Task A_Java_worker_that_is_silent_for_an_hour_is_neither_pinged_nor_closed()
     {
         using var java = await LinkAsync();
         for (var minute = 0; minute < 60; minute++)
@@ -195,7 +195,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task When_it_is_lost_the_log_says_that_it_has_to_be_restarted()
+    public async Task A_lost_Java_worker_becomes_unreachable_and_the_log_advises_a_restart()
     {
         using var java = await LinkAsync();
         await ReportAsync(java);
@@ -208,7 +208,7 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Commands_it_would_choke_on_are_not_sent_to_it_and_its_odd_answers_close_nothing()
+    public async Task Unsolicited_replies_from_a_Java_worker_are_ignored_and_the_link_stays_open()
     {
         using var java = await LinkAsync();
 

@@ -26,7 +26,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     private int Port => guarded.Node.ClusterPort;
 
     [Fact]
-    public async Task Who_proves_nothing_may_be_given_a_worker_and_see_the_fleet()
+    public async Task An_unauthenticated_client_may_request_a_worker_and_view_the_fleet()
     {
         using var client = await FramePeer.OpenAsync(Port);
 
@@ -35,7 +35,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     }
 
     [Fact]
-    public async Task Who_ordered_what_is_told_only_to_who_may_see_the_fleet()
+    public async Task Fleet_events_require_viewer_access()
     {
         using var client = await FramePeer.OpenAsync(Port);
         Assert.Equal("not-authorized", (await client.AskAsync("action=9&events=5"))["code"]);
@@ -46,7 +46,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     }
 
     [Fact]
-    public async Task Who_proves_nothing_sends_short_messages_and_who_does_long_ones()
+    public async Task Messages_are_limited_to_16_KiB_until_the_sender_authenticates()
     {
         var filler = new string('x', 100 * 1024);
         using var stranger = await FramePeer.OpenAsync(Port);
@@ -74,7 +74,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     [InlineData("action=80&seq=c&type=auction&id=lot-7")] // read a room's state
     [InlineData("action=80&seq=c&type=auction&node=w-9&delete=1")] // delete rooms
     [InlineData("action=40&seq=c&origin=w-9&node=eve&use=read")] // read everybody's data
-    public async Task Who_proves_nothing_commands_nobody_and_may_go_on(string order)
+    public async Task An_unauthenticated_command_is_refused_and_the_link_stays_open(string order)
     {
         using var client = await FramePeer.OpenAsync(Port);
 
@@ -95,7 +95,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     [InlineData("action=70&cluster=akka.tcp://f@10.0.0.7:9393")]
     [InlineData("action=73&origin=w-9")]
     [InlineData("action=31&content=x")]
-    public async Task Who_proves_nothing_is_no_server_and_is_closed_when_he_speaks_like_one(string message)
+    public async Task An_unauthenticated_server_message_is_refused_and_closes_the_link(string message)
     {
         using var stranger = await FramePeer.OpenAsync(Port);
         await stranger.SendTextAsync(message);
@@ -109,7 +109,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     }
 
     [Fact]
-    public async Task A_server_that_proves_itself_may_report()
+    public async Task An_authenticated_server_may_report()
     {
         var (server, reply) = await Guard.ProveAsync(Port, AccessScope.Node);
         using (server)
@@ -122,7 +122,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     }
 
     [Fact]
-    public async Task An_operator_who_proves_himself_may_command_and_is_no_server()
+    public async Task An_authenticated_operator_may_send_commands_but_not_reports()
     {
         var (@operator, _) = await Guard.ProveAsync(Port, AccessScope.Operator);
         using (@operator)
@@ -133,7 +133,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     }
 
     [Fact]
-    public async Task A_viewer_commands_nobody()
+    public async Task A_viewer_may_not_send_commands()
     {
         var (viewer, reply) = await Guard.ProveAsync(Port, AccessScope.Viewer);
         using (viewer)
@@ -147,7 +147,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     [InlineData(AccessScope.Viewer, AccessScope.Viewer, AccessScope.Operator)] // another secret
     [InlineData(AccessScope.Viewer, AccessScope.Operator, AccessScope.Viewer)] // more than the handshake said, by what is known
     [InlineData(AccessScope.Viewer, AccessScope.Node, AccessScope.Node)] // and by the right secret
-    public async Task A_proof_that_does_not_fit_gives_nothing_and_there_is_no_second(AccessScope asked, AccessScope proven, AccessScope known)
+    public async Task A_mismatched_proof_grants_no_access_and_a_second_proof_is_refused(AccessScope asked, AccessScope proven, AccessScope known)
     {
         var (link, reply) = await Guard.ProveAsync(Port, asked, proven, known);
         using (link)
@@ -160,7 +160,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     }
 
     [Fact]
-    public async Task A_proof_that_was_overheard_is_worth_nothing_on_another_link()
+    public async Task A_proof_replayed_on_another_link_is_refused()
     {
         using var link = await FramePeer.ConnectAsync(Port);
         await link.Tcp.SendAsync(Wire.Ascii($"CshBBrain\r\nHost:h\r\nAuth:operator\r\nKey:{Wire.Key}\r\nProtocol:Clusters\r\n"));
@@ -171,7 +171,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     }
 
     [Fact]
-    public async Task Without_a_view_for_everybody_the_fleet_is_shown_to_viewers_alone()
+    public async Task With_anonymousView_off_viewing_the_fleet_requires_viewer_access()
     {
         using var guard = new Guard();
         await using var manager = await TestNode.StartManagerAsync($"{guard.Settings}\nsecurity.anonymousView = off");
@@ -189,7 +189,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     }
 
     [Fact]
-    public async Task Where_insecurity_is_meant_proofs_are_given_and_not_asked_for()
+    public async Task In_insecure_mode_proofs_are_accepted_but_not_required()
     {
         using var guard = new Guard();
         await using var manager = await TestNode.StartManagerAsync($"{guard.Settings}\nsecurity.insecure = on");

@@ -40,7 +40,7 @@ public sealed class BusyManagerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_report_that_came_too_early_is_handed_on_when_its_time_has_come()
+    public async Task An_early_report_is_forwarded_after_the_spacing_interval()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port);
         await peer.SendTextAsync("action=1&clientCount=1");
@@ -56,7 +56,7 @@ public sealed class BusyManagerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_manager_hears_who_reports()
+    public async Task A_forwarded_report_identifies_the_kind_and_address_of_its_server()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port, host: "10.1.2.3:9393");
 
@@ -69,7 +69,7 @@ public sealed class BusyManagerSpecs : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_end_of_a_link_is_told_with_whether_the_server_left(bool left)
+    public async Task A_closed_link_is_reported_with_whether_the_server_left_deliberately(bool left)
     {
         using var peer = await FramePeer.OpenAsync(Host.Port);
         await peer.SendTextAsync("action=1&node=w");
@@ -83,7 +83,7 @@ public sealed class BusyManagerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_end_of_a_link_that_never_reported_is_not_told()
+    public async Task The_manager_is_not_notified_when_a_link_without_reports_closes()
     {
         using (var asker = await FramePeer.OpenAsync(Host.Port))
         {
@@ -98,7 +98,7 @@ public sealed class BusyManagerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_request_is_with_the_manager_at_a_time()
+    public async Task A_link_forwards_one_request_at_a_time_to_the_manager()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port);
         await peer.SendAsync(Wire.Text("action=0&key=a"), Wire.Text("action=9"), Wire.Text("action=1&seq=behind"));
@@ -117,7 +117,7 @@ public sealed class BusyManagerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_question_that_the_manager_does_not_answer_is_answered_with_timeout_and_a_close()
+    public async Task A_request_that_the_manager_does_not_answer_times_out_and_closes_the_link()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port);
         await peer.SendAsync(Wire.Text("action=9&seq=q"), Wire.Text("action=9&seq=never"));
@@ -130,7 +130,7 @@ public sealed class BusyManagerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_report_that_is_refused_for_want_of_room_closes_the_link_for_a_later_try()
+    public async Task A_report_refused_for_lack_of_capacity_closes_the_link_with_1013()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port);
         await peer.SendTextAsync("action=1&node=w");
@@ -144,7 +144,7 @@ public sealed class BusyManagerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_CshBBrain_server_that_is_refused_keeps_its_link_since_it_would_never_come_back()
+    public async Task The_link_of_a_CshBBrain_server_stays_open_when_its_report_is_refused()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port, "Protocol", "127.0.0.1");
         await peer.SendTextAsync("action=1&port=7074");
@@ -158,7 +158,7 @@ public sealed class BusyManagerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_allocation_is_not_written_once_this_server_may_not_act_any_more()
+    public async Task An_allocation_is_replaced_by_a_refusal_when_the_server_has_lost_leadership()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port);
         await peer.SendTextAsync("action=0&seq=1");
@@ -175,7 +175,7 @@ public sealed class BusyManagerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_allocation_goes_out_with_everything_the_manager_said()
+    public async Task An_allocation_reply_contains_the_worker_address_lease_and_expiry()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port);
         await peer.SendTextAsync("action=0&seq=1");

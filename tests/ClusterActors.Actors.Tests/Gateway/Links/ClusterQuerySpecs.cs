@@ -10,7 +10,7 @@ public sealed class ClusterQuerySpecs
     [Theory]
     [InlineData("clustersRole = 2, port = []")]
     [InlineData("clustersRole = 1, clustersServer = [\"127.0.0.1:1\"]")]
-    public async Task A_server_in_no_cluster_knows_none(string hocon)
+    public async Task A_server_outside_any_cluster_replies_with_an_empty_cluster_address(string hocon)
     {
         await using var node = await TestNode.StartAsync(hocon);
         using var peer = await FramePeer.OpenAsync(node.ClusterPort);
@@ -21,7 +21,7 @@ public sealed class ClusterQuerySpecs
     }
 
     [Fact]
-    public async Task A_business_port_does_not_answer_it()
+    public async Task A_client_port_refuses_a_cluster_query()
     {
         await using var node = await TestNode.StartManagerAsync();
         using var peer = await FramePeer.OpenAsync(node.BusinessPort);
@@ -32,7 +32,7 @@ public sealed class ClusterQuerySpecs
     }
 
     [Fact]
-    public async Task What_the_asker_tells_is_believed()
+    public async Task A_node_joins_the_cluster_named_in_a_query_that_it_receives()
     {
         // Holds no authority, since the other voter is not there: so it forms no cluster of its own first.
         await using var node = await TestNode.StartManagerAsync("akkaMember = on, clustersServer = [\"127.0.0.1:1\"]");
@@ -51,7 +51,7 @@ public sealed class ClusterQuerySpecs
     }
 
     [Fact]
-    public async Task A_node_asks_its_manager_again_and_again_and_joins_what_it_is_told()
+    public async Task A_node_queries_its_manager_repeatedly_and_joins_the_cluster_in_the_reply()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], "akkaMember = on, report.interval = 1h");

@@ -21,7 +21,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await Host.DisposeAsync();
 
     [Fact]
-    public async Task An_operators_command_reaches_the_manager_with_his_address_and_the_answer_comes_with_his_seq()
+    public async Task A_command_reaches_the_manager_with_the_operator_address_and_the_reply_echoes_its_seq()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port);
         await peer.SendTextAsync("action=8&port=9091&drain=5&node=w-1&by=alice&seq=mine");
@@ -35,7 +35,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_refusal_comes_with_all_that_it_carries()
+    public async Task A_refusal_is_forwarded_with_its_code_message_and_values()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port);
         await peer.SendTextAsync("action=7&port=80&node=w-1");
@@ -47,7 +47,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_wait_for_a_command_is_longer_than_that_for_a_question()
+    public async Task A_command_has_a_longer_timeout_than_a_query()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port);
         await peer.SendTextAsync("action=10&on=1&node=w-1&seq=d");
@@ -61,7 +61,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_manager_that_never_answers_is_given_up()
+    public async Task A_command_that_the_manager_never_answers_times_out_and_closes_the_link()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port);
         await peer.SendTextAsync("action=10&on=1&node=w-1&seq=d");
@@ -88,7 +88,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_order_about_data_comes_from_the_operator_and_goes_to_the_worker()
+    public async Task A_backup_command_is_forwarded_from_the_operator_to_the_manager_and_on_to_the_worker()
     {
         using var peer = await FramePeer.OpenAsync(Host.Port);
         await peer.SendTextAsync("action=11&what=adopt&origin=w-2&force=1&node=w-1&by=alice&seq=mine");
@@ -103,7 +103,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_command_is_not_written_once_this_server_may_not_act_any_more()
+    public async Task A_command_is_not_sent_when_the_server_has_lost_leadership()
     {
         var (worker, server, link) = await ReportingAsync();
         using var _ = worker;
@@ -119,7 +119,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_command_of_an_epoch_that_is_over_is_not_written_though_a_newer_one_is_held()
+    public async Task A_command_from_an_old_epoch_is_not_sent_although_the_server_leads_a_newer_epoch()
     {
         var (worker, _, link) = await ReportingAsync();
         using var __ = worker;
@@ -130,7 +130,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_reply_to_nothing_costs_the_manager_nothing()
+    public async Task Unsolicited_and_duplicate_replies_are_not_forwarded_to_the_manager()
     {
         var (worker, _, link) = await ReportingAsync();
         using var __ = worker;
@@ -148,7 +148,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_next_command_gives_up_the_reply_to_the_one_before()
+    public async Task A_new_command_discards_the_reply_to_the_previous_command()
     {
         var (worker, _, link) = await ReportingAsync();
         using var __ = worker;
@@ -163,7 +163,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_report_that_came_before_the_reply_is_told_before_it()
+    public async Task A_report_received_before_a_reply_is_forwarded_before_that_reply()
     {
         var (worker, _, link) = await ReportingAsync();
         using var __ = worker;
@@ -178,7 +178,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_link_that_ends_before_the_reply_is_told_as_closed()
+    public async Task A_link_that_drops_before_the_reply_is_reported_as_closed()
     {
         var (worker, server, link) = await ReportingAsync();
         link.Tell(new LinkCommands.Send(AddTwo), Host.Manager.Ref);
@@ -190,7 +190,7 @@ public sealed class CommandLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_existing_CshBBrain_server_answers_without_a_seq_or_with_its_own_words()
+    public async Task CshBBrain_replies_without_seq_and_legacy_failure_texts_complete_a_command()
     {
         using var java = await FramePeer.OpenAsync(Host.Port, "Protocol", "127.0.0.1");
         await java.SendTextAsync("action=1&port=7074");

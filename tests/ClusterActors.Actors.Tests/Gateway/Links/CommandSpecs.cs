@@ -32,7 +32,7 @@ public sealed class CommandSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_worker_that_has_not_acknowledged_the_holder_gets_none()
+    public async Task A_worker_gets_no_commands_until_it_acknowledges_the_leader()
     {
         using var worker = await FramePeer.OpenAsync(Port, host: "127.0.0.1:9999");
         await worker.AskAsync(Report("w-1"));
@@ -49,7 +49,7 @@ public sealed class CommandSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_operators_seq_may_be_that_of_our_own_news()
+    public async Task An_operator_may_use_the_same_seq_as_leader_announcements()
     {
         const string seq = "authority";
         using var worker = await ReportingAsync("w-1");
@@ -78,7 +78,7 @@ public sealed class CommandSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_drained_worker_gets_nobody_from_its_answer_on_and_shows_what_is_left()
+    public async Task A_worker_gets_no_clients_after_its_drain_reply_and_shows_its_remaining_clients()
     {
         using var worker = await ReportingAsync("w-1");
         using var client = await FramePeer.OpenAsync(Port);
@@ -98,7 +98,7 @@ public sealed class CommandSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_worker_that_says_nothing_is_a_timeout_and_takes_the_next_command()
+    public async Task A_command_to_a_silent_worker_times_out_and_can_be_repeated()
     {
         using var worker = await ReportingAsync("w-1");
         using var @operator = await FramePeer.OpenAsync(Port);
@@ -118,7 +118,7 @@ public sealed class CommandSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_worker_that_is_lost_meanwhile_is_unreachable()
+    public async Task A_worker_lost_during_a_command_is_reported_as_unreachable()
     {
         var worker = await ReportingAsync("w-1");
         using var @operator = await FramePeer.OpenAsync(Port);
@@ -161,7 +161,7 @@ public sealed class CommandSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_operator_that_leaves_before_the_answer_harms_nobody()
+    public async Task An_operator_that_disconnects_before_the_reply_does_not_affect_the_next_command()
     {
         using var worker = await ReportingAsync("w-1");
         using (var gone = await FramePeer.OpenAsync(Port))
@@ -180,7 +180,7 @@ public sealed class CommandSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_business_port_of_a_manager_takes_none()
+    public async Task The_client_port_of_a_manager_refuses_commands()
     {
         using var worker = await ReportingAsync("w-1");
         using var client = await FramePeer.OpenAsync(_manager!.BusinessPort);

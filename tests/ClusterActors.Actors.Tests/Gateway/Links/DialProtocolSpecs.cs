@@ -5,10 +5,10 @@ namespace ClusterActors.Actors.Tests.Gateway.Links;
 public class DialProtocolSpecs
 {
     [Fact]
-    public void The_first_handshake_says_Clusters() => Assert.Equal("Clusters", DialProtocol.First.Name);
+    public void The_first_handshake_uses_the_protocol_name_Clusters() => Assert.Equal("Clusters", DialProtocol.First.Name);
 
     [Fact]
-    public void Without_an_answer_both_names_take_turns()
+    public void Unanswered_handshakes_alternate_between_the_two_protocol_names()
     {
         var second = DialProtocol.First.After(HandshakeOutcome.Unanswered);
         var third = second.After(HandshakeOutcome.Unanswered);
@@ -17,11 +17,11 @@ public class DialProtocolSpecs
     }
 
     [Fact]
-    public void A_refusal_in_words_changes_nothing() =>
+    public void An_explicit_refusal_does_not_change_the_protocol_name() =>
         Assert.Equal(DialProtocol.First, DialProtocol.First.After(HandshakeOutcome.Understood));
 
     [Fact]
-    public void A_manager_that_was_only_slow_is_asked_as_Clusters_again()
+    public void A_manager_that_was_only_slow_is_redialed_with_the_name_Clusters()
     {
         var next = DialProtocol.First.After(HandshakeOutcome.Unanswered).After(HandshakeOutcome.NotCshBBrain);
 
@@ -29,7 +29,7 @@ public class DialProtocolSpecs
     }
 
     [Fact]
-    public void One_that_answers_only_to_the_old_name_is_taken_at_the_second_try()
+    public void A_manager_that_answers_only_the_legacy_name_is_accepted_on_the_second_attempt()
     {
         var next = DialProtocol.First
             .After(HandshakeOutcome.Unanswered).After(HandshakeOutcome.NotCshBBrain).After(HandshakeOutcome.Unanswered);
@@ -38,6 +38,6 @@ public class DialProtocolSpecs
     }
 
     [Fact]
-    public void After_a_link_the_echo_is_looked_at_again() =>
+    public void After_an_established_link_the_echoed_protocol_name_is_checked_again() =>
         Assert.False(new DialProtocol("Protocol", TakesAnyEcho: true).AfterLink().TakesAnyEcho);
 }

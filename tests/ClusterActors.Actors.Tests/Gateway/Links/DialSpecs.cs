@@ -7,7 +7,7 @@ namespace ClusterActors.Actors.Tests.Gateway.Links;
 public sealed class DialSpecs
 {
     [Fact]
-    public async Task The_handshake_tells_the_cluster_port_that_is_really_open()
+    public async Task The_handshake_contains_the_actual_cluster_port()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port]);
@@ -45,7 +45,7 @@ public sealed class DialSpecs
     }
 
     [Fact]
-    public async Task A_manager_that_is_away_at_first_is_found_when_it_comes()
+    public async Task A_manager_that_is_down_at_startup_is_connected_when_it_starts()
     {
         var port = FreePort.Next();
         await using var node = await TestNode.StartWorkerAsync([port]);
@@ -58,7 +58,7 @@ public sealed class DialSpecs
     }
 
     [Fact]
-    public async Task A_manager_that_restarts_is_dialed_again_and_gets_a_report_at_once()
+    public async Task A_restarted_manager_is_redialed_and_gets_a_report()
     {
         var port = FreePort.Next();
         await using var node = await TestNode.StartWorkerAsync([port]);
@@ -73,7 +73,7 @@ public sealed class DialSpecs
     }
 
     [Fact]
-    public async Task The_loss_of_one_manager_is_nothing_to_the_other()
+    public async Task Losing_one_manager_does_not_affect_the_link_to_another()
     {
         using var first = new ManagerStub();
         using var second = new ManagerStub();
@@ -90,7 +90,7 @@ public sealed class DialSpecs
     }
 
     [Fact]
-    public async Task A_manager_that_takes_the_handshake_and_says_nothing_more_is_given_up()
+    public async Task A_manager_that_is_silent_after_the_handshake_is_disconnected_and_redialed()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], "links.timeout = 1s");
@@ -108,7 +108,7 @@ public sealed class DialSpecs
     }
 
     [Fact]
-    public async Task Silence_between_rare_reports_is_no_silence()
+    public async Task A_report_interval_longer_than_the_link_timeout_does_not_close_the_link()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], "report.interval = 3s, links.timeout = 1s");
@@ -120,7 +120,7 @@ public sealed class DialSpecs
     }
 
     [Fact]
-    public async Task A_manager_that_accepts_and_never_answers_is_given_up_too()
+    public async Task A_manager_that_never_answers_the_handshake_is_disconnected_and_redialed()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], "connection.handshakeTimeout = 200ms");
@@ -133,7 +133,7 @@ public sealed class DialSpecs
     }
 
     [Fact]
-    public async Task A_manager_that_answers_the_wrong_key_is_not_believed()
+    public async Task A_handshake_reply_with_the_wrong_key_closes_the_link()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port]);
@@ -146,7 +146,7 @@ public sealed class DialSpecs
     }
 
     [Fact]
-    public async Task A_command_that_is_not_known_is_answered_so_and_the_link_stays()
+    public async Task An_unknown_command_is_refused_and_the_link_stays_open()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], "report.interval = 1h");
@@ -175,7 +175,7 @@ public sealed class DialSpecs
     }
 
     [Fact]
-    public async Task A_manager_that_ends_every_link_at_once_is_dialed_at_growing_pauses_and_never_given_up()
+    public async Task A_manager_that_resets_every_link_is_redialed_each_time()
     {
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port]);

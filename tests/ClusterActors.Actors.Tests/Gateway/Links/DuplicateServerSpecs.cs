@@ -15,7 +15,7 @@ public sealed class DuplicateServerSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _manager!.DisposeAsync();
 
     [Fact]
-    public async Task Both_read_of_the_other_one_in_the_answer_to_a_report_and_the_first_stays_listed()
+    public async Task Two_servers_with_the_same_node_id_both_get_an_error_and_the_first_stays_listed()
     {
         using var first = await FramePeer.OpenAsync(Port, host: "127.0.0.1:1001");
         using var second = await FramePeer.OpenAsync(Port, host: "127.0.0.1:1002");

@@ -20,7 +20,7 @@ public sealed class HostilePeerSpecs : IAsyncLifetime
     [InlineData(Wire.BinaryOpcode, "garbage", "a backup message must begin with a line of parameters")]
     [InlineData(Wire.BinaryOpcode, "action=46&ownership=4&check=00000000\n", "check '00000000' must be ")]
     [InlineData(Wire.TextOpcode, "action=9", "this link accepts only binary backup messages, not text")]
-    public async Task Whatever_is_no_backup_message_ends_the_link(int opcode, string payload, string reason)
+    public async Task An_invalid_backup_message_closes_the_link_with_1002(int opcode, string payload, string reason)
     {
         var (peer, copy) = await OpenAsync();
         using var _ = peer;
@@ -56,7 +56,7 @@ public sealed class HostilePeerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_far_end_that_is_killed_ends_the_link()
+    public async Task A_connection_reset_by_the_peer_ends_the_link()
     {
         var (peer, copy) = await OpenAsync();
 
@@ -66,7 +66,7 @@ public sealed class HostilePeerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_silent_far_end_is_pinged_and_given_up_after_the_timeout_of_links()
+    public async Task A_silent_peer_is_pinged_and_disconnected_after_the_link_timeout()
     {
         var (peer, copy) = await OpenAsync();
         using var _ = peer;
@@ -80,7 +80,7 @@ public sealed class HostilePeerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_far_end_that_reads_late_gets_a_whole_window_and_one_that_reads_nothing_is_given_up()
+    public async Task A_slow_peer_gets_a_full_window_and_a_peer_that_stops_reading_is_disconnected()
     {
         const int MiB = 1024 * 1024;
         var (peer, copy) = await OpenAsync(receiveBuffer: 4096);
@@ -99,7 +99,7 @@ public sealed class HostilePeerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_link_that_was_refused_may_ask_again_and_one_that_said_something_else_may_not()
+    public async Task A_refused_link_may_request_a_stream_again_but_not_after_sending_a_report()
     {
         using var peer = await FramePeer.OpenAsync(_pair!.Keeper.Port);
         await peer.SendTextAsync(Request);
@@ -117,7 +117,7 @@ public sealed class HostilePeerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_existing_CshBBrain_server_has_no_backups()
+    public async Task A_CshBBrain_server_is_refused_a_backup_stream()
     {
         using var peer = await FramePeer.OpenAsync(_pair!.Keeper.Port, protocol: "Protocol");
 

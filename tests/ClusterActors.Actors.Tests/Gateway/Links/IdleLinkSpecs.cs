@@ -41,7 +41,7 @@ public sealed class IdleLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_link_that_speaks_is_not_pinged()
+    public async Task An_active_link_is_not_pinged()
     {
         using var peer = await FramePeer.OpenAsync(_node!.ClusterPort);
         for (var round = 0; round < 5; round++)
@@ -55,7 +55,7 @@ public sealed class IdleLinkSpecs : IAsyncLifetime
     [InlineData("pingAfter = 25s, idleTimeout = 20s", 10)] // the answer must have time to come
     [InlineData("pingAfter = off, idleTimeout = 120s", 60)]
     [InlineData("pingAfter = 5s, idleTimeout = 1d", 5)]
-    public async Task The_time_of_the_ping_follows_both_settings(string settings, int seconds)
+    public async Task The_ping_time_depends_on_pingAfter_and_idleTimeout(string settings, int seconds)
     {
         var time = new FakeTimeProvider();
         await using var node = await TestNode.StartManagerAsync($"connection {{ {settings} }}", time);

@@ -41,7 +41,7 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_notice_reaches_the_authority_with_its_link_and_gets_no_reply()
+    public async Task A_notice_reaches_the_leadership_actor_with_its_link_and_gets_no_reply()
     {
         var (peer, link) = await LinkedAsync();
         using var _ = peer;
@@ -58,7 +58,7 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
     [InlineData("action=62&from=10.0.0.2:9292&run=r&set=0:0123456789abcdef&n=four&epoch=9&seq=x", "n 'four' must be")]
     [InlineData("action=67&from=a:1&run=r&set=0:0123456789abcdef&n=1&to=r&epoch=9&verdict=perhaps&fence=9&seq=x", "verdict 'perhaps' must be one of")]
     [InlineData("action=69&from=a:1&run=r&set=0:0123456789abcdef&node=n&role=9&workers=0&seq=x", "role '9' must be")]
-    public async Task A_bad_notice_is_answered_with_what_is_wrong_and_goes_no_further(string notice, string reason)
+    public async Task An_invalid_notice_is_refused_with_a_reason_and_not_forwarded(string notice, string reason)
     {
         var (peer, _) = await LinkedAsync();
         using var __ = peer;
@@ -71,7 +71,7 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task News_of_a_holder_reaches_the_authority_and_is_answered()
+    public async Task A_leader_announcement_reaches_the_leadership_actor_and_is_acknowledged()
     {
         var (peer, _) = await LinkedAsync();
         using var __ = peer;
@@ -82,7 +82,7 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_the_authority_says_goes_out_in_its_form()
+    public async Task Outgoing_leadership_messages_use_their_wire_format()
     {
         var (peer, link) = await LinkedAsync();
         using var _ = peer;
@@ -97,7 +97,7 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_existing_CshBBrain_server_is_told_nothing()
+    public async Task A_CshBBrain_server_receives_no_leadership_messages()
     {
         var (peer, link) = await LinkedAsync("Protocol");
         using var _ = peer;
@@ -111,7 +111,7 @@ public sealed class LeadershipCodecSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_far_end_that_does_not_read_gets_no_more_notices_and_goes_on_when_it_does()
+    public async Task Notices_are_dropped_while_the_peer_does_not_read_and_resume_when_it_reads()
     {
         const int Count = 100_000;
         var (peer, link) = await LinkedAsync();

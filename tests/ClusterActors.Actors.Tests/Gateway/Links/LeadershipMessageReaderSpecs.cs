@@ -115,7 +115,7 @@ public class LeadershipMessageReaderSpecs
 
     [Theory]
     [MemberData(nameof(Refusals))]
-    public void What_is_wrong_is_named_with_its_value_and_what_is_allowed(int example, string name, string? value, string words)
+    public void An_invalid_parameter_is_refused_with_its_name_value_and_allowed_range(int example, string name, string? value, string words)
     {
         var note = Change(LeadershipMessageWriter.Write(AuthorityExamples.Golden[example].Message), name, value);
 
@@ -136,7 +136,7 @@ public class LeadershipMessageReaderSpecs
     [InlineData("lease", "-1", "must be a whole number from 0 to 300000")]
     [InlineData("holder", "", Text)]
     [InlineData("epoch", null, "action 69 needs epoch")]
-    public void What_a_node_must_not_tell_of_itself(string name, string? value, string words)
+    public void An_invalid_peer_status_is_refused_with_a_reason(string name, string? value, string words)
     {
         var note = Change(LeadershipMessageWriter.Write(AuthorityExamples.Standings[1].Standing), name, value);
 
@@ -145,7 +145,7 @@ public class LeadershipMessageReaderSpecs
     }
 
     [Fact]
-    public void Only_the_first_mistake_is_told()
+    public void Only_the_first_error_is_reported()
     {
         LeadershipMessageReader.Read(new AuthorityNote(62) { Values = [new("from", "a"), new("run", ""), new("n", "x")] }, out var reason);
 
@@ -153,7 +153,7 @@ public class LeadershipMessageReaderSpecs
     }
 
     [Fact]
-    public void Unknown_names_are_ignored_and_the_order_is_free()
+    public void Unknown_parameters_and_parameter_order_are_ignored()
     {
         foreach (var (message, _, _) in AuthorityExamples.Golden)
         {
@@ -164,7 +164,7 @@ public class LeadershipMessageReaderSpecs
     }
 
     [Fact]
-    public void Each_reader_takes_its_own_actions_only()
+    public void Each_reader_accepts_only_its_own_actions()
     {
         var standing = LeadershipMessageWriter.Write(AuthorityExamples.Standings[0].Standing);
 
@@ -174,7 +174,7 @@ public class LeadershipMessageReaderSpecs
     }
 
     [Property(MaxTest = 2000)]
-    public void Whatever_comes_is_read_or_refused(int seed)
+    public void Random_input_either_round_trips_or_is_refused_with_a_reason(int seed)
     {
         var random = new Random(seed);
         var note = new AuthorityNote(random.Next(60, 70)) { Values = [.. Enumerable.Range(0, random.Next(12)).Select(_ => AnyParameter(random))] };
@@ -183,7 +183,7 @@ public class LeadershipMessageReaderSpecs
     }
 
     [Property(MaxTest = 5000)]
-    public void What_is_nearly_right_is_read_as_what_it_says_or_refused(int seed)
+    public void A_mutated_message_either_round_trips_or_is_refused_with_a_reason(int seed)
     {
         var random = new Random(seed);
         var note = random.Next(6) == 0

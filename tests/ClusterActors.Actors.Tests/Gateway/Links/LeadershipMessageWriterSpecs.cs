@@ -10,7 +10,7 @@ namespace ClusterActors.Actors.Tests.Gateway.Links;
 public class LeadershipMessageWriterSpecs
 {
     [Fact]
-    public void Every_message_has_its_form()
+    public void Every_message_matches_its_golden_example()
     {
         foreach (var (message, action, values) in AuthorityExamples.Golden)
         {
@@ -20,7 +20,7 @@ public class LeadershipMessageWriterSpecs
     }
 
     [Fact]
-    public void What_a_node_tells_of_itself_has_its_form()
+    public void Every_peer_status_matches_its_golden_example()
     {
         foreach (var (standing, values) in AuthorityExamples.Standings)
         {
@@ -40,11 +40,11 @@ public class LeadershipMessageWriterSpecs
     }
 
     [Fact]
-    public void A_command_travels_as_itself() =>
+    public void Writing_a_command_as_a_leadership_message_throws() =>
         Assert.Throws<ArgumentException>(() => LeadershipMessageWriter.Write(new WorkerRequest.Command(default, default, 1, 1, "t")));
 
     [Fact]
-    public void What_is_left_is_rounded_up_and_never_outside_of_what_a_lease_can_be()
+    public void Remaining_times_are_rounded_up_and_clamped_to_the_lease_range()
     {
         var report = new VoterReport(1, true, TimeSpan.FromTicks(1), TimeSpan.FromMilliseconds(-3), null, 0);
 
@@ -55,7 +55,7 @@ public class LeadershipMessageWriterSpecs
     }
 
     [Property(MaxTest = 1000)]
-    public void Whatever_is_written_is_read_again(int seed)
+    public void Any_written_message_round_trips(int seed)
     {
         var message = AuthorityExamples.Any(new Random(seed));
 
@@ -66,7 +66,7 @@ public class LeadershipMessageWriterSpecs
     }
 
     [Property(MaxTest = 300)]
-    public void Whatever_a_node_tells_of_itself_is_read_again(int seed)
+    public void Any_written_peer_status_round_trips(int seed)
     {
         var standing = AuthorityExamples.AnyStanding(new Random(seed));
 

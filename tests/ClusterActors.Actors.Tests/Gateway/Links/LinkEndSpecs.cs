@@ -5,7 +5,7 @@ namespace ClusterActors.Actors.Tests.Gateway.Links;
 public sealed class LinkEndSpecs(ManagerFixture manager) : IClassFixture<ManagerFixture>
 {
     [Fact]
-    public async Task The_close_of_the_requirements_is_answered_with_a_close()
+    public async Task An_empty_close_frame_is_answered_with_an_empty_close_frame()
     {
         using var peer = await FramePeer.OpenAsync(manager.Port);
 
@@ -28,7 +28,7 @@ public sealed class LinkEndSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task What_comes_behind_a_close_is_discarded_and_what_came_before_is_answered()
+    public async Task Requests_before_a_close_frame_are_answered_and_later_data_is_discarded()
     {
         using var peer = await FramePeer.OpenAsync(manager.Port);
 
@@ -51,7 +51,7 @@ public sealed class LinkEndSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task A_request_of_a_peer_that_sends_no_more_is_still_answered()
+    public async Task A_request_from_a_half_closed_peer_is_still_answered()
     {
         using var peer = await FramePeer.OpenAsync(manager.Port);
 
@@ -77,7 +77,7 @@ public sealed class LinkEndSpecs(ManagerFixture manager) : IClassFixture<Manager
     [InlineData(Goodbye.NormalClose, "unreachable")]
     [InlineData(Goodbye.Fin, "unreachable")]
     [InlineData(Goodbye.Reset, "unreachable")]
-    public async Task The_manager_hears_how_a_link_ended(Goodbye goodbye, string state)
+    public async Task Only_a_close_with_1001_marks_a_server_as_gone_rather_than_unreachable(Goodbye goodbye, string state)
     {
         var node = $"end-{goodbye}";
         using var peer = await FramePeer.OpenAsync(manager.Port);
@@ -107,7 +107,7 @@ public sealed class LinkEndSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task A_server_that_comes_back_is_up_again()
+    public async Task A_server_that_reconnects_is_up_again()
     {
         using (var first = await FramePeer.OpenAsync(manager.Port))
         {

@@ -6,7 +6,7 @@ namespace ClusterActors.Actors.Tests.Gateway.Links;
 public sealed class OpeningSpecs(ManagerFixture manager) : IClassFixture<ManagerFixture>
 {
     [Fact]
-    public async Task The_handshake_of_the_requirements_is_answered_as_they_say()
+    public async Task The_example_handshake_from_the_requirements_gets_the_specified_reply()
     {
         using var peer = await FramePeer.ConnectAsync(manager.Port);
 
@@ -17,7 +17,7 @@ public sealed class OpeningSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task A_last_line_without_its_end_is_answered_and_may_end_later()
+    public async Task A_handshake_is_answered_before_its_final_line_break_arrives()
     {
         using var peer = await FramePeer.ConnectAsync(manager.Port);
         await peer.Tcp.SendAsync(Wire.Request().AsMemory()[..^2]);
@@ -40,7 +40,7 @@ public sealed class OpeningSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task A_whole_conversation_may_come_byte_by_byte()
+    public async Task A_whole_conversation_is_handled_when_it_arrives_byte_by_byte()
     {
         using var peer = await FramePeer.ConnectAsync(manager.Port);
         byte[] sent =
@@ -80,7 +80,7 @@ public sealed class OpeningSpecs(ManagerFixture manager) : IClassFixture<Manager
     [InlineData("CshBBrain\r\nHost:10.0.0.1\r\nHost:10.0.0.1\r\n", "Host")] // twice the same header
     [InlineData("CshBBrain\r\nHost 10.0.0.1\r\n", "colon")] // a line without a colon
     [InlineData("CshBBrain\r\nHost:10.0.0.1\r\n\r\n", "blank line")] // a blank line ends nothing
-    public async Task A_bad_opening_is_refused_in_words_and_closed(string opening, string reason)
+    public async Task An_invalid_handshake_is_refused_with_a_reason_and_closed(string opening, string reason)
     {
         using var peer = await FramePeer.ConnectAsync(manager.Port);
 
@@ -113,7 +113,7 @@ public sealed class OpeningSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task An_opening_that_does_not_end_is_refused_when_its_time_is_over()
+    public async Task An_incomplete_handshake_is_refused_after_the_timeout()
     {
         var time = new FakeTimeProvider();
         await using var node = await TestNode.StartManagerAsync(time: time);
@@ -126,7 +126,7 @@ public sealed class OpeningSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task A_connection_that_says_nothing_is_refused_too()
+    public async Task A_silent_connection_is_refused_after_the_timeout()
     {
         var time = new FakeTimeProvider();
         await using var node = await TestNode.StartManagerAsync(time: time);
@@ -136,7 +136,7 @@ public sealed class OpeningSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task An_opening_under_way_is_told_when_the_server_leaves()
+    public async Task A_handshake_in_progress_gets_an_error_when_the_server_shuts_down()
     {
         await using var node = await TestNode.StartManagerAsync();
         using var peer = await FramePeer.ConnectAsync(node.ClusterPort);
@@ -152,7 +152,7 @@ public sealed class OpeningSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task A_full_cluster_port_refuses_politely_until_a_place_is_free()
+    public async Task A_full_cluster_port_refuses_with_a_reason_until_a_slot_is_free()
     {
         await using var node = await TestNode.StartManagerAsync("links.maxCount = 2");
         using var first = await FramePeer.OpenAsync(node.ClusterPort);

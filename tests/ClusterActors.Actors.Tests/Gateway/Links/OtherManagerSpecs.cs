@@ -9,7 +9,7 @@ public sealed class OtherManagerSpecs
     [InlineData("action=0&seq=1")]
     [InlineData("action=9&seq=1")]
     [InlineData("action=2&seq=1&count=1&node=w")]
-    public async Task A_server_that_is_no_manager_says_who_is(string request)
+    public async Task A_worker_refuses_manager_requests_with_the_address_of_its_manager(string request)
     {
         using var manager = TcpPort.Open();
         await using var node = await TestNode.StartWorkerAsync([manager.Port]);
@@ -22,7 +22,7 @@ public sealed class OtherManagerSpecs
     }
 
     [Fact]
-    public async Task It_takes_no_reports()
+    public async Task A_worker_rejects_reports()
     {
         using var manager = TcpPort.Open();
         await using var node = await TestNode.StartWorkerAsync([manager.Port]);

@@ -16,7 +16,7 @@ public sealed class PeerDialSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _pair!.DisposeAsync();
 
     [Fact]
-    public async Task A_refusal_comes_with_its_reason()
+    public async Task A_refused_dial_fails_with_the_code_and_reason_of_the_peer()
     {
         var asker = _pair!.Dial();
         var (_, link) = await _pair.Keeper.Backup.NextAsync<PeerLinkEvents.Offered>();
@@ -29,7 +29,7 @@ public sealed class PeerDialSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_server_without_copies_knows_no_such_request()
+    public async Task Dialing_a_server_that_stores_no_replicas_fails_with_unknown_action()
     {
         var asker = _pair!.Dial(new HostAndPort("127.0.0.1", _pair.Owner.Port));
 
@@ -37,7 +37,7 @@ public sealed class PeerDialSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_port_on_which_nobody_listens_fails()
+    public async Task Dialing_a_closed_port_fails()
     {
         var address = new HostAndPort("127.0.0.1", FreePort.Next());
 
@@ -50,7 +50,7 @@ public sealed class PeerDialSpecs : IAsyncLifetime
     [Theory]
     [InlineData(false, "the handshake was not complete within 5 s")]
     [InlineData(true, "the request for a backup stream was not answered within 5 s")]
-    public async Task A_far_end_that_says_nothing_is_given_up(bool shakesHands, string reason)
+    public async Task Dialing_a_silent_peer_times_out(bool shakesHands, string reason)
     {
         using var silent = TcpPort.Open();
         var failed = _pair!.Dial(new HostAndPort("127.0.0.1", silent.Port)).NextAsync<PeerLinkEvents.Failed>();
@@ -66,7 +66,7 @@ public sealed class PeerDialSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_existing_CshBBrain_server_is_not_asked()
+    public async Task Dialing_a_CshBBrain_server_fails_because_it_stores_no_replicas()
     {
         using var old = TcpPort.Open();
         var asker = _pair!.Dial(new HostAndPort("127.0.0.1", old.Port));

@@ -37,7 +37,7 @@ public sealed class PeerLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_largest_message_arrives_as_it_was()
+    public async Task The_largest_message_arrives_unchanged()
     {
         var (owner, copy) = await _pair!.LinkAsync();
         var records = new byte[BackupMessage.MaxBodyBytes];
@@ -50,7 +50,7 @@ public sealed class PeerLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_copy_that_takes_nothing_is_sent_8_MiB_and_the_rest_when_it_has_taken_half()
+    public async Task Delivery_to_a_stalled_replica_pauses_at_8_MiB_and_resumes_when_it_consumes_messages()
     {
         var (owner, copy) = await _pair!.LinkAsync();
         for (var i = 0; i < 20; i++)
@@ -71,7 +71,7 @@ public sealed class PeerLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whoever_closes_a_link_and_the_other_one_hear_of_its_end_once()
+    public async Task Closing_a_link_notifies_both_ends_with_the_reason()
     {
         var (owner, copy) = await _pair!.LinkAsync();
         owner.SendAppend(1, MiB);
@@ -84,7 +84,7 @@ public sealed class PeerLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_link_ends_with_its_owner()
+    public async Task A_link_closes_when_the_actor_that_uses_it_stops()
     {
         var (owner, copy) = await _pair!.LinkAsync();
 
@@ -94,7 +94,7 @@ public sealed class PeerLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_link_that_fails_tells_both_sides()
+    public async Task A_link_failure_is_reported_to_both_ends()
     {
         var (owner, copy) = await _pair!.LinkAsync();
 
@@ -105,7 +105,7 @@ public sealed class PeerLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_server_that_leaves_closes_its_links_after_everybody_who_may_still_write()
+    public async Task A_stopping_server_closes_its_peer_links_only_after_its_other_connections()
     {
         var (owner, copy) = await _pair!.LinkAsync();
         var host = _pair.Owner;

@@ -31,7 +31,7 @@ public class PendingReplyQueueSpecs
     }
 
     [Fact]
-    public void With_seq_a_reply_waits_for_nobody()
+    public void A_reply_with_seq_does_not_wait_for_earlier_requests()
     {
         var (first, marked) = (Add(), Add("s"));
 

@@ -20,14 +20,14 @@ public class PendingRequestsSpecs
     }
 
     [Fact]
-    public void There_is_room_again_when_one_is_completed()
+    public void Completing_a_request_frees_capacity()
     {
         Assert.True(Two.IsFull);
         Assert.False(Two.Complete(2).Others.IsFull);
     }
 
     [Fact]
-    public void What_is_late_is_given_up_and_the_rest_waits_on()
+    public void Overdue_requests_expire_and_the_others_stay_pending()
     {
         Assert.Equal(Seconds(1), Two.NextDue);
         Assert.Empty(Two.Expire(Seconds(1) - TimeSpan.FromTicks(1)).Late);

@@ -18,7 +18,7 @@ public sealed class ProofSpecs : IDisposable
     public void Dispose() => _guard.Dispose();
 
     [Fact]
-    public async Task A_manager_with_the_same_secret_is_reported_to()
+    public async Task A_worker_reports_to_a_manager_with_the_same_secret()
     {
         await using var manager = await TestNode.StartManagerAsync(_guard.Settings);
         await using var worker = await TestNode.StartWorkerAsync([manager.ClusterPort], $"{_guard.Settings}\nnode = w-1");
@@ -27,7 +27,7 @@ public sealed class ProofSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_manager_with_another_secret_hears_nothing()
+    public async Task A_worker_does_not_report_to_a_manager_with_another_secret()
     {
         using var files = new TemporaryFiles();
         await using var manager = await TestNode.StartManagerAsync($"security.secretFile = \"{files.Write("fleet.secret", "another secret than that")}\"");
@@ -39,7 +39,7 @@ public sealed class ProofSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_manager_that_does_not_encrypt_hears_nothing()
+    public async Task A_worker_with_a_secret_fails_the_TLS_handshake_with_an_unencrypted_manager()
     {
         await using var manager = await TestNode.StartManagerAsync();
         await using var worker = await TestNode.StartWorkerAsync([manager.ClusterPort], _guard.Settings);
@@ -48,7 +48,7 @@ public sealed class ProofSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_manager_that_encrypts_and_does_not_prove_itself_hears_nothing()
+    public async Task A_worker_sends_nothing_to_a_TLS_manager_that_does_not_authenticate()
     {
         using var manager = new ManagerStub();
         await using var worker = await TestNode.StartWorkerAsync([manager.Port], _guard.Settings);
@@ -70,7 +70,7 @@ public sealed class ProofSpecs : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Where_insecurity_is_meant_one_without_the_secret_is_reported_to(bool hasAnother)
+    public async Task In_insecure_mode_a_worker_reports_to_a_manager_without_the_secret(bool hasAnother)
     {
         using var manager = new ManagerStub();
         await using var worker = await TestNode.StartWorkerAsync([manager.Port], $"{_guard.Settings}\nsecurity.insecure = on");
@@ -82,7 +82,7 @@ public sealed class ProofSpecs : IDisposable
     }
 
     [Fact]
-    public async Task An_existing_manager_is_reported_to_where_its_address_is_known()
+    public async Task A_worker_reports_to_a_Java_manager_listed_in_compat_peers()
     {
         using var java = new ManagerStub();
         await using var worker = await TestNode.StartWorkerAsync([java.Port], $"{_guard.Settings}\ncompat.peers = [\"10.0.0.0/8\", \"127.0.0.0/8\"]\n{Hasty}");
@@ -98,7 +98,7 @@ public sealed class ProofSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Elsewhere_nobody_is_dialed_as_one()
+    public async Task A_manager_not_listed_in_compat_peers_is_always_dialed_with_TLS()
     {
         using var silent = new ManagerStub();
         await using var worker = await TestNode.StartWorkerAsync([silent.Port], $"{_guard.Settings}\n{Hasty}");
@@ -113,7 +113,7 @@ public sealed class ProofSpecs : IDisposable
     [Theory]
     [InlineData("[]", "2000")]
     [InlineData("[\"127.0.0.1\"]", "1000")]
-    public async Task An_existing_worker_may_report_where_its_address_is_known(string peers, string reply)
+    public async Task A_Java_worker_may_report_only_from_an_address_in_compat_peers(string peers, string reply)
     {
         await using var manager = await TestNode.StartManagerAsync($"{_guard.Settings}\ncompat.peers = {peers}");
         using var java = await FramePeer.OpenAsync(manager.ClusterPort, protocol: "Protocol", host: "127.0.0.1");

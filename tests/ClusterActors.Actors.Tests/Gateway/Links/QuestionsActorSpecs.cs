@@ -48,7 +48,7 @@ public sealed class QuestionsActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_a_holder_it_is_answered_at_once()
+    public async Task A_request_fails_immediately_when_no_leader_is_known()
     {
         Ask(Start(TimeSpan.FromHours(1)), Read, linked: false);
 
@@ -56,7 +56,7 @@ public sealed class QuestionsActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_holder_that_is_silent_is_given_up_and_its_late_answer_is_nobodys()
+    public async Task A_request_to_a_silent_leader_times_out_and_the_late_reply_is_dropped()
     {
         var questions = Start(TimeSpan.FromMilliseconds(20));
         Ask(questions, Read);
@@ -82,7 +82,7 @@ public sealed class QuestionsActorSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whatever_is_no_answer_is_said_to_be_none()
+    public async Task A_missing_unreadable_or_failed_reply_is_reported_as_unavailable()
     {
         var questions = Start(TimeSpan.FromHours(1));
         foreach (var (reply, reason) in new (Reply?, string)[]

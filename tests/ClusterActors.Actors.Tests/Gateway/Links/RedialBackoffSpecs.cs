@@ -8,7 +8,7 @@ public class RedialBackoffSpecs
     private static readonly RedialBackoff Fresh = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
 
     [Fact]
-    public void Pauses_double_up_to_the_largest()
+    public void Pauses_double_up_to_the_maximum()
     {
         var pauses = new List<double>();
         var backoff = Fresh;
@@ -22,7 +22,7 @@ public class RedialBackoffSpecs
     }
 
     [Property]
-    public bool Jitter_takes_at_most_half_of_a_pause(byte attempts, byte random)
+    public bool Jitter_shortens_a_pause_by_at_most_half(byte attempts, byte random)
     {
         var backoff = Fresh with { Attempt = attempts };
         var longest = backoff.Fail(1).Pause;
@@ -31,15 +31,15 @@ public class RedialBackoffSpecs
     }
 
     [Fact]
-    public void It_never_gives_up_nor_overflows() =>
+    public void The_pause_stays_at_the_maximum_without_overflow_after_any_number_of_attempts() =>
         Assert.Equal(TimeSpan.FromSeconds(10), (Fresh with { Attempt = int.MaxValue - 1 }).Fail(1).Pause);
 
     [Fact]
-    public void The_smallest_pause_may_be_the_largest() =>
+    public void The_minimum_pause_may_equal_the_maximum() =>
         Assert.Equal(TimeSpan.FromSeconds(1), new RedialBackoff(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), 7).Fail(1).Pause);
 
     [Fact]
-    public void A_link_that_lived_begins_anew()
+    public void A_long_lived_link_resets_the_backoff()
     {
         var (_, failed) = (Fresh with { Attempt = 3 }).Fail(0.5);
 
@@ -47,7 +47,7 @@ public class RedialBackoffSpecs
     }
 
     [Fact]
-    public void A_link_shorter_than_the_pause_before_it_is_no_success()
+    public void A_link_shorter_than_the_preceding_pause_does_not_reset_the_backoff()
     {
         var (_, failed) = (Fresh with { Attempt = 3 }).Fail(0.5);
 
@@ -55,5 +55,5 @@ public class RedialBackoffSpecs
     }
 
     [Fact]
-    public void The_first_link_of_all_may_be_short() => Assert.Equal(Fresh, Fresh.Lost(TimeSpan.Zero));
+    public void A_short_first_link_leaves_the_backoff_unchanged() => Assert.Equal(Fresh, Fresh.Lost(TimeSpan.Zero));
 }

@@ -12,7 +12,7 @@ public sealed class RegisterRequestSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _node!.DisposeAsync();
 
     [Fact]
-    public async Task Many_are_asked_at_once_and_each_is_answered_under_its_mark()
+    public async Task Pipelined_register_requests_are_each_answered_with_their_seq()
     {
         using var peer = await FramePeer.OpenAsync(_node!.ClusterPort);
         var expected = new HashSet<string>();
@@ -36,7 +36,7 @@ public sealed class RegisterRequestSpecs : IAsyncLifetime
     [Theory]
     [InlineData(true, "action=48&name=a", "bad-request")] // its answer could not be told from others
     [InlineData(false, "action=48&name=a&seq=1", "not-authorized")] // a business port
-    public async Task What_is_not_taken(bool clusterPort, string request, string code)
+    public async Task A_register_request_without_seq_or_on_a_client_port_is_refused(bool clusterPort, string request, string code)
     {
         using var peer = await FramePeer.OpenAsync(clusterPort ? _node!.ClusterPort : _node!.BusinessPort);
 

@@ -17,7 +17,7 @@ public class ReportOutboxSpecs : TestKit
     private bool Add(long link) => _outbox.Add(TestActor, Report(link), ActorRefs.Nobody);
 
     [Fact]
-    public async Task The_first_report_goes_at_once_and_begins_a_pause()
+    public async Task The_first_report_is_sent_immediately_and_starts_a_pause()
     {
         Assert.True(Add(1));
         Assert.False(Add(2));
@@ -26,7 +26,7 @@ public class ReportOutboxSpecs : TestKit
     }
 
     [Fact]
-    public async Task Those_that_come_in_the_pause_go_together_in_their_order()
+    public async Task Reports_added_during_the_pause_are_sent_as_one_ordered_batch()
     {
         for (var link = 1; link <= 4; link++)
             Add(link);
@@ -40,7 +40,7 @@ public class ReportOutboxSpecs : TestKit
     }
 
     [Fact]
-    public async Task What_is_to_come_behind_the_reports_can_have_them_sent_first()
+    public async Task SendGathered_flushes_pending_reports_before_a_later_message()
     {
         Add(1);
         Add(2);

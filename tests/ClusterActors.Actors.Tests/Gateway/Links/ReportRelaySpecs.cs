@@ -14,7 +14,7 @@ public class ReportRelaySpecs
     private static ServerReport Report(int clients, params string[] leases) => new() { ClientCount = clients, Leases = leases };
 
     [Fact]
-    public void A_link_that_sent_nothing_has_nothing_to_hand_on()
+    public void A_relay_without_reports_forwards_nothing()
     {
         Assert.Null(_relay.Next(out var wait));
         Assert.Null(wait);
@@ -22,7 +22,7 @@ public class ReportRelaySpecs
     }
 
     [Fact]
-    public void The_first_report_is_handed_on_at_once()
+    public void The_first_report_is_forwarded_immediately()
     {
         _relay.Add(Report(1));
 
@@ -31,7 +31,7 @@ public class ReportRelaySpecs
     }
 
     [Fact]
-    public void No_event_of_a_report_is_lost_when_a_newer_one_comes()
+    public void Events_of_a_superseded_report_are_preserved()
     {
         static ServerReport Telling(params string[] texts) =>
             Report(1) with { Events = [.. texts.Select(text => new FleetEvent(0, FleetEventKind.Command, "", text))] };
@@ -44,7 +44,7 @@ public class ReportRelaySpecs
     }
 
     [Fact]
-    public void A_report_is_handed_on_once()
+    public void A_report_is_forwarded_once()
     {
         _relay.Add(Report(1));
         _ = _relay.Next(out _);
@@ -55,7 +55,7 @@ public class ReportRelaySpecs
     }
 
     [Fact]
-    public void The_next_waits_for_the_receipt()
+    public void The_next_report_waits_for_the_receipt_of_the_previous_report()
     {
         _relay.Add(Report(1));
         _ = _relay.Next(out _);
@@ -70,7 +70,7 @@ public class ReportRelaySpecs
     }
 
     [Fact]
-    public void After_the_receipt_it_waits_for_its_time_which_is_told_once()
+    public void After_the_receipt_a_report_waits_for_the_spacing_and_the_delay_is_returned_once()
     {
         _relay.Add(Report(1));
         _ = _relay.Next(out _);
@@ -88,7 +88,7 @@ public class ReportRelaySpecs
     }
 
     [Fact]
-    public void Of_a_flood_the_newest_report_and_all_leases_are_kept()
+    public void A_flood_of_reports_is_merged_into_the_newest_report_with_all_leases()
     {
         _relay.Add(Report(0));
         _ = _relay.Next(out _);
@@ -104,7 +104,7 @@ public class ReportRelaySpecs
     }
 
     [Fact]
-    public void Leases_that_were_handed_on_do_not_come_again()
+    public void Forwarded_leases_are_not_repeated()
     {
         _relay.Add(Report(1, "a"));
         _ = _relay.Next(out _);
@@ -116,7 +116,7 @@ public class ReportRelaySpecs
     }
 
     [Fact]
-    public void A_receipt_that_never_comes_is_waited_for_a_while_only()
+    public void The_next_report_is_forwarded_when_the_receipt_times_out()
     {
         _relay.Add(Report(1));
         _ = _relay.Next(out _);

@@ -9,7 +9,7 @@ public sealed class RequestSpecs(ManagerFixture manager) : IClassFixture<Manager
     [InlineData("action=1&seq=1", "action=1000&seq=1")]
     [InlineData("action=1&seq=", "action=1000&seq=")] // an empty seq is one
     [InlineData("seq=x%26y&action=1", "action=1000&seq=x%26y")]
-    public async Task A_report_is_answered_as_done(string report, string reply)
+    public async Task A_report_gets_a_success_reply_that_echoes_its_seq(string report, string reply)
     {
         using var peer = await FramePeer.OpenAsync(manager.Port);
 
@@ -19,7 +19,7 @@ public sealed class RequestSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task The_answer_to_a_report_is_these_thirteen_bytes()
+    public async Task The_reply_to_a_report_is_the_13_byte_success_frame()
     {
         using var peer = await FramePeer.OpenAsync(manager.Port);
 
@@ -59,7 +59,7 @@ public sealed class RequestSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task What_a_link_reported_before_its_question_is_in_the_answer()
+    public async Task A_fleet_view_includes_the_earlier_report_of_the_same_link()
     {
         using var peer = await FramePeer.OpenAsync(manager.Port);
 
@@ -146,7 +146,7 @@ public sealed class RequestSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task An_allocation_names_the_worker_the_lease_and_its_time()
+    public async Task An_allocation_contains_the_worker_the_lease_and_its_expiry()
     {
         using var worker = await ReportingAsync("lease-1", port: 7102);
         using var peer = await FramePeer.OpenAsync(manager.Port);
@@ -159,7 +159,7 @@ public sealed class RequestSpecs(ManagerFixture manager) : IClassFixture<Manager
     }
 
     [Fact]
-    public async Task An_allocation_is_explained_when_that_is_asked_for()
+    public async Task An_allocation_includes_an_explanation_on_request()
     {
         using var worker = await ReportingAsync("why-1", port: 7103);
         using var peer = await FramePeer.OpenAsync(manager.Port);

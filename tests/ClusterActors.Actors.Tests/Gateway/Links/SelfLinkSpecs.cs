@@ -31,7 +31,7 @@ public sealed class SelfLinkSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await Host.DisposeAsync();
 
     [Fact]
-    public async Task It_is_no_connection()
+    public async Task The_self_link_is_not_counted_as_a_connection()
     {
         await ReportedAsync(clients: 1);
 
@@ -43,7 +43,7 @@ public sealed class SelfLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_report_goes_to_the_manager_under_the_address_that_others_are_told()
+    public async Task A_report_reaches_the_manager_with_the_advertised_address()
     {
         var reported = await ReportedAsync(clients: 7);
 
@@ -52,7 +52,7 @@ public sealed class SelfLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_newest_report_waits_until_the_manager_has_taken_the_one_before()
+    public async Task The_newest_report_waits_until_the_manager_acknowledges_the_previous_report()
     {
         var first = await ReportedAsync(clients: 1);
         Report(clients: 2);
@@ -65,7 +65,7 @@ public sealed class SelfLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_command_is_judged_by_the_fence_and_its_answer_goes_to_the_manager_behind_the_reports()
+    public async Task A_command_goes_to_the_leadership_actor_and_its_reply_follows_pending_reports()
     {
         var server = (await ReportedAsync(clients: 1)).Server;
         _link.Tell(new LinkCommands.Send(AddTwo));
@@ -83,7 +83,7 @@ public sealed class SelfLinkSpecs : IAsyncLifetime
     [Theory]
     [InlineData(Gates.Epoch - 1, true)]
     [InlineData(Gates.Epoch, false)]
-    public async Task A_command_does_not_leave_when_this_server_may_not_act_at_its_epoch(long epoch, bool holds)
+    public async Task A_command_is_refused_when_the_server_is_not_the_leader_of_its_epoch(long epoch, bool holds)
     {
         if (!holds)
             Gates.Close(Host.Gate, holder: "10.0.0.2:9292");
@@ -96,7 +96,7 @@ public sealed class SelfLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_said_about_authority_comes_back_to_it()
+    public async Task Leadership_messages_loop_back_to_the_leadership_actor()
     {
         var take = new WorkerRequest.Claim(new ManagerRun(Name, "r"), new VoterSetId(1, "h"), 1, 7);
         _link.Tell(new PeerNotices.Notify(take));
@@ -107,7 +107,7 @@ public sealed class SelfLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task It_asks_itself_when_it_holds_authority()
+    public async Task A_leader_sends_worker_and_register_queries_to_itself()
     {
         HoldAuthority();
         Host.Gateway.Tell(new GatewayCommands.AskWorkers(5, "w-1"), Host.Backup.Ref);
@@ -128,7 +128,7 @@ public sealed class SelfLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_question_that_the_manager_loses_harms_no_other()
+    public async Task A_query_that_the_manager_never_answers_does_not_block_the_next_query()
     {
         HoldAuthority();
         Host.Gateway.Tell(new GatewayCommands.AskWorkers(1, "lost"), Host.Backup.Ref);
@@ -141,7 +141,7 @@ public sealed class SelfLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_server_that_leaves_is_gone_at_once()
+    public async Task A_stopping_server_closes_its_self_link_immediately()
     {
         var server = (await ReportedAsync(clients: 1)).Server;
 

@@ -8,7 +8,7 @@ public sealed class SelfReportSpecs
     [Theory]
     [InlineData("")] // it is not listed at all
     [InlineData("host = \"10.11.12.13\"")] // others are told an address that leads somewhere else
-    public async Task It_is_in_its_own_view(string hocon)
+    public async Task A_combined_manager_and_worker_appears_in_its_own_fleet_view(string hocon)
     {
         await using var node = await TestNode.StartAsync(hocon);
 
@@ -20,7 +20,7 @@ public sealed class SelfReportSpecs
     }
 
     [Fact]
-    public async Task Its_link_to_itself_is_none_to_another_server()
+    public async Task The_self_link_is_not_included_in_clustersCount()
     {
         await using var node = await TestNode.StartAsync();
         await Fleet.ShowsAsync(node.ClusterPort, "node-1", "up");
@@ -38,7 +38,7 @@ public sealed class SelfReportSpecs
     }
 
     [Fact]
-    public async Task A_client_that_asks_it_is_sent_to_it()
+    public async Task A_combined_manager_and_worker_assigns_a_client_to_itself()
     {
         await using var node = await TestNode.StartAsync();
         await Fleet.ShowsAsync(node.ClusterPort, "node-1", "up");
@@ -53,7 +53,7 @@ public sealed class SelfReportSpecs
     }
 
     [Fact]
-    public async Task It_commands_itself()
+    public async Task A_combined_manager_and_worker_executes_a_command_addressed_to_itself()
     {
         await using var node = await TestNode.StartAsync("worker.threads = 2, report.interval = 1h");
         await Fleet.ShowsAsync(node.ClusterPort, "node-1", "up");

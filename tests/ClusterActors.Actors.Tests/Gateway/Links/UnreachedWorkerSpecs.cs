@@ -34,7 +34,7 @@ public sealed class UnreachedWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_names_it_gets_the_other_one_and_status_says_that_nobody_gets_there()
+    public async Task A_client_that_avoids_an_unreachable_worker_gets_another_and_the_status_notes_the_problem()
     {
         using var asker = await FramePeer.OpenAsync(Port);
         var notes = "";

@@ -43,7 +43,7 @@ public sealed class ViolationSpecs(ManagerFixture manager) : IClassFixture<Manag
     }
 
     [Fact]
-    public async Task Answers_that_are_owed_go_out_before_the_close()
+    public async Task Pending_replies_are_sent_before_the_close_for_a_violation()
     {
         using var peer = await FramePeer.OpenAsync(manager.Port);
 
@@ -56,7 +56,7 @@ public sealed class ViolationSpecs(ManagerFixture manager) : IClassFixture<Manag
     }
 
     [Fact]
-    public async Task Fragments_that_are_too_much_together_are_too_big()
+    public async Task Fragments_that_together_exceed_the_size_limit_close_the_link_with_1009()
     {
         using var peer = await FramePeer.OpenAsync(manager.Port);
         var half = new byte[600 * 1024];
@@ -67,7 +67,7 @@ public sealed class ViolationSpecs(ManagerFixture manager) : IClassFixture<Manag
     }
 
     [Fact]
-    public async Task The_largest_message_there_may_be_is_taken()
+    public async Task A_message_of_the_maximum_size_is_accepted()
     {
         using var peer = await FramePeer.OpenAsync(manager.Port);
         var filler = new string('x', (1028 * 1024) - "action=1&filler=".Length);
@@ -78,7 +78,7 @@ public sealed class ViolationSpecs(ManagerFixture manager) : IClassFixture<Manag
     }
 
     [Fact]
-    public async Task Other_links_hear_nothing_of_a_violation()
+    public async Task A_violation_does_not_affect_other_links()
     {
         using var other = await FramePeer.OpenAsync(manager.Port);
         using var peer = await FramePeer.OpenAsync(manager.Port);

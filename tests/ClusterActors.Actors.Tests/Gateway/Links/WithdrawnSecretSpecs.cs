@@ -9,7 +9,7 @@ namespace ClusterActors.Actors.Tests.Gateway.Links;
 public class WithdrawnSecretSpecs
 {
     [Fact]
-    public async Task Only_the_links_of_a_withdrawn_secret_end()
+    public async Task Withdrawing_a_secret_closes_only_the_links_that_use_it()
     {
         using var guard = new Guard();
         await using var node = await TestNode.StartManagerAsync(guard.Settings);
@@ -24,7 +24,7 @@ public class WithdrawnSecretSpecs
     }
 
     [Fact]
-    public async Task A_worker_ends_the_link_that_it_dialed_to_a_manager_with_the_withdrawn_secret()
+    public async Task A_worker_closes_its_link_to_a_manager_that_uses_the_withdrawn_secret()
     {
         using Guard ofManager = new(), ofWorker = new();
         await using var manager = await TestNode.StartManagerAsync(ofManager.Settings);

@@ -15,7 +15,7 @@ public class FleetKeySpecs
     public void Another_secret_gives_another_key() => Assert.NotEqual(PublicKeyOf(Secrets.Own), PublicKeyOf(Secrets.Other));
 
     [Fact]
-    public void Its_certificate_neither_begins_nor_ends_in_the_life_of_a_fleet()
+    public void The_certificate_of_a_fleet_key_is_valid_from_2000_to_9999()
     {
         using var key = FleetKey.Derive(Secrets.Own);
         using var certificate = OwnCertificate.Certify(key);

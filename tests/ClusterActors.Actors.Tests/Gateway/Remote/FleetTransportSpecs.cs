@@ -13,10 +13,10 @@ namespace ClusterActors.Actors.Tests.Gateway.Remote;
 
 public static class FleetTransportSpecs
 {
-    public class One_that_knows_the_secret : FleetKit
+    public class A_peer_that_knows_the_secret : FleetKit
     {
         [Fact]
-        public async Task Becomes_a_member_at_an_address_that_says_so()
+        public async Task A_node_with_the_secret_joins_with_an_ssl_address()
         {
             var other = Another(Secrets.Own);
 
@@ -27,7 +27,7 @@ public static class FleetTransportSpecs
         }
 
         [Fact]
-        public async Task Gets_every_message_whole_and_in_order()
+        public async Task Messages_between_members_arrive_complete_and_in_order()
         {
             var other = Another(Secrets.Own);
             other.Join(Self.SelfAddress);
@@ -45,7 +45,7 @@ public static class FleetTransportSpecs
         }
 
         [Fact]
-        public async Task Says_goodbye_and_is_not_missed()
+        public async Task A_member_that_leaves_is_removed_and_not_marked_unreachable()
         {
             var other = Another(Secrets.Own);
             other.Join(Self.SelfAddress);
@@ -59,10 +59,10 @@ public static class FleetTransportSpecs
         }
     }
 
-    public class One_with_another_secret : FleetKit
+    public class A_peer_with_another_secret : FleetKit
     {
         [Fact]
-        public async Task Is_refused_when_it_dials()
+        public async Task A_node_without_the_fleet_secret_is_refused_when_it_dials()
         {
             var other = Another(Secrets.Other);
 
@@ -73,7 +73,7 @@ public static class FleetTransportSpecs
         }
 
         [Fact]
-        public async Task Is_left_when_it_is_dialed()
+        public async Task Dialing_a_node_without_the_fleet_secret_fails()
         {
             var other = Another(Secrets.Other);
 
@@ -83,10 +83,10 @@ public static class FleetTransportSpecs
         }
     }
 
-    public class One_without_a_secret : FleetKit
+    public class A_peer_without_a_secret : FleetKit
     {
         [Fact]
-        public async Task Is_refused_when_it_dials()
+        public async Task A_node_without_the_fleet_secret_is_refused_when_it_dials()
         {
             var other = Another(secret: null);
             Assert.Equal("akka.tcp", other.SelfAddress.Protocol);
@@ -98,7 +98,7 @@ public static class FleetTransportSpecs
         }
 
         [Fact]
-        public async Task Is_left_when_it_is_dialed()
+        public async Task Dialing_a_node_without_the_fleet_secret_fails()
         {
             var other = Another(secret: null);
 
@@ -109,12 +109,12 @@ public static class FleetTransportSpecs
     }
 
     /// <summary>Unlike a server of this program he takes everybody's word, so that only the other end can end it.</summary>
-    public class A_stranger_who_trusts_everyone : FleetKit
+    public class A_peer_that_skips_certificate_checks : FleetKit
     {
         [Theory]
         [InlineData(true)]
         [InlineData(false)]
-        public async Task Is_refused_whether_he_shows_a_certificate_or_none(bool shows)
+        public async Task A_TLS_client_without_the_secret_is_refused_with_or_without_a_certificate(bool shows)
         {
             using var key = FleetKey.Derive(Secrets.Other);
             using var certificate = OwnCertificate.Certify(key);
@@ -142,7 +142,7 @@ public static class FleetTransportSpecs
         }
 
         [Fact]
-        public async Task Is_told_nothing_when_he_is_dialed()
+        public async Task A_TLS_server_without_the_secret_receives_no_data_when_dialed()
         {
             using var key = FleetKey.Derive(Secrets.Other);
             using var certificate = OwnCertificate.Certify(key);
@@ -164,10 +164,10 @@ public static class FleetTransportSpecs
         }
     }
 
-    public class Strangers_who_say_nothing : FleetKit
+    public class Silent_unauthenticated_peers : FleetKit
     {
         [Fact]
-        public async Task Keep_no_member_out()
+        public async Task Idle_connections_do_not_prevent_a_member_from_joining()
         {
             var strangers = new List<Socket>();
             for (var i = 0; i < 600; i++)
@@ -184,11 +184,11 @@ public static class FleetTransportSpecs
         }
     }
 
-    public class One_that_dies_while_it_is_dialed : FleetKit
+    public class A_peer_that_dies_while_it_is_dialed : FleetKit
     {
         // Akka's own TLS would end this actor system.
         [Fact]
-        public async Task Takes_nobody_down()
+        public async Task A_connection_reset_during_a_dial_does_not_stop_the_actor_system()
         {
             using var listener = new TcpListener(IPAddress.Loopback, 0);
             listener.Start();

@@ -14,7 +14,7 @@ public class RefusalsSpecs : TestKit
         : base("akka.loggers = [\"Akka.TestKit.TestEventListener, Akka.TestKit\"]") => _refusals = new Refusals(Sys.Log, _time);
 
     [Fact]
-    public async Task An_address_is_named_once_a_minute()
+    public async Task A_refused_address_is_logged_once_a_minute()
     {
         await Names(1, () => Add("10.0.0.1", times: 3));
         _time.Advance(Refusals.Silence);

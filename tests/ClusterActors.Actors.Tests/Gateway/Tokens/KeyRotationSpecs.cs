@@ -25,7 +25,7 @@ public sealed class KeyRotationSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_file_is_reloaded_when_a_link_behind_its_link_is_swapped()
+    public async Task A_key_file_is_reloaded_when_a_nested_symlink_is_swapped()
     {
         var (link, data) = (Path.Combine(_files.Root, "keys.pem"), Path.Combine(_files.Root, "..data"));
         var written = File.GetLastWriteTimeUtc(_files.Write("first/keys.pem", _old.Pem));

@@ -92,7 +92,7 @@ public sealed class TokenClaimSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Any_listed_audience_is_accepted_and_client_id_stands_in_for_a_missing_one() => await AssertStatusesAsync(
+    public async Task Any_listed_audience_is_accepted_and_client_id_is_used_when_aud_is_missing() => await AssertStatusesAsync(
         "audience = [shop, \"api://chat\"]",
         ("\"aud\":\"shop\"", 101),
         ("\"aud\":[\"other\",\"api://chat/\"]", 101),

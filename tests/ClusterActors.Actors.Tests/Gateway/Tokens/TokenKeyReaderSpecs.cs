@@ -72,7 +72,7 @@ public sealed class TokenKeyReaderSpecs : IDisposable
     }
 
     [Fact]
-    public void A_key_set_is_read_as_people_save_and_edit_it()
+    public void A_key_set_loads_with_UTF16_comments_trailing_commas_or_as_a_single_key()
     {
         var text = KeySet(_good.WebKey);
 

@@ -24,7 +24,7 @@ public sealed class TokenSpecs : IDisposable
     [InlineData("/?access_token={0}", "")]
     [InlineData("/", "Authorization: Bearer {0}\r\n")]
     [InlineData("/", "Cookie: other=1; session={0}\r\n")]
-    public async Task A_token_is_found_where_clients_can_put_it(string target, string header)
+    public async Task A_token_is_accepted_from_the_query_the_Authorization_header_or_a_cookie(string target, string header)
     {
         await using var node = await StartAsync(Pem());
         var token = Token();
@@ -37,7 +37,7 @@ public sealed class TokenSpecs : IDisposable
     [InlineData("https://chat.example.com", "101")]
     [InlineData("https://evil.example", "401")]
     [InlineData("null", "401")] // a sandboxed frame of any page
-    public async Task A_cookie_counts_only_for_pages_that_may_use_it(string origin, string status)
+    public async Task A_token_cookie_is_accepted_only_from_the_same_host_or_a_listed_origin(string origin, string status)
     {
         await using var node = await TestNode.StartAsync(
             $"clustersSwitch = 0, bind = any, security.allowedOrigins = [\"null\", \"*\", \"https://chat.example.com\"], tokens {{ keys = \"{_files.Write("keys", Pem())}\", cookie = session }}");
@@ -46,7 +46,7 @@ public sealed class TokenSpecs : IDisposable
     }
 
     [Fact]
-    public async Task Who_has_no_good_one_is_told_what_is_wrong()
+    public async Task A_missing_or_invalid_token_gets_401_with_the_reason()
     {
         await using var node = await StartAsync(Pem(), "issuer = \"https://login.example.com\", audience = chat");
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -68,7 +68,7 @@ public sealed class TokenSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_public_key_is_no_secret_to_sign_with()
+    public async Task A_token_signed_with_the_public_key_as_HMAC_secret_is_refused()
     {
         await using var node = await StartAsync(Pem());
         var forged = new SymmetricSecurityKey(Encoding.ASCII.GetBytes(File.ReadAllText(Path.Combine(_files.Root, "keys"))));
@@ -79,7 +79,7 @@ public sealed class TokenSpecs : IDisposable
     [Theory]
     [InlineData("\ufeff{0}")]
     [InlineData("# our keys\r\n{0}\r\n")]
-    public async Task Files_are_read_as_people_save_them(string form)
+    public async Task A_key_file_loads_with_a_byte_order_mark_comments_or_CRLF(string form)
     {
         await using var node = await StartAsync(string.Format(null, form, Pem().ReplaceLineEndings("\r\n")));
 
@@ -87,7 +87,7 @@ public sealed class TokenSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_key_set_as_identity_providers_publish_it_is_read()
+    public async Task A_JSON_Web_Key_Set_verifies_tokens()
     {
         var jwk = JsonWebKeyConverter.ConvertFromECDsaSecurityKey(new ECDsaSecurityKey(ECDsa.Create(_key.ExportParameters(includePrivateParameters: false))));
         await using var node = await StartAsync(JsonSerializer.Serialize(new { keys = new[] { new { kty = jwk.Kty, crv = jwk.Crv, x = jwk.X, y = jwk.Y, use = "sig" } } }));

@@ -28,13 +28,13 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
-    public void It_is_in_the_directory_of_its_node() => Assert.Equal(Path.Combine(_files.Root, "m%3A1", "ballot.json"), _file.FilePath);
+    public void The_ballot_file_is_in_the_directory_of_its_node() => Assert.Equal(Path.Combine(_files.Root, "m%3A1", "ballot.json"), _file.FilePath);
 
     [Fact]
-    public void Without_a_file_it_is_missing() => Assert.IsType<Stored<Ballot>.Missing>(_file.Load());
+    public void Loading_without_a_file_returns_Missing() => Assert.IsType<Stored<Ballot>.Missing>(_file.Load());
 
     [Property(MaxTest = 100)]
-    public void Whatever_is_saved_is_found(int seed)
+    public void Any_saved_ballot_is_loaded_unchanged(int seed)
     {
         var ballot = BallotExamples.Any(new Random(seed));
 
@@ -44,7 +44,7 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
-    public void People_can_read_it()
+    public void The_ballot_file_is_JSON_with_the_expected_fields()
     {
         _file.Save(BallotExamples.Ballot);
 
@@ -56,7 +56,7 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_flipped_bit_in_any_byte_is_seen()
+    public void A_flipped_bit_in_any_byte_is_detected()
     {
         var whole = BallotJson.Write(BallotExamples.Ballot);
         for (var at = 0; at < whole.Length; at++)
@@ -72,7 +72,7 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
-    public void Every_cut_is_seen()
+    public void A_truncated_or_extended_file_is_detected_as_damaged()
     {
         var whole = BallotJson.Write(BallotExamples.Ballot);
         for (var length = 0; length < whole.Length; length++)
@@ -86,7 +86,7 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_number_that_a_person_changed_is_damage()
+    public void An_edited_number_fails_the_checksum()
     {
         var text = Encoding.UTF8.GetString(BallotJson.Write(BallotExamples.Ballot));
         Put(Encoding.UTF8.GetBytes(text.Replace("\"promised\": 12", "\"promised\": 11", StringComparison.Ordinal)));
@@ -103,7 +103,7 @@ public sealed class BallotFileSpecs : IDisposable
     [InlineData("{\"format\":1}", "promised is missing")]
     [InlineData("{\"format\":1,\"promised\":1,\"votedFor\":3}", "node is missing")]
     [InlineData("{\"format\":1,\"promised\":1,\"votedFor\":{\"node\":\"\\ud800\"}}", "it contains a string that is not UTF-8")]
-    public void What_is_no_ballot_is_damage_that_is_named(string text, string reason)
+    public void Content_that_is_not_a_ballot_is_reported_as_damaged_with_the_reason(string text, string reason)
     {
         Put(Encoding.UTF8.GetBytes(text));
 
@@ -119,7 +119,7 @@ public sealed class BallotFileSpecs : IDisposable
     [InlineData("\"b:2\"", "\"a:1\"", "a voter is named twice")]
     [InlineData("\"number\": 3", "\"number\": 0", "number must be a whole number from 1 to 2147483647")]
     [InlineData("\"incarnation\": \"0123abcd\"", "\"incarnation\": null", "incarnation must be a String")]
-    public void What_must_not_be_is_named(string good, string bad, string reason)
+    public void An_invalid_field_value_is_reported_as_damaged_with_the_reason(string good, string bad, string reason)
     {
         var text = Encoding.UTF8.GetString(BallotJson.Write(BallotExamples.Ballot));
         Assert.Contains(good, text, StringComparison.Ordinal);
@@ -129,7 +129,7 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_file_with_more_in_it_than_this_version_knows_is_not_taken_for_a_ballot()
+    public void A_file_with_an_unknown_field_is_reported_as_damaged()
     {
         Put(SealedJson.Write(json =>
         {
@@ -143,7 +143,7 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_far_too_long_is_damage()
+    public void An_oversized_file_is_reported_as_damaged()
     {
         Put(new byte[70_000]);
 
@@ -151,7 +151,7 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_directory_in_its_place_cannot_be_read()
+    public void A_directory_at_the_file_path_makes_loading_and_saving_fail()
     {
         Directory.CreateDirectory(_file.FilePath);
 
@@ -160,7 +160,7 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_file_in_the_place_of_the_data_directory_cannot_be_written_to()
+    public void Saving_fails_when_the_data_directory_is_a_file()
     {
         var file = new BallotFile(_files.Write("data", "x"), "m");
 
@@ -169,7 +169,7 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_write_that_a_crash_cut_off_does_no_harm()
+    public void A_partial_temporary_file_does_not_affect_loading_or_saving()
     {
         _file.Save(BallotExamples.Ballot);
         File.WriteAllText(_file.FilePath + ".tmp", "{ \"form");
@@ -180,7 +180,7 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_damaged_one_is_set_aside_and_a_new_one_begun()
+    public void A_damaged_file_is_set_aside_and_a_new_ballot_can_be_saved()
     {
         Put("damage"u8.ToArray());
 
@@ -193,7 +193,7 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
-    public void The_largest_ballot_there_can_be_is_found_again()
+    public void The_largest_possible_ballot_is_saved_and_loaded_unchanged()
     {
         var name = string.Concat(Enumerable.Repeat("😀", 31));
         var table = IncarnationTable.Empty;

@@ -24,13 +24,13 @@ public sealed class FenceFileSpecs : IDisposable
     }
 
     [Fact]
-    public void It_is_in_the_directory_of_its_node() => Assert.Equal(Path.Combine(_files.Root, "w%3A1", "fence.json"), _file.FilePath);
+    public void The_fence_file_is_in_the_directory_of_its_node() => Assert.Equal(Path.Combine(_files.Root, "w%3A1", "fence.json"), _file.FilePath);
 
     [Fact]
-    public void Without_a_file_it_is_missing() => Assert.IsType<Stored<Fence>.Missing>(_file.Load());
+    public void Loading_without_a_file_returns_Missing() => Assert.IsType<Stored<Fence>.Missing>(_file.Load());
 
     [Property(MaxTest = 100)]
-    public void Whatever_is_saved_is_found(int seed)
+    public void Any_saved_fence_is_loaded_unchanged(int seed)
     {
         var fence = BallotExamples.AnyFence(new Random(seed));
 
@@ -40,7 +40,7 @@ public sealed class FenceFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_flipped_bit_in_any_byte_and_every_cut_is_seen()
+    public void A_flipped_bit_in_any_byte_and_any_truncation_are_detected()
     {
         var whole = FenceJson.Write(Fence);
         for (var at = 0; at < whole.Length; at++)
@@ -58,7 +58,7 @@ public sealed class FenceFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_ballot_is_no_fence()
+    public void A_ballot_in_the_fence_file_is_reported_as_damaged()
     {
         Put(BallotJson.Write(BallotExamples.Ballot));
 
@@ -66,7 +66,7 @@ public sealed class FenceFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_write_that_a_crash_cut_off_does_no_harm()
+    public void A_partial_temporary_file_does_not_affect_loading_or_saving()
     {
         _file.Save(Fence);
         File.WriteAllText(_file.FilePath + ".tmp", "{ \"form");
@@ -77,7 +77,7 @@ public sealed class FenceFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_far_too_long_is_damage()
+    public void An_oversized_file_is_reported_as_damaged()
     {
         Put(new byte[20_000]);
 

@@ -69,7 +69,7 @@ public sealed class LeadershipStoreActorSpecs : IAsyncLifetime, IDisposable
         Eventually.HoldsAsync(() => _log.Any(line => line.Contains(part, StringComparison.Ordinal)), $"a log line with: {part}");
 
     [Fact]
-    public async Task It_answers_when_each_file_is_written()
+    public async Task Each_write_is_acknowledged_in_order_and_saved_to_its_file()
     {
         Tell(new StoreCommands.WriteBallot(1, BallotExamples.Ballot));
         Tell(new StoreCommands.WriteFence(2, Fence));
@@ -83,7 +83,7 @@ public sealed class LeadershipStoreActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task When_a_file_cannot_be_written_it_says_what_the_file_says()
+    public async Task A_failed_write_is_logged_and_answered_with_the_value_on_disk()
     {
         _ballot.Save(BallotExamples.Ballot);
         _fence.Save(Fence);
@@ -102,7 +102,7 @@ public sealed class LeadershipStoreActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task When_there_is_no_file_either_it_says_so_and_goes_on()
+    public async Task A_failed_write_without_a_file_is_reported_after_a_delay_and_later_writes_succeed()
     {
         Directory.CreateDirectory(_ballot.FilePath + ".tmp");
 
@@ -120,7 +120,7 @@ public sealed class LeadershipStoreActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_file_counts_as_none_and_is_told_in_the_log()
+    public async Task After_a_failed_write_a_damaged_file_counts_as_missing_and_is_logged()
     {
         Directory.CreateDirectory(_fence.FilePath + ".tmp");
         await File.WriteAllTextAsync(_fence.FilePath, "{}");
@@ -133,7 +133,7 @@ public sealed class LeadershipStoreActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task While_a_file_cannot_be_read_it_waits_for_it()
+    public async Task The_reply_to_a_failed_write_waits_until_the_file_is_readable()
     {
         Directory.CreateDirectory(_ballot.FilePath);
         Tell(new StoreCommands.WriteBallot(1, BallotExamples.Ballot));
@@ -153,7 +153,7 @@ public sealed class LeadershipStoreActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_file_that_cannot_be_read_for_half_a_minute_counts_as_none()
+    public async Task A_file_that_is_unreadable_for_30_seconds_counts_as_missing()
     {
         Directory.CreateDirectory(_ballot.FilePath);
         Tell(new StoreCommands.WriteBallot(1, BallotExamples.Ballot));
@@ -165,7 +165,7 @@ public sealed class LeadershipStoreActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task What_it_does_not_know_is_unhandled()
+    public async Task An_unknown_message_is_published_as_unhandled()
     {
         var unhandled = new ScriptedActor(_system, "unhandled");
         _system.EventStream.Subscribe(unhandled.Ref, typeof(UnhandledMessage));
@@ -176,7 +176,7 @@ public sealed class LeadershipStoreActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Its_thread_is_its_own_and_ends_with_the_system()
+    public async Task The_store_dispatcher_gives_each_actor_a_dedicated_thread_that_exits_with_the_system()
     {
         // With the clock of a node, by which the dispatcher ends its thread.
         using var system = ActorSystem.Create(

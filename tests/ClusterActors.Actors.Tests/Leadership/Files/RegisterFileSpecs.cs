@@ -25,10 +25,10 @@ public sealed class RegisterFileSpecs : IDisposable
     private static RegisterReplica Found(Stored<RegisterReplica> stored) => Assert.IsType<Stored<RegisterReplica>.Found>(stored).Value;
 
     [Fact]
-    public void It_is_in_the_directory_of_its_node() => Assert.Equal(Path.Combine(_files.Root, "w%3A1", "registers.json"), _file.FilePath);
+    public void The_register_file_is_in_the_directory_of_its_node() => Assert.Equal(Path.Combine(_files.Root, "w%3A1", "registers.json"), _file.FilePath);
 
     [Fact]
-    public void Whatever_is_saved_is_found()
+    public void Saved_registers_are_loaded_unchanged()
     {
         foreach (var shelf in (RegisterReplica[])[RegisterReplica.Empty, RegisterReplica])
         {
@@ -41,7 +41,7 @@ public sealed class RegisterFileSpecs : IDisposable
     }
 
     [Fact]
-    public void One_that_was_changed_is_not_believed()
+    public void An_edited_file_is_reported_as_damaged()
     {
         _file.Save(RegisterReplica);
         File.WriteAllText(_file.FilePath, File.ReadAllText(_file.FilePath).Replace("\"revision\": 4", "\"revision\": 5", StringComparison.Ordinal));

@@ -61,7 +61,7 @@ public sealed class RegisterFleetSpecs : IAsyncLifetime
     private static RegisterRequest Set(string name, long revision, string value) => new(name) { Revision = revision, Value = value };
 
     [Fact]
-    public async Task A_lone_manager_keeps_them_over_its_restart()
+    public async Task A_sole_manager_keeps_its_registers_across_a_restart()
     {
         var node = _fleet.Start("m:1", ["m:1"]);
         Assert.Equal(new RegisterReply(1, "v"), await SayAsync([node], Set("x", 0, "v")));
@@ -74,7 +74,7 @@ public sealed class RegisterFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_lone_manager_whose_ballot_is_gone_wins_authority_above_what_its_registers_know()
+    public async Task A_sole_manager_that_lost_its_ballot_serves_registers_written_at_a_higher_epoch()
     {
         var node = _fleet.Start("m:1", ["m:1"]);
         _ = await SayAsync([node], Set("x", 0, "v"));
@@ -90,7 +90,7 @@ public sealed class RegisterFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_next_holder_has_them_and_the_one_before_says_who_that_is()
+    public async Task After_a_handover_the_new_leader_serves_the_registers_and_the_old_leader_refuses()
     {
         var nodes = Start(Three);
         Assert.Equal(new RegisterReply(1, "v"), await SayAsync(nodes, Set("x", 0, "v")));
@@ -105,7 +105,7 @@ public sealed class RegisterFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_voter_that_lost_them_gets_them_back_and_another_one_may_die_then()
+    public async Task A_voter_recovers_damaged_registers_and_the_fleet_then_survives_losing_another_voter()
     {
         var nodes = Start(Three);
         Assert.Equal(new RegisterReply(1, "v"), await SayAsync(nodes, Set("x", 0, "v")));
@@ -125,7 +125,7 @@ public sealed class RegisterFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_voter_that_lost_its_whole_disk_has_them_once_it_is_readmitted()
+    public async Task A_voter_that_lost_its_disk_recovers_the_registers_after_readmission()
     {
         var nodes = Start(Three);
         Assert.Equal(new RegisterReply(1, "v"), await SayAsync(nodes, Set("x", 0, "v")));
@@ -144,7 +144,7 @@ public sealed class RegisterFleetSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_one_voter_that_is_left_has_them_when_authority_is_forced()
+    public async Task The_last_surviving_voter_serves_the_registers_after_force_authority()
     {
         var nodes = Start(Three);
         Assert.Equal(new RegisterReply(1, "v"), await SayAsync(nodes, Set("x", 0, "v")));

@@ -52,7 +52,7 @@ public class RegisterRulesSpecs
     }
 
     [Fact]
-    public void A_majority_that_had_everything_is_enough()
+    public void A_new_leader_serves_after_reading_a_majority_of_complete_replicas()
     {
         var (holder, shelves, _) = Settle(new() { ["a"] = Whole(8, new Register("x", 8, 3, "new")), ["b"] = Whole(7, new Register("x", 7, 5, "never stored")) });
 
@@ -62,7 +62,7 @@ public class RegisterRulesSpecs
     }
 
     [Fact]
-    public void What_the_newest_holder_did_not_have_is_taken_away()
+    public void A_register_missing_from_the_newest_complete_replica_is_removed()
     {
         var (holder, shelves, _) = Settle(new() { ["a"] = Whole(8), ["b"] = Whole(7, new Register("x", 7, 1, "never stored")) });
 
@@ -82,7 +82,7 @@ public class RegisterRulesSpecs
     }
 
     [Fact]
-    public void When_more_disks_were_lost_than_a_majority_can_bear_every_voter_must_answer_and_it_is_said()
+    public void When_a_majority_lost_its_disks_every_voter_must_reply_and_the_loss_is_reported()
     {
         var left = Whole(8, new Register("x", 8, 3, "left"));
         Assert.False(Settle(new() { ["a"] = left, ["b"] = RegisterReplica.Empty }).Holder.Serves);
@@ -95,7 +95,7 @@ public class RegisterRulesSpecs
     }
 
     [Fact]
-    public void What_other_voters_had_counts_only_together_with_everybody_of_now()
+    public void Registers_of_an_earlier_voter_set_are_used_only_after_all_current_voters_reply()
     {
         var alone = Whole(8, new Register("x", 8, 3, "v")) with { WholeFor = Others.Id };
         Assert.False(Settle(new() { ["a"] = alone, ["b"] = alone }).Holder.Serves);
@@ -107,7 +107,7 @@ public class RegisterRulesSpecs
     }
 
     [Fact]
-    public void Very_many_registers_come_and_go_in_parts()
+    public void The_maximum_number_of_registers_is_read_and_copied_to_all_voters()
     {
         Register[] many = [.. Enumerable.Range(0, RegisterLimits.MaxNames).Select(i => new Register($"origin-{i}", 8, 1, new string('v', 200)))];
 
@@ -118,7 +118,7 @@ public class RegisterRulesSpecs
     }
 
     [Fact]
-    public void Requests_wait_until_there_is_somebody_to_ask_and_not_for_ever()
+    public void Requests_wait_until_the_leader_serves_or_until_the_queue_timeout()
     {
         var (served, _, answers) = Settle(new() { ["a"] = Whole(8), ["b"] = Whole(8) }, reads: ["x"]);
         Assert.Equal(0, served.Waiting);
@@ -132,7 +132,7 @@ public class RegisterRulesSpecs
     }
 
     [Fact]
-    public void No_more_wait_than_there_is_room_for()
+    public void A_request_beyond_the_queue_limit_of_a_register_is_refused_with_no_capacity()
     {
         var state = RegisterRules.StartReading(new ManagerRun("h", "r"), Three, Epoch, TimeSpan.Zero).State;
         for (var i = 0; i < RegisterLimits.MaxWaitingPerName; i++)
@@ -145,7 +145,7 @@ public class RegisterRulesSpecs
     }
 
     [Fact]
-    public void A_voter_that_was_read_at_a_higher_epoch_has_authority_won_above_it()
+    public void A_voter_with_a_higher_register_epoch_makes_the_leader_outbid_that_epoch()
     {
         var (_, _, others) = Settle(new() { ["a"] = Whole(57) });
 
@@ -153,7 +153,7 @@ public class RegisterRulesSpecs
     }
 
     [Fact]
-    public void A_register_beyond_the_last_that_is_kept_is_refused_and_the_others_go_on_changing()
+    public void At_the_register_limit_a_new_name_is_refused_and_existing_registers_can_change()
     {
         Register[] most = [.. Enumerable.Range(0, RegisterLimits.MaxNames).Select(i => new Register($"{i}", 8, 1, ""))];
         var (holder, _, _) = Settle(new() { ["a"] = Whole(8, most), ["b"] = Whole(8, most) });

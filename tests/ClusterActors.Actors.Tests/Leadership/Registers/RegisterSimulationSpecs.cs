@@ -13,7 +13,7 @@ public class RegisterSimulationSpecs(ITestOutputHelper output)
     public static TheoryData<RegisterBend> Bends => [.. Enum.GetValues<RegisterBend>().Where(bend => bend != RegisterBend.None)];
 
     [Fact]
-    public void Whatever_goes_wrong_a_register_says_one_thing_at_a_time_and_is_served_again()
+    public void Registers_stay_consistent_and_become_available_again_under_random_faults()
     {
         var seeds = int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds;
         var served = 0L;
@@ -30,7 +30,7 @@ public class RegisterSimulationSpecs(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Bends))]
-    public void The_simulation_notices_a_bent_rule(RegisterBend bend)
+    public void The_simulation_detects_a_deliberately_broken_rule(RegisterBend bend)
     {
         var noticed = Enumerable.Range(0, 25 * Seeds).Select(seed => (seed, RegisterSimulation.Run(seed, bend).Wrong)).FirstOrDefault(run => run.Wrong is not null);
 

@@ -50,7 +50,7 @@ public sealed class RegistersOverSocketsSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_a_worker_stored_is_there_when_another_manager_holds_authority()
+    public async Task A_register_written_by_a_worker_survives_a_change_of_leader()
     {
         var longest = string.Concat(Enumerable.Repeat("a,=%&+\n老", 400))[..3000];
         Assert.Equal(new RegisterOutcome.Value(0, null), await AskAsync(Worker, ticket => new RegisterQuery.Read(ticket, "x=1,2")));
@@ -66,7 +66,7 @@ public sealed class RegistersOverSocketsSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_holder_that_is_a_worker_asks_itself_and_hears_which_workers_live()
+    public async Task A_leader_that_is_also_a_worker_serves_its_own_requests_and_lists_the_live_workers()
     {
         using var peer = await FramePeer.OpenAsync(_ports[await HolderAsync()]);
         var moved = await peer.AskAsync("action=6&node=m-0");

@@ -18,21 +18,21 @@ public class SimulationSpecs(ITestOutputHelper output)
     ];
 
     [Fact]
-    public void Whatever_goes_wrong_never_two_command_and_service_returns() =>
+    public void At_most_one_leader_acts_and_service_recovers_under_random_faults() =>
         Run(0, int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds);
 
     /// <summary>The seeds that the other spec leaves out.</summary>
     [Fact]
     [Trait("Category", "Slow")]
-    public void Whatever_goes_wrong_never_two_command_and_service_returns_with_many_seeds() => Run(Seeds, SlowSeeds);
+    public void At_most_one_leader_acts_and_service_recovers_under_random_faults_with_many_seeds() => Run(Seeds, SlowSeeds);
 
     [Fact]
-    public void Never_two_command_and_service_returns_while_voters_are_added_and_removed() =>
+    public void At_most_one_leader_acts_and_service_recovers_while_voters_change() =>
         RunWithChanges(0, int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds / 4);
 
     [Fact]
     [Trait("Category", "Slow")]
-    public void Never_two_command_and_service_returns_while_voters_are_added_and_removed_with_many_seeds() => RunWithChanges(Seeds / 4, SlowSeeds / 4);
+    public void At_most_one_leader_acts_and_service_recovers_while_voters_change_with_many_seeds() => RunWithChanges(Seeds / 4, SlowSeeds / 4);
 
     private void RunWithChanges(int first, int end)
     {

@@ -29,7 +29,7 @@ public class CommandActorSpecs
     public class A_command : CommandKit
     {
         [Fact]
-        public async Task A_command_goes_to_the_link_and_its_answer_to_the_one_who_asked()
+        public async Task A_command_is_sent_on_the_link_and_its_reply_is_returned_to_the_caller()
         {
             var link = await WorkerAsync();
 
@@ -52,7 +52,7 @@ public class CommandActorSpecs
         }
 
         [Fact]
-        public async Task Silence_ends_it_at_its_time_and_the_late_answer_is_dropped()
+        public async Task An_unanswered_command_times_out_and_its_late_reply_is_dropped()
         {
             var link = await WorkerAsync();
             Order(new ServerCommand.AddThreads(2));
@@ -70,7 +70,7 @@ public class CommandActorSpecs
         }
 
         [Fact]
-        public async Task Each_has_its_own_time()
+        public async Task Each_command_has_its_own_timeout()
         {
             var link = await WorkerAsync();
             Order(new ServerCommand.AddThreads(1), "a");
@@ -87,7 +87,7 @@ public class CommandActorSpecs
         }
 
         [Fact]
-        public async Task The_end_of_the_link_ends_it()
+        public async Task A_command_fails_as_unreachable_when_its_link_closes()
         {
             var link = await WorkerAsync();
             Order(new ServerCommand.AddThreads(2));
@@ -99,7 +99,7 @@ public class CommandActorSpecs
         }
 
         [Fact]
-        public async Task After_a_drain_nobody_is_sent_there()
+        public async Task A_drained_worker_gets_no_allocations()
         {
             var link = await WorkerAsync();
             Order(new ServerCommand.Drain(true));
@@ -113,12 +113,12 @@ public class CommandActorSpecs
         }
     }
 
-    public class Its_audit_trail : CommandKit
+    public class Audit_log : CommandKit
     {
         private const string Who = "audit: add-workers 2 for w-1 by alice@ops-1 from 10.0.0.7, seq t_1: ";
 
         [Fact]
-        public async Task Has_a_line_when_a_command_is_sent()
+        public async Task A_sent_command_is_written_to_the_audit_log()
         {
             await WorkerAsync();
 
@@ -130,7 +130,7 @@ public class CommandActorSpecs
         }
 
         [Fact]
-        public async Task Has_a_line_with_the_old_and_the_new_value_and_the_time_when_it_is_done()
+        public async Task A_completed_command_is_logged_with_the_old_and_new_values_and_the_duration()
         {
             var link = await WorkerAsync();
             Order(new ServerCommand.AddThreads(2));
@@ -145,7 +145,7 @@ public class CommandActorSpecs
         }
 
         [Fact]
-        public async Task Has_a_line_with_the_code_and_the_reason_when_it_is_not()
+        public async Task A_failed_command_is_logged_with_the_code_and_the_reason()
         {
             await EventFilter.Info(message: Who + "not done, unknown-node: no server 'w-1' is known here; no server has reported to this manager (0 ms)")
                 .ExpectOneAsync(() =>
@@ -156,7 +156,7 @@ public class CommandActorSpecs
         }
 
         [Fact]
-        public async Task Says_none_where_no_port_is_open()
+        public async Task An_empty_port_list_is_logged_as_none()
         {
             var link = await WorkerAsync();
             Order(new ServerCommand.OpenPort(7001));
@@ -171,7 +171,7 @@ public class CommandActorSpecs
         }
 
         [Fact]
-        public async Task Is_not_to_be_forged_by_a_peer()
+        public async Task Line_breaks_from_a_peer_cannot_forge_an_audit_line()
         {
             var link = await WorkerAsync();
             Order(new ServerCommand.AddThreads(2), "t\naudit: x");

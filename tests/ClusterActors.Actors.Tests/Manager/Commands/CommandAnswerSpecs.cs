@@ -17,7 +17,7 @@ public class CommandAnswerSpecs
         public A_reply() => _manager.Report(1, AWorker("w-1"));
 
         [Fact]
-        public void Is_passed_on_with_all_its_values_and_the_node()
+        public void A_reply_is_forwarded_with_its_values_and_the_node_id()
         {
             var ticket = _manager.Order("w-1", AddTwo, "t_1");
 
@@ -30,7 +30,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void That_refuses_is_passed_on_too()
+        public void A_failure_reply_is_forwarded_with_its_code_and_message()
         {
             _manager.Order("w-1", new ServerCommand.OpenPort(80), "t_1");
 
@@ -41,7 +41,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void With_all_the_values_a_message_can_have_stays_one_that_can_be_read()
+        public void A_reply_with_the_maximum_number_of_values_stays_within_the_message_limit()
         {
             _manager.Order("w-1", AddTwo, "t_1");
 
@@ -55,7 +55,7 @@ public class CommandAnswerSpecs
         [InlineData(1, "other")] // another seq
         [InlineData(1, null)] // none, which only an existing CshBBrain server may leave out
         [InlineData(2, "t_1")] // another link
-        public void To_something_else_is_dropped_and_the_wait_goes_on(long link, string? seq)
+        public void A_reply_with_the_wrong_seq_or_link_is_dropped_and_the_command_stays_pending(long link, string? seq)
         {
             _manager.Report(2, AWorker("w-2"));
             _manager.Order("w-1", AddTwo, "t_1");
@@ -69,7 +69,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void That_comes_twice_answers_once()
+        public void A_duplicate_reply_is_forwarded_once()
         {
             _manager.Order("w-1", AddTwo, "t_1");
             _manager.Reply(1, Reply.Done() with { Seq = "t_1" });
@@ -86,7 +86,7 @@ public class CommandAnswerSpecs
         public A_drain() => _manager.Report(1, AWorker("w-1", clients: 3));
 
         [Fact]
-        public void Holds_from_its_answer_on()
+        public void A_drain_takes_effect_when_the_worker_replies()
         {
             _manager.Order("w-1", new ServerCommand.Drain(true), "d");
             Assert.Equal(ServerState.Up, _manager.StateOf("w-1"));
@@ -99,7 +99,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void That_is_taken_back_lets_clients_in_at_once()
+        public void A_cancelled_drain_allows_allocations_immediately()
         {
             _manager.Report(1, AWorker("w-1") with { Draining = true });
             _manager.Order("w-1", new ServerCommand.Drain(false), "d");
@@ -109,7 +109,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void That_is_refused_changes_nothing()
+        public void A_refused_drain_changes_nothing()
         {
             _manager.Order("w-1", new ServerCommand.Drain(true), "d");
             _manager.Reply(1, Reply.Failed("internal", "no") with { Seq = "d" });
@@ -118,7 +118,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void On_a_link_that_is_no_longer_the_workers_own_leaves_the_new_reports_alone()
+        public void A_drain_reply_on_a_replaced_link_does_not_override_newer_reports()
         {
             _manager.Order("w-1", new ServerCommand.Drain(true), "d");
             _manager.Report(2, AWorker("w-1"));
@@ -129,7 +129,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void Shows_the_leases_that_are_still_out()
+        public void The_view_counts_outstanding_leases_until_they_expire()
         {
             _manager.Grant();
             _manager.Grant();
@@ -148,7 +148,7 @@ public class CommandAnswerSpecs
         public Silence() => _manager.Report(1, AWorker("w-1"));
 
         [Fact]
-        public void Ends_a_command_after_the_timeout_with_what_may_have_become_of_it()
+        public void An_unanswered_command_times_out_with_a_hint_to_repeat_its_seq()
         {
             _manager.Order("w-1", AddTwo, "t_1");
             _manager.Advance(4.999);
@@ -166,7 +166,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void Of_an_existing_CshBBrain_server_promises_no_second_answer()
+        public void The_timeout_error_for_a_CshBBrain_server_has_no_hint_to_repeat_the_seq()
         {
             _manager.Report(2, new ServerReport { Port = 7074 }, PeerKind.CshBBrain);
             _manager.Order("10.0.0.2:7074", new ServerCommand.AddReaderWriters(1));
@@ -177,7 +177,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void Lets_the_next_one_go_and_the_late_reply_is_dropped()
+        public void A_timeout_sends_the_next_queued_command_and_the_late_reply_is_dropped()
         {
             _manager.Order("w-1", AddTwo, "a");
             _manager.Advance(3);
@@ -197,7 +197,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void The_same_again_after_a_timeout_is_answered_by_the_late_reply()
+        public void A_command_repeated_after_a_timeout_is_answered_by_the_late_reply()
         {
             _manager.Order("w-1", AddTwo, "a");
             _manager.Advance(5);
@@ -211,7 +211,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void Ends_what_waits_too_long_without_having_sent_it()
+        public void A_command_that_is_queued_too_long_times_out_without_being_sent()
         {
             _manager.Order("w-1", AddTwo, "a");
             _manager.Advance(4);
@@ -232,7 +232,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void Keeps_nobody_for_longer_than_twice_the_timeout()
+        public void Every_command_is_answered_within_twice_the_timeout()
         {
             var due = new Dictionary<long, double>();
             for (var step = 0; step < 400; step++)
@@ -253,7 +253,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void Is_looked_for_when_it_is_due()
+        public void NextDue_returns_the_earliest_command_deadline()
         {
             Assert.Null(CommandCompletion.NextDue(_manager.State));
             _manager.Advance(1);
@@ -275,7 +275,7 @@ public class CommandAnswerSpecs
         private readonly ManagerDriver _manager = new();
 
         [Fact]
-        public void Ends_what_went_to_it_and_what_was_to_go()
+        public void A_closed_link_fails_its_sent_and_queued_commands_as_unreachable()
         {
             _manager.Report(1, AWorker("w-1"));
             _manager.Order("w-1", AddTwo, "a");
@@ -294,7 +294,7 @@ public class CommandAnswerSpecs
         }
 
         [Fact]
-        public void That_was_replaced_leaves_the_commands_of_the_new_one()
+        public void Closing_a_replaced_link_does_not_affect_commands_on_the_new_link()
         {
             _manager.Report(1, AWorker("w-1"));
             _manager.Report(2, AWorker("w-1"));

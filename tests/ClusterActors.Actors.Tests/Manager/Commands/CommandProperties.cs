@@ -14,7 +14,7 @@ public class CommandProperties
     private static readonly ServerCommand AddOne = new ServerCommand.AddThreads(1);
 
     [Property(MaxTest = 300)]
-    public void Every_order_is_answered_once_and_in_time_and_one_is_under_way_per_link(PositiveInt seed)
+    public void Every_order_is_answered_once_and_in_time_with_at_most_one_in_flight_per_link(PositiveInt seed)
     {
         ArgumentNullException.ThrowIfNull(seed);
         var random = new Random(seed.Get);

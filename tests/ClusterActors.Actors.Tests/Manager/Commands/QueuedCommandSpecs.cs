@@ -17,7 +17,7 @@ public class QueuedCommandSpecs
         public To_a_worker() => _manager.Report(1, AWorker("w-1"));
 
         [Fact]
-        public void It_goes_on_the_link_of_its_reports_with_the_seq_and_the_origin_and_without_the_node()
+        public void A_command_is_sent_on_the_reporting_link_with_its_seq_and_sender_and_without_the_node()
         {
             _manager.Order("w-1", AddTwo, "t_1", "alice@ops-1");
 
@@ -30,7 +30,7 @@ public class QueuedCommandSpecs
         [Theory]
         [InlineData(null)]
         [InlineData("")] // names nothing
-        public void Without_a_seq_it_gets_one_of_the_managers(string? seq)
+        public void A_command_without_a_seq_gets_one_from_the_manager(string? seq)
         {
             _manager.Order("w-1", AddTwo, seq);
 
@@ -39,7 +39,7 @@ public class QueuedCommandSpecs
         }
 
         [Fact]
-        public void It_goes_to_the_newest_link()
+        public void A_command_is_sent_on_the_newest_link_of_the_worker()
         {
             _manager.Report(2, AWorker("w-1"));
 
@@ -49,7 +49,7 @@ public class QueuedCommandSpecs
         }
 
         [Fact]
-        public void That_is_late_it_goes_all_the_same()
+        public void A_command_is_sent_to_a_late_worker()
         {
             _manager.Advance(60);
 
@@ -59,7 +59,7 @@ public class QueuedCommandSpecs
         }
 
         [Fact]
-        public void That_is_draining_it_goes_all_the_same()
+        public void A_command_is_sent_to_a_draining_worker()
         {
             _manager.Report(1, AWorker("w-1") with { Draining = true });
 
@@ -69,7 +69,7 @@ public class QueuedCommandSpecs
         }
 
         [Fact]
-        public void One_is_under_way_and_others_follow_in_their_order()
+        public void One_command_is_in_flight_and_the_queued_ones_follow_in_order()
         {
             _manager.Order("w-1", AddTwo, "a");
             _manager.Order("w-1", AddTwo, "b");
@@ -97,7 +97,7 @@ public class QueuedCommandSpecs
         }
 
         [Fact]
-        public void More_than_64_behind_one_are_refused()
+        public void A_command_is_refused_when_64_are_already_queued()
         {
             for (var i = 0; i < 65; i++)
                 _manager.Order("w-1", AddTwo, $"s{i}");
@@ -117,7 +117,7 @@ public class QueuedCommandSpecs
         private readonly ManagerDriver _manager = new();
 
         [Fact]
-        public void Without_a_node_is_a_bad_request()
+        public void A_command_without_a_node_is_a_bad_request()
         {
             _manager.Order(null, AddTwo);
 
@@ -126,7 +126,7 @@ public class QueuedCommandSpecs
         }
 
         [Fact]
-        public void To_nobody_says_that_none_has_reported()
+        public void A_command_is_refused_as_unknown_node_when_no_server_has_reported()
         {
             _manager.Order("w-9", AddTwo);
 
@@ -138,7 +138,7 @@ public class QueuedCommandSpecs
         [InlineData(2, "known servers: w-1, w-2")]
         [InlineData(5, "known servers: w-1, w-2, w-3, w-4, w-5")]
         [InlineData(7, "known servers: w-1, w-2, w-3, w-4, w-5 and 2 more")]
-        public void To_an_unknown_node_names_a_few_that_are_known(int count, string words)
+        public void The_unknown_node_error_lists_up_to_five_known_servers(int count, string words)
         {
             for (var i = count; i > 0; i--)
                 _manager.Report(i, AWorker($"w-{i}"));
@@ -151,7 +151,7 @@ public class QueuedCommandSpecs
         [Theory]
         [InlineData(false, "w-1 cannot be reached: unreachable for 2.0 s: connection reset")]
         [InlineData(true, "w-1 cannot be reached: gone, link closed 2.0 s ago: connection reset")]
-        public void To_a_worker_whose_link_is_closed_is_unreachable(bool left, string words)
+        public void A_command_to_a_worker_with_a_closed_link_fails_as_unreachable(bool left, string words)
         {
             _manager.Report(1, AWorker("w-1"));
             _manager.Close(1, left);
@@ -167,7 +167,7 @@ public class QueuedCommandSpecs
         [InlineData(1, null)]
         [InlineData(2, "bad-request")]
         [InlineData(3, null)]
-        public void To_a_server_that_does_no_business_work_is_refused(int role, string? code)
+        public void A_command_to_a_dedicated_manager_is_a_bad_request(int role, string? code)
         {
             _manager.Report(1, AWorker("m-1") with { Role = role });
 
@@ -198,7 +198,7 @@ public class QueuedCommandSpecs
 
         [Theory]
         [MemberData(nameof(Refused))]
-        public void What_it_cannot_do_is_refused_with_the_reason(ServerCommand command, string reason)
+        public void An_unsupported_command_is_refused_with_the_reason(ServerCommand command, string reason)
         {
             _manager.Order(Java, command);
 
@@ -210,7 +210,7 @@ public class QueuedCommandSpecs
         }
 
         [Fact]
-        public void Reader_writers_are_added_without_what_it_does_not_know()
+        public void A_command_to_add_event_loops_is_sent_without_seq_or_epoch_or_sender()
         {
             _manager.Order(Java, new ServerCommand.AddReaderWriters(2), "t_1", "alice");
 
@@ -218,7 +218,7 @@ public class QueuedCommandSpecs
         }
 
         [Fact]
-        public void Its_next_answer_is_the_answer()
+        public void A_reply_without_a_seq_completes_the_pending_command()
         {
             _manager.Order(Java, new ServerCommand.AddReaderWriters(2), "t_1", "alice");
 
@@ -230,10 +230,10 @@ public class QueuedCommandSpecs
         }
     }
 
-    public class Its_origin
+    public class Local_store
     {
         [Fact]
-        public void Fits_into_the_parameter_whatever_the_operator_says()
+        public void A_long_operator_name_is_truncated_to_fit_128_bytes_with_the_address()
         {
             foreach (var by in new[] { new string('a', 128), new string('老', 42), string.Concat(Enumerable.Repeat("😀", 32)), "x" + string.Concat(Enumerable.Repeat("😀", 31)) })
             {

@@ -37,7 +37,7 @@ public class LeaseStateSpecs
     }
 
     [Fact]
-    public void Without_a_leader_it_lasts_as_long_as_the_oldest_confirmation_of_the_other_hosts()
+    public void Without_a_leader_the_lease_runs_from_the_oldest_confirmation_of_the_other_hosts()
     {
         Reply("leader", 10, LeaseReplyKind.Granted);
         Reply("a", 12);
@@ -48,7 +48,7 @@ public class LeaseStateSpecs
     }
 
     [Fact]
-    public void A_host_that_was_downed_without_the_leader_may_be_on_the_leaders_side()
+    public void A_host_downed_without_the_leader_blocks_lease_extension_until_the_next_grant()
     {
         Reply("leader", 10, LeaseReplyKind.Granted);
         _hosts = ["a"];

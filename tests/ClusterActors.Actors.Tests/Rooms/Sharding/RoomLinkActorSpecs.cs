@@ -56,7 +56,7 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
     void IRoomReplyTarget.OnReply(RoomReply reply) => TestActor.Tell(reply);
 
     [Fact]
-    public async Task Requests_follow_the_last_reply_in_batches_that_fit_a_frame_until_that_worker_refuses_one()
+    public async Task Requests_are_batched_to_the_worker_that_last_replied_until_it_refuses_one()
     {
         _link.Tell(RequestOf(0));
         await _region.ExpectMsgAsync<RoutedRequest>();
@@ -75,7 +75,7 @@ public sealed class RoomLinkActorSpecs : TestKit, IAsyncLifetime, IRoomReplyTarg
     }
 
     [Fact]
-    public async Task A_request_that_sharding_drops_is_refused_at_once_also_to_another_worker()
+    public async Task A_request_dropped_by_sharding_is_refused_immediately_for_local_and_remote_callers()
     {
         Sys.EventStream.Publish(new UnhandledMessage(RequestOf(1), TestActor, _region));
         await ExpectMsgAsync<RoomReply>(reply => reply is { Status: RoomStatus.Retry, Id.Sequence: 1 });

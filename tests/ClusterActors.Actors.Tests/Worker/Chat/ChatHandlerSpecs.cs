@@ -15,7 +15,7 @@ public class ChatHandlerSpecs
     }
 
     [Fact]
-    public void A_room_hears_what_is_said_at_any_worker_and_the_others_do_not()
+    public void A_message_reaches_its_room_on_every_worker_and_no_other_room()
     {
         var ann = _here.Enter("tea", "Ann");
         var bo = _there.Enter("tea", "Bo");
@@ -32,7 +32,7 @@ public class ChatHandlerSpecs
     }
 
     [Fact]
-    public void Who_comes_back_to_another_worker_is_told_what_he_missed_and_not_announced()
+    public void A_client_that_reconnects_to_another_worker_gets_missed_messages_and_is_not_announced()
     {
         var ann = _here.Enter("tea", "Ann");
         var bo = _there.Enter("tea", "Bo");
@@ -49,7 +49,7 @@ public class ChatHandlerSpecs
     }
 
     [Fact]
-    public void Who_goes_to_another_room_leaves_the_first()
+    public void Entering_another_room_leaves_the_first_room()
     {
         var ann = _here.Enter("tea", "Ann");
         var bo = _there.Enter("tea", "Bo");
@@ -68,7 +68,7 @@ public class ChatHandlerSpecs
     [InlineData("op=enter&room= &name=Ann", "event=refused&msg=room ' ' must have 1-40 characters, and no control characters")]
     [InlineData("op=say&id=a b&text=hi", "event=refused&id=a b&msg=id 'a b' must be 1-64 characters of A-Z a-z 0-9 _ -")]
     [InlineData("op=say&text=", "event=refused&msg=text has 0 characters; it must have 1-2000")]
-    public void A_wrong_message_is_told_what_would_be_right(string message, string answer)
+    public void An_invalid_message_is_refused_with_the_expected_format(string message, string answer)
     {
         var client = new ChatClient(1);
 
@@ -78,7 +78,7 @@ public class ChatHandlerSpecs
     }
 
     [Fact]
-    public void What_cannot_go_to_all_workers_goes_to_nobody()
+    public void An_overloaded_worker_refuses_a_message_and_delivers_it_to_no_client()
     {
         var ann = _here.Enter("tea", "Ann");
         var bo = _here.Enter("tea", "Bo");
@@ -92,7 +92,7 @@ public class ChatHandlerSpecs
     }
 
     [Fact]
-    public void An_operator_may_speak_and_is_told_how()
+    public void An_operator_can_post_a_message_and_a_wrong_format_is_explained()
     {
         var ann = _here.Enter("tea", "Ann");
         _ = ann.Heard();
@@ -104,7 +104,7 @@ public class ChatHandlerSpecs
     }
 
     [Fact]
-    public void Who_has_proven_who_it_is_goes_by_that_name()
+    public void An_authenticated_client_appears_under_its_user_name()
     {
         var client = new ChatClient(1) { Admission = ClientAdmission.Accept(new string('a', 50)) };
         _here.Take(client, "op=enter&room=tea&name=Bo");
@@ -115,7 +115,7 @@ public class ChatHandlerSpecs
     }
 
     [Fact]
-    public void What_workers_of_version_0_5_tell_all_others_is_heard_by_the_people_here_alone()
+    public void Events_from_workers_of_version_0_5_reach_only_local_members()
     {
         var (ann, bo) = (_here.Enter("tea", "Ann"), _there.Enter("tea", "Bo"));
         _ = (ann.Heard(), bo.Heard());
@@ -128,7 +128,7 @@ public class ChatHandlerSpecs
     }
 
     [Fact]
-    public void Who_enters_is_told_the_last_fifty_lines()
+    public void A_client_that_enters_gets_the_last_50_lines()
     {
         var ann = _here.Enter("tea", "Ann");
         for (var i = 0; i < 60; i++)

@@ -67,7 +67,7 @@ public sealed class CommandActorSpecs : IAsyncLifetime, IDisposable
     [InlineData(7, false)]
     [InlineData(8, false)]
     [InlineData(10, false)]
-    public async Task Each_command_goes_to_the_one_who_can_do_it(int action, bool toReaderWriters)
+    public async Task Each_command_is_routed_to_the_responsible_actor(int action, bool toReaderWriters)
     {
         ServerCommand command = action switch
         {
@@ -86,7 +86,7 @@ public sealed class CommandActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task An_order_about_data_goes_to_its_keeper_and_without_one_is_refused()
+    public async Task A_backup_command_goes_to_the_backup_actor_and_is_refused_without_a_store()
     {
         var scrub = new ServerCommand.Backup(BackupOrder.Scrub, null, Force: false);
         Send(Start(), scrub);
@@ -118,7 +118,7 @@ public sealed class CommandActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_refusal_is_audited_with_its_reason_and_told_to_managers()
+    public async Task A_refusal_is_audited_with_its_reason_and_reported_to_managers()
     {
         var actor = Start();
         Send(actor, new ServerCommand.OpenPort(80));
@@ -133,7 +133,7 @@ public sealed class CommandActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task The_same_again_is_answered_and_audited_as_such()
+    public async Task A_repeated_command_gets_the_stored_reply_and_is_audited_as_repeated()
     {
         var actor = Start();
         Send(actor, new ServerCommand.AddThreads(2), "s");
@@ -148,7 +148,7 @@ public sealed class CommandActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_command_without_an_end_is_answered_in_time_and_its_late_end_is_audited_and_reported()
+    public async Task A_slow_command_times_out_and_its_late_result_is_audited_and_reported()
     {
         var actor = Start(TimeSpan.FromMilliseconds(20));
         Send(actor, new ServerCommand.AddThreads(2), "s");
@@ -165,7 +165,7 @@ public sealed class CommandActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_change_is_kept_together_with_those_before_it()
+    public async Task A_change_is_saved_together_with_earlier_changes()
     {
         var file = new WorkerChangesFile(_files.Root, "worker-1");
         var actor = Start(file: file, changes: new WorkerChanges(ReaderWriters: 3));
@@ -178,7 +178,7 @@ public sealed class CommandActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_drain_is_never_kept()
+    public async Task A_drain_is_not_saved()
     {
         var file = new WorkerChangesFile(_files.Root, "worker-1");
         var actor = Start(file: file);
@@ -190,7 +190,7 @@ public sealed class CommandActorSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_change_that_cannot_be_kept_is_made_and_the_reply_says_so()
+    public async Task A_change_that_cannot_be_saved_is_applied_and_the_reply_marks_it_as_unsaved()
     {
         var actor = Start(file: new WorkerChangesFile(_files.Write("data", "no directory"), "worker-1"));
         Send(actor, new ServerCommand.AddThreads(2));

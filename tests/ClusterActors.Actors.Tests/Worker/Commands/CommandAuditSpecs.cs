@@ -30,7 +30,7 @@ public sealed class CommandAuditSpecs : IAsyncLifetime
     [Theory]
     [InlineData("", "7001", "before none, after 7001")]
     [InlineData("7001", "", "before 7001, after none")]
-    public async Task No_port_at_all_is_none(string before, string after, string words)
+    public async Task An_empty_port_list_is_logged_as_none(string before, string after, string words)
     {
         Write("s", Reply.Done(new Parameter("before", before), new Parameter("after", after), new Parameter("took", "1")));
 
@@ -38,7 +38,7 @@ public sealed class CommandAuditSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_line_is_not_to_be_forged_by_an_operator()
+    public async Task Line_breaks_in_a_command_cannot_forge_an_audit_line()
     {
         Write("s\naudit: x", Reply.Failed("out-of-range", "a\r\nb"));
 
@@ -46,7 +46,7 @@ public sealed class CommandAuditSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Refusals_that_repeat_are_counted_and_what_is_done_has_a_line_each()
+    public async Task Repeated_refusals_are_throttled_and_each_executed_command_is_logged()
     {
         for (var i = 0; i < 1000; i++)
             Write($"r{i}", Reply.Failed("out-of-range", "too many"));

@@ -24,7 +24,7 @@ public sealed class WorkerChangesFileSpecs : IDisposable
     }
 
     [Fact]
-    public void What_is_saved_is_loaded_and_nothing_else_is_left()
+    public void Saved_changes_are_loaded_and_no_temporary_file_remains()
     {
         _file.Save(new WorkerChanges(3));
         _file.Save(new WorkerChanges(4, 2));
@@ -49,7 +49,7 @@ public sealed class WorkerChangesFileSpecs : IDisposable
     [InlineData("{ \"threads\": 4")]
     [InlineData("{ \"threads\": 99 }")]
     [InlineData("{ \"colour\": 1 }")]
-    public void A_file_that_is_not_valid_is_refused_with_what_to_do(string json)
+    public void An_invalid_file_is_refused_with_advice(string json)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(_file.FilePath)!);
         File.WriteAllText(_file.FilePath, json);
@@ -70,7 +70,7 @@ public sealed class WorkerChangesFileSpecs : IDisposable
     }
 
     [Fact]
-    public void A_directory_of_that_name_cannot_be_read()
+    public void A_directory_at_the_file_path_fails_startup()
     {
         Directory.CreateDirectory(_file.FilePath);
 

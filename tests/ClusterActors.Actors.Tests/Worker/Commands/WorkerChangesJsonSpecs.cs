@@ -17,7 +17,7 @@ public class WorkerChangesJsonSpecs
     [InlineData(null, 4, null)]
     [InlineData(null, null, new int[] { })]
     [InlineData(1, 1, new[] { 0, 0, 65535 })]
-    public void What_is_written_is_read(int? threads, int? readerWriters, int[]? ports)
+    public void Changes_round_trip_through_JSON(int? threads, int? readerWriters, int[]? ports)
     {
         var changes = new WorkerChanges(threads, readerWriters, ports is null ? null : [.. ports]);
 
@@ -29,7 +29,7 @@ public class WorkerChangesJsonSpecs
     }
 
     [Fact]
-    public void What_was_corrected_in_an_editor_of_Windows_is_read()
+    public void A_file_with_UTF16_or_a_byte_order_mark_is_read()
     {
         byte[] json = [.. Encoding.Unicode.GetPreamble(), .. Encoding.Unicode.GetBytes("{ \"threads\": 4 }\r\n")];
 
@@ -56,7 +56,7 @@ public class WorkerChangesJsonSpecs
     [InlineData("{ \"ports\": [7070, 7070] }", "ports has 7070 twice")]
     [InlineData("{ \"ports\": [9292] }", "ports has 9292, which is the cluster port (clustersPort)")]
     [InlineData("{ \"ports\": [null] }", "ports has null; expected whole numbers from 0 to 65535")]
-    public void What_is_wrong_is_said(string json, string problem)
+    public void Invalid_content_is_refused_with_a_specific_error(string json, string problem)
     {
         var (changes, told) = Read(json);
 
@@ -65,7 +65,7 @@ public class WorkerChangesJsonSpecs
     }
 
     [Fact]
-    public void Newer_changes_lie_over_older_ones()
+    public void Newer_changes_override_older_changes()
     {
         var changes = new WorkerChanges(2, 3).With(new WorkerChanges(Threads: 4)).With(new WorkerChanges(Ports: [7070]));
 

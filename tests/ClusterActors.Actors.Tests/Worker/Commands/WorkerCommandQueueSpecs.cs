@@ -33,7 +33,7 @@ public class WorkerCommandQueueSpecs
     private static Reply ReplyOf(IEnumerable<CommandEffect> effects) => Assert.Single(effects.OfType<CommandEffect.Answer>()).Reply;
 
     [Fact]
-    public void A_command_is_begun_at_once_and_answered_when_it_is_done()
+    public void A_command_starts_immediately_and_is_answered_when_it_completes()
     {
         Assert.Equal((1, Two), Begun(Assert.Single(Take(Call(Two, "s")))));
         _now += TimeSpan.FromMilliseconds(12.345);
@@ -48,7 +48,7 @@ public class WorkerCommandQueueSpecs
     }
 
     [Fact]
-    public void A_command_that_is_refused_says_why()
+    public void The_reply_to_a_refused_command_contains_the_reason()
     {
         Take(Call(Two, "s"));
 
@@ -99,7 +99,7 @@ public class WorkerCommandQueueSpecs
     }
 
     [Fact]
-    public void The_same_command_while_it_is_under_way_is_answered_with_the_first()
+    public void A_duplicate_of_a_running_command_is_answered_together_with_the_original()
     {
         Take(Call(Two, "s", manager: "first"));
         Take(Call(Two, "s", manager: "second"));
@@ -111,7 +111,7 @@ public class WorkerCommandQueueSpecs
     }
 
     [Fact]
-    public void The_same_command_while_it_waits_is_answered_with_the_first()
+    public void A_duplicate_of_a_queued_command_is_answered_together_with_the_original()
     {
         Take(Call(new ServerCommand.Drain(true)));
         Take(Call(Two, "s", manager: "first"));
@@ -135,7 +135,7 @@ public class WorkerCommandQueueSpecs
     [InlineData(null, null)] // without a number nothing is known of a command
     [InlineData("s", "bob")] // somebody else may use the same number
     [InlineData("t", "ann")]
-    public void Another_number_or_person_is_another_command(string? seq, string? by)
+    public void A_command_with_another_seq_another_operator_or_no_seq_is_not_a_duplicate(string? seq, string? by)
     {
         Take(Call(Two, seq is null ? null : "s", seq is null ? null : "ann"));
         Execute(Done());
@@ -144,7 +144,7 @@ public class WorkerCommandQueueSpecs
     }
 
     [Fact]
-    public void A_number_that_was_used_for_another_command_is_refused_with_what_it_was_used_for()
+    public void A_seq_reused_for_a_different_command_is_refused_and_the_first_command_is_named()
     {
         Take(Call(new ServerCommand.ClosePort(7001, 30), "s"));
 
@@ -167,7 +167,7 @@ public class WorkerCommandQueueSpecs
     }
 
     [Fact]
-    public void The_newest_thousand_are_remembered()
+    public void Only_the_newest_1000_commands_are_remembered()
     {
         for (var i = 0; i < 1001; i++)
         {
@@ -181,7 +181,7 @@ public class WorkerCommandQueueSpecs
     }
 
     [Fact]
-    public void More_than_may_wait_are_turned_away_and_may_come_again()
+    public void A_full_queue_refuses_commands_and_accepts_a_retry_later()
     {
         Take(Call(Two, "running"));
         for (var i = 0; i < Settings.MaxWaiting; i++)
@@ -196,7 +196,7 @@ public class WorkerCommandQueueSpecs
     }
 
     [Fact]
-    public void A_command_that_takes_too_long_is_answered_so_and_the_next_one_begins()
+    public void A_slow_command_times_out_and_the_next_command_starts()
     {
         Take(Call(Two, "s"));
         Take(Call(new ServerCommand.Drain(true), "t"));
@@ -209,7 +209,7 @@ public class WorkerCommandQueueSpecs
     }
 
     [Fact]
-    public void What_comes_of_it_late_is_told_to_whoever_asks_again()
+    public void A_retry_after_a_timeout_gets_the_late_result()
     {
         Take(Call(Two, "s"));
         Apply(_desk.TimedOut(1, _now));
@@ -223,7 +223,7 @@ public class WorkerCommandQueueSpecs
     }
 
     [Fact]
-    public void A_limit_that_is_over_after_the_end_means_nothing()
+    public void A_timeout_after_completion_is_ignored()
     {
         Take(Call(Two, "s"));
         Execute(Done());

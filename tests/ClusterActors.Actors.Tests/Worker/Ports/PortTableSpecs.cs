@@ -42,7 +42,7 @@ public sealed class PortTableSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void A_port_is_out_of_the_list_from_the_moment_it_is_being_closed()
+    public void A_port_is_unlisted_as_soon_as_it_starts_closing()
     {
         var book = Open(7001, 7002);
         var acceptor = book.AcceptorOf(7001)!;
@@ -61,7 +61,7 @@ public sealed class PortTableSpecs : IAsyncLifetime
     [InlineData(9292, "port-in-use: port 9292 is the cluster port of this server; choose another one")]
     [InlineData(7001, "port-in-use: port 7001 of this server is open already")]
     [InlineData(7003, "out-of-range: this server has 2 client ports, and worker.maxPorts allows 2; close one first")]
-    public void A_port_that_cannot_be_opened_is_refused_in_words(int port, string why) =>
+    public void A_port_that_cannot_be_opened_is_refused_with_a_reason(int port, string why) =>
         Assert.Equal(why, Why(Open(7001, 7002).ValidateOpen(port, 9292, 2)));
 
     [Fact]
@@ -82,11 +82,11 @@ public sealed class PortTableSpecs : IAsyncLifetime
     [Theory]
     [InlineData(7003, null, "out-of-range: port 7003 is not an open client port of this server; open: 7001,7002")]
     [InlineData(7001, 86_401, "out-of-range: a drain of 86401 s is not possible; use 0 to 86400 s")]
-    public void A_port_that_cannot_be_closed_is_refused_in_words(int port, int? drain, string why) =>
+    public void A_port_that_cannot_be_closed_is_refused_with_a_reason(int port, int? drain, string why) =>
         Assert.Equal(why, Why(Open(7001, 7002).ValidateClose(port, drain, false)));
 
     [Fact]
-    public void Of_two_ports_one_may_be_closed_and_the_last_one_only_while_the_server_drains()
+    public void The_last_port_can_be_closed_only_while_the_server_drains()
     {
         Assert.Null(Open(7001, 7002).ValidateClose(7001, 86_400, false));
         Assert.Equal(

@@ -20,7 +20,7 @@ public sealed class ProcessorSpecs : TestKit
     private static LoopActivity Follow(LoopActivity busyness, params int[] rounds) => rounds.Aggregate(busyness, (now, more) => now.At(now.Rounds + more));
 
     [Fact]
-    public void They_are_awake_from_the_first_busy_moment_until_a_second_after_the_last()
+    public void The_busy_state_lasts_from_the_first_busy_sample_until_a_second_after_the_last()
     {
         var quiet = Follow(default, 49, 3, 0);
         Assert.False(quiet.IsBusy);
@@ -33,10 +33,10 @@ public sealed class ProcessorSpecs : TestKit
     }
 
     [Fact]
-    public void A_loop_that_ends_makes_nobody_busy() => Assert.False(Follow(new LoopActivity(10_000, 0, false), -9_000, 10).IsBusy);
+    public void A_falling_round_count_after_a_loop_exits_does_not_count_as_busy() => Assert.False(Follow(new LoopActivity(10_000, 0, false), -9_000, 10).IsBusy);
 
     [Fact]
-    public async Task The_system_is_asked_for_no_delay_as_long_as_there_is_much_to_do()
+    public async Task Zero_CPU_latency_is_requested_only_while_the_loops_are_busy()
     {
         Requires.Linux("/proc");
         var device = Path.Combine(_files.Root, "latency");
@@ -51,7 +51,7 @@ public sealed class ProcessorSpecs : TestKit
     }
 
     [Fact]
-    public async Task Who_may_not_ask_is_told_once_and_goes_on()
+    public async Task An_inaccessible_latency_device_logs_one_warning()
     {
         var missing = Path.Combine(_files.Root, "missing");
 

@@ -31,7 +31,7 @@ public class WorkerThreadSpecs
         thread.Post(new Work(thread, () => _done.Enqueue((number, Thread.CurrentThread.Name))));
 
     [Fact]
-    public async Task Work_is_done_in_its_order_on_the_one_thread()
+    public async Task Work_runs_in_order_on_one_thread()
     {
         var thread = Start();
 
@@ -44,7 +44,7 @@ public class WorkerThreadSpecs
     }
 
     [Fact]
-    public async Task Work_of_many_posters_wakes_it_every_time()
+    public async Task Work_posted_concurrently_all_runs_in_order_per_poster()
     {
         var thread = Start();
         await Task.WhenAll(Enumerable.Range(0, 4).Select(poster => Task.Run(() =>
@@ -62,7 +62,7 @@ public class WorkerThreadSpecs
     }
 
     [Fact]
-    public async Task What_waits_and_what_is_being_done_is_counted()
+    public async Task Waiting_counts_queued_and_running_work()
     {
         var thread = Start();
         var release = new TaskCompletionSource();
@@ -78,7 +78,7 @@ public class WorkerThreadSpecs
     }
 
     [Fact]
-    public async Task It_ends_only_when_its_last_client_has_left()
+    public async Task A_retiring_thread_exits_only_after_its_last_client_has_left()
     {
         var thread = Start();
         Assert.True(thread.TryJoin());
@@ -93,7 +93,7 @@ public class WorkerThreadSpecs
     }
 
     [Fact]
-    public async Task Abandoned_it_does_what_it_has_and_waits_for_nobody()
+    public async Task An_abandoned_thread_finishes_its_queue_and_exits_without_waiting_for_clients()
     {
         var thread = Start();
         Assert.True(thread.TryJoin());
@@ -106,7 +106,7 @@ public class WorkerThreadSpecs
     }
 
     [Fact]
-    public void Retired_it_takes_nobody_and_keeps_whom_it_has()
+    public void A_retiring_thread_refuses_new_clients_and_retains_existing_clients()
     {
         var thread = new WorkerThread(7);
         Assert.True(thread.TryJoin());
@@ -118,7 +118,7 @@ public class WorkerThreadSpecs
     }
 
     [Fact]
-    public async Task From_the_moment_it_retires_nobody_joins_who_was_just_about_to()
+    public async Task No_concurrent_join_succeeds_after_Retire_returns()
     {
         for (var round = 0; round < 500; round++)
         {
@@ -142,7 +142,7 @@ public class WorkerThreadSpecs
     }
 
     [Fact]
-    public async Task A_client_that_leaves_from_elsewhere_wakes_it_for_its_end()
+    public async Task A_retiring_thread_exits_when_its_last_client_leaves_from_another_thread()
     {
         var thread = Start();
         Assert.True(thread.TryJoin());
@@ -157,7 +157,7 @@ public class WorkerThreadSpecs
     }
 
     [Fact]
-    public async Task Whoever_joins_while_it_is_retired_is_served_or_turned_away_and_never_lost()
+    public async Task A_client_that_joins_concurrently_with_Retire_is_either_served_or_refused()
     {
         for (var round = 0; round < 200; round++)
         {

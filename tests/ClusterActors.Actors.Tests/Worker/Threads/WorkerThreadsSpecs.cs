@@ -37,7 +37,7 @@ public class WorkerThreadsSpecs
     }
 
     [Fact]
-    public void A_new_client_goes_to_the_thread_with_the_fewest()
+    public void A_new_client_is_assigned_to_the_least_loaded_thread()
     {
         var numbers = Publish(0, 1, 2);
         var seats = Seat(6);
@@ -64,7 +64,7 @@ public class WorkerThreadsSpecs
     }
 
     [Fact]
-    public void Added_threads_take_their_share_of_the_clients_that_are_there()
+    public void Existing_clients_are_rebalanced_onto_added_threads()
     {
         var numbers = Publish(0, 1);
         var seats = Seat(16);
@@ -78,7 +78,7 @@ public class WorkerThreadsSpecs
     }
 
     [Fact]
-    public void One_client_more_is_not_worth_a_move()
+    public void An_imbalance_of_one_client_causes_no_move()
     {
         var first = Publish(0);
         var seats = Seat(1);
@@ -90,7 +90,7 @@ public class WorkerThreadsSpecs
     }
 
     [Fact]
-    public void Clients_of_a_withdrawn_thread_move_and_it_takes_nobody_any_more()
+    public void A_withdrawn_thread_loses_its_clients_and_gets_no_new_clients()
     {
         var numbers = Publish(0, 1, 2);
         var seats = Seat(9);
@@ -105,7 +105,7 @@ public class WorkerThreadsSpecs
     }
 
     [Fact]
-    public void The_last_threads_keep_their_clients_and_take_no_new_ones()
+    public void The_last_thread_retains_its_clients_when_withdrawn_and_accepts_no_new_clients()
     {
         var numbers = Publish(0);
         var seats = Seat(1);
@@ -118,7 +118,7 @@ public class WorkerThreadsSpecs
     }
 
     [Fact]
-    public async Task Clients_that_settle_while_threads_come_and_go_are_each_counted_once()
+    public async Task Each_client_is_counted_once_while_threads_are_added_and_removed_concurrently()
     {
         var all = Publish(0, 1);
         using var together = new Barrier(4);

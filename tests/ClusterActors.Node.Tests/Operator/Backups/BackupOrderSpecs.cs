@@ -36,7 +36,7 @@ public class BackupOrderSpecs
         [InlineData(0, "all replicas match")]
         [InlineData(1, "repaired 1 damaged replica")]
         [InlineData(2, "repaired 2 damaged replicas")]
-        public async Task It_goes_to_the_owner_and_is_followed_until_a_newer_one_has_ended(int mended, string result)
+        public async Task Scrub_is_sent_to_the_primary_and_prints_progress_until_it_completes(int mended, string result)
         {
             var (console, requests) = (new CapturedConsole(), new List<string>());
             await using var manager = Manager(
@@ -57,7 +57,7 @@ public class BackupOrderSpecs
         }
 
         [Fact]
-        public async Task One_that_ended_before_its_beginning_was_answered_is_done()
+        public async Task A_scrub_that_completes_before_the_reply_arrives_is_reported_as_done()
         {
             var (console, requests) = (new CapturedConsole(), new List<string>());
             await using var manager = Manager(console, requests, View(Before), Begun, View(Before with { ScrubbedMs = 1_500 }));
@@ -68,7 +68,7 @@ public class BackupOrderSpecs
         }
 
         [Fact]
-        public async Task All_that_is_served_is_scrubbed_and_one_that_refuses_holds_up_nobody()
+        public async Task Scrub_all_covers_every_served_store_and_continues_after_a_refusal()
         {
             var (console, requests) = (new CapturedConsole(), new List<string>());
             var fleet = DataViews.Of(
@@ -118,7 +118,7 @@ public class BackupOrderSpecs
         }
 
         [Fact]
-        public async Task An_adoption_that_the_worker_tells_nothing_of_has_failed_after_a_while()
+        public async Task An_adoption_fails_when_the_worker_stops_reporting_the_store()
         {
             var (console, requests) = (new CapturedConsole(), new List<string>());
             await using var manager = Manager(
@@ -131,7 +131,7 @@ public class BackupOrderSpecs
         }
 
         [Fact]
-        public async Task As_json_each_change_is_the_origin_as_reported()
+        public async Task The_JSON_output_has_one_line_per_change_of_the_store()
         {
             var (console, requests) = (new CapturedConsole(), new List<string>());
             var restoring = new OriginView("w-2", OriginState.Restoring) { ProgressDone = 1, ProgressAll = 100 };
@@ -151,7 +151,7 @@ public class BackupOrderSpecs
         }
 
         [Fact]
-        public async Task Without_waiting_it_returns_when_it_has_begun()
+        public async Task With_no_wait_the_command_returns_once_the_restore_has_started()
         {
             var (console, requests) = (new CapturedConsole(), new List<string>());
             await using var manager = Manager(console, requests, Begun);
@@ -162,7 +162,7 @@ public class BackupOrderSpecs
         }
 
         [Fact]
-        public async Task Ctrl_C_leaves_it_to_go_on_and_says_so()
+        public async Task Ctrl_C_stops_waiting_and_reports_that_the_operation_continues()
         {
             using var stop = new CancellationTokenSource();
             await using var manager = ScriptedServer.Start(async connection =>
@@ -189,7 +189,7 @@ public class BackupOrderSpecs
         [Theory]
         [InlineData("yes\n", "")]
         [InlineData(null, "--yes")]
-        public async Task It_is_sent_when_the_operator_means_it(string? typed, string option)
+        public async Task A_forced_adoption_is_sent_after_confirmation(string? typed, string option)
         {
             var (console, requests) = (new CapturedConsole { Typed = typed }, new List<string>());
             await using var manager = Manager(console, requests, Begun);
@@ -204,7 +204,7 @@ public class BackupOrderSpecs
         [Theory]
         [InlineData("y\n", "Type yes to continue:\nCancelled. Nothing was changed.\n")]
         [InlineData(null, "Cancelled: there is no terminal for the confirmation; use --yes to accept the loss.\n")]
-        public async Task Otherwise_nobody_is_asked(string? typed, string end)
+        public async Task A_forced_adoption_is_not_sent_without_confirmation(string? typed, string end)
         {
             var console = new CapturedConsole { Typed = typed };
 

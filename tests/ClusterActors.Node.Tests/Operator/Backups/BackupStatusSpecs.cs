@@ -17,7 +17,7 @@ public class BackupStatusSpecs
     }
 
     [Fact]
-    public async Task Where_everything_is_as_wanted_it_ends_with_0()
+    public async Task Backup_status_exits_with_0_when_all_stores_are_healthy()
     {
         var (code, console) = await RunAsync(DataViews.Good, 80);
 
@@ -36,7 +36,7 @@ public class BackupStatusSpecs
     }
 
     [Fact]
-    public async Task What_is_not_is_told_in_words_under_the_table_and_ends_with_1()
+    public async Task Backup_status_explains_problems_below_the_table_and_exits_with_1()
     {
         var (code, console) = await RunAsync(DataViews.Troubled, 150);
 
@@ -73,7 +73,7 @@ public class BackupStatusSpecs
     [InlineData("worker-6", "worker-6")] // began there
     [InlineData("worker-1", "worker-1,worker-2,worker-6")] // owns it, or has a copy
     [InlineData("worker-5", "worker-5")]
-    public async Task Of_one_worker_only_that_is_shown_which_concerns_it(string node, string origins)
+    public async Task Backup_status_of_one_worker_shows_only_the_stores_that_involve_it(string node, string origins)
     {
         var (_, console) = await RunAsync(DataViews.Troubled, 150, node);
 
@@ -81,7 +81,7 @@ public class BackupStatusSpecs
     }
 
     [Fact]
-    public async Task A_worker_without_data_is_a_sentence_and_exit_code_1()
+    public async Task Backup_status_of_a_worker_without_data_prints_an_error_and_exits_with_1()
     {
         var (code, console) = await RunAsync(DataViews.Good, 80, "worker-9");
 
@@ -90,7 +90,7 @@ public class BackupStatusSpecs
     }
 
     [Fact]
-    public async Task A_fleet_without_data_is_well()
+    public async Task Backup_status_of_a_fleet_without_data_exits_with_0()
     {
         var (code, console) = await RunAsync(DataViews.Of(DataViews.Server("worker-1")), 80);
 
@@ -98,7 +98,7 @@ public class BackupStatusSpecs
     }
 
     [Fact]
-    public async Task As_json_it_is_one_object_with_the_members_of_the_wire()
+    public async Task The_JSON_output_is_one_object_with_the_wire_field_names()
     {
         var (code, console) = await RunAsync(DataViews.Troubled, 80, "worker-6", "--json");
 
@@ -110,7 +110,7 @@ public class BackupStatusSpecs
     }
 
     [Fact]
-    public async Task A_watch_shows_it_again_and_again()
+    public async Task Watch_prints_the_status_repeatedly()
     {
         using var stop = new CancellationTokenSource();
         await using var manager = ScriptedServer.Start(async connection =>
@@ -135,7 +135,7 @@ public class BackupStatusSpecs
     }
 
     [Fact]
-    public void What_a_silent_worker_last_said_is_not_taken_for_how_things_are()
+    public void A_stale_report_is_not_shown_as_the_current_state_of_a_store()
     {
         var worker = DataViews.Good.Nodes[0];
 
@@ -154,7 +154,7 @@ public class BackupStatusSpecs
     [InlineData(ServerState.Draining, null, OriginState.Waiting, "draining (data waiting)")]
     [InlineData(ServerState.Up, MemberState.Unreachable, OriginState.Elsewhere, "up (unheard, data elsewhere)")]
     [InlineData(ServerState.Unreachable, null, OriginState.Broken, "unreachable")]
-    public void Status_has_a_word_for_workers_whose_data_is_not_served_as_wanted(ServerState state, MemberState? member, OriginState data, string words)
+    public void Status_marks_workers_whose_store_is_not_healthy(ServerState state, MemberState? member, OriginState data, string words)
     {
         var worker = DataViews.Server("worker-1", new OriginView("worker-1", data), new OriginView("worker-2", OriginState.Serving)) with { State = state, Member = member };
 
@@ -162,7 +162,7 @@ public class BackupStatusSpecs
     }
 
     [Fact]
-    public void Status_tells_data_with_too_few_copies_from_data_with_none()
+    public void Status_shows_a_store_with_some_but_too_few_replicas_as_degraded()
     {
         var data = new OriginView("worker-1", OriginState.Degraded) { Copies = [new CopyView("worker-2", true, 0, 0, true)] };
 

@@ -18,7 +18,7 @@ public class ChronicleSpecs
     }
 
     [Fact]
-    public void Two_holders_of_one_epoch_are_found()
+    public void Two_leaders_in_one_epoch_are_detected()
     {
         See("a:1", 1, 0, 1);
         See("b:1", 1, 0, 1);
@@ -27,7 +27,7 @@ public class ChronicleSpecs
     }
 
     [Fact]
-    public void Answers_that_cross_on_the_wire_are_not_compared()
+    public void The_epochs_of_overlapping_requests_are_not_compared()
     {
         See("b:1", 2, 0, 3);
         See("a:1", 1, 2, 5);

@@ -20,7 +20,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
     }
 
     [Fact]
-    public async Task A_manager_that_does_not_vote_takes_over_and_gives_it_back()
+    public async Task A_non_voting_manager_takes_over_and_hands_leadership_back()
     {
         var epoch = await MovesAsync(Cluster.Others[0], Epoch);
         await MovesAsync(Cluster.Voters[0], epoch);
@@ -29,7 +29,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
     }
 
     [Fact]
-    public async Task A_worker_becomes_a_manager_takes_over_and_gives_it_back()
+    public async Task A_worker_becomes_a_manager_takes_over_and_hands_leadership_back()
     {
         var epoch = await MovesAsync(Cluster.Workers[0], Epoch);
         await MovesAsync(Cluster.Voters[1], epoch);
@@ -38,7 +38,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
     }
 
     [Fact]
-    public async Task A_promoted_worker_that_is_killed_is_followed_by_a_manager()
+    public async Task A_manager_becomes_the_leader_when_a_promoted_worker_is_killed()
     {
         var epoch = await MovesAsync(Cluster.Workers[1], Epoch);
 
@@ -52,7 +52,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
     }
 
     [Fact]
-    public async Task One_that_is_killed_before_it_can_take_over_is_done_without()
+    public async Task Another_leader_is_elected_when_the_handover_target_is_killed()
     {
         var target = Cluster.AnotherThan(Holder);
         var (order, epoch) = await ReleaseToSleeperAsync(target);
@@ -65,7 +65,7 @@ public sealed class HandoverSpecs(HandoverSpecs.Fixture fleet) : AuthoritySpecs(
     }
 
     [Fact]
-    public async Task One_that_sleeps_is_done_without_and_takes_nothing_when_it_wakes()
+    public async Task Another_leader_is_elected_when_the_handover_target_is_paused_and_epochs_stay_in_order()
     {
         var target = Cluster.AnotherThan(Holder);
         var (order, epoch) = await ReleaseToSleeperAsync(target);

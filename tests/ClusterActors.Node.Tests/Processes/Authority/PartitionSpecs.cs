@@ -5,14 +5,14 @@ namespace ClusterActors.Node.Tests.Processes.Authority;
 public sealed class PartitionSpecs(PartitionSpecs.Fixture fixture) : IClassFixture<PartitionSpecs.Fixture>
 {
     [SkippableFact]
-    public Task A_holder_that_is_cut_off_from_the_other_managers_is_replaced_though_the_workers_still_hear_it() =>
+    public Task A_leader_cut_off_from_the_other_managers_is_replaced_although_it_reaches_the_workers() =>
         RunAsync((holder, other) => [(holder, other), (other, holder)]);
 
     [SkippableFact]
-    public Task A_holder_that_the_other_managers_do_not_hear_is_replaced() => RunAsync((holder, other) => [(holder, other)]);
+    public Task A_leader_that_cannot_send_to_the_other_managers_is_replaced() => RunAsync((holder, other) => [(holder, other)]);
 
     [SkippableFact]
-    public Task A_holder_that_does_not_hear_the_other_managers_is_replaced() => RunAsync((holder, other) => [(other, holder)]);
+    public Task A_leader_that_cannot_receive_from_the_other_managers_is_replaced() => RunAsync((holder, other) => [(other, holder)]);
 
     private async Task RunAsync(Func<int, int, (int From, int To)[]> cuts)
     {

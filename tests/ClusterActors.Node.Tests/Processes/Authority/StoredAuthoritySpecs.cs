@@ -13,7 +13,7 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
         "cp -r \"$0\" \"$0.kept\" && mount -t tmpfs -o size=64k none \"$0\" && cp -r \"$0.kept/.\" \"$0\" && rm -r \"$0.kept\" && { cat /dev/zero > \"$0/filler\" 2>/dev/null; exec \"$@\"; }";
 
     [Fact]
-    public async Task A_fleet_that_was_killed_as_a_whole_is_served_again()
+    public async Task The_fleet_elects_a_leader_after_all_nodes_are_killed_and_restarted()
     {
         await Task.WhenAll(Cluster.All.Select(member => member.KillAsync()));
 
@@ -24,7 +24,7 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
     }
 
     [Fact]
-    public async Task A_voter_whose_ballot_is_corrupt_is_done_without_until_it_is_readmitted()
+    public async Task A_voter_whose_ballot_is_corrupt_is_excluded_until_it_is_readmitted()
     {
         var victim = Cluster.AnotherThan(Holder);
         await victim.KillAsync();
@@ -40,7 +40,7 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
     }
 
     [Fact]
-    public async Task A_voter_whose_ballot_is_missing_is_done_without_until_it_is_readmitted()
+    public async Task A_voter_whose_ballot_is_missing_is_excluded_until_it_is_readmitted()
     {
         var victim = Cluster.AnotherThan(Holder);
         await victim.KillAsync();
@@ -53,7 +53,7 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
     }
 
     [Fact]
-    public async Task A_voter_without_a_directory_to_write_to_does_not_start_and_is_done_without()
+    public async Task A_voter_with_an_unusable_data_directory_does_not_start_and_the_others_elect_a_leader()
     {
         var victim = Cluster.AnotherThan(Holder);
         await victim.KillAsync();
@@ -71,7 +71,7 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
     }
 
     [SkippableFact]
-    public async Task A_voter_whose_disk_is_full_is_done_without()
+    public async Task The_other_voters_elect_a_leader_when_the_disk_of_one_is_full()
     {
         Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
         var victim = Cluster.AnotherThan(Holder);
@@ -88,7 +88,7 @@ public sealed class StoredAuthoritySpecs(FleetOfThree fleet) : AuthoritySpecs(fl
     }
 
     [Fact]
-    public async Task A_worker_that_lost_its_fence_asks_the_voters_and_obeys_the_holder_again()
+    public async Task A_worker_that_lost_its_fence_queries_the_voters_and_obeys_the_leader_again()
     {
         var worker = Cluster.Workers[0];
         await worker.KillAsync();

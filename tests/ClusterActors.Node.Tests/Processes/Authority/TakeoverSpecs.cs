@@ -8,7 +8,7 @@ namespace ClusterActors.Node.Tests.Processes.Authority;
 public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fleet), IClassFixture<FleetOfThree>
 {
     [Fact]
-    public async Task Another_takes_over_from_a_killed_holder()
+    public async Task Another_manager_takes_over_from_a_killed_leader()
     {
         await Holder.KillAsync();
 
@@ -22,7 +22,7 @@ public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fle
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_holder_that_is_back_at_its_address_at_once_holds_nothing_any_more()
+    public async Task A_leader_that_restarts_immediately_does_not_resume_its_old_epoch()
     {
         await Holder.KillAsync();
         await Holder.StartAsync();
@@ -33,7 +33,7 @@ public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fle
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_holder_that_slept_too_long_does_nothing_that_reached_it_meanwhile()
+    public async Task A_leader_paused_beyond_its_lease_executes_no_request_that_arrived_during_the_pause()
     {
         await using var follows = new ManagerClient([Holder.Address]);
         await using var stays = await OpenAsync();
@@ -63,7 +63,7 @@ public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fle
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_holder_that_slept_for_a_moment_goes_on_or_lapses_as_a_whole()
+    public async Task A_briefly_paused_leader_either_keeps_its_epoch_or_logs_the_loss_of_leadership()
     {
         Holder.Send(Signal.Stop);
         await Task.Delay(TimeSpan.FromMilliseconds(200));
@@ -76,7 +76,7 @@ public sealed class TakeoverSpecs(FleetOfThree fleet) : AuthoritySpecs(fleet.Fle
     }
 
     [Fact]
-    public async Task A_holder_that_leaves_hands_over_and_no_client_notices()
+    public async Task A_leader_that_shuts_down_hands_over_and_no_client_is_refused()
     {
         await using var patient = Cluster.Load(isPatient: true);
         await patient.IsServedAsync();

@@ -10,7 +10,7 @@ public static class TwoManagersSpecs
     public sealed class WithAWitness
     {
         [Fact]
-        public async Task Either_manager_may_be_killed()
+        public async Task The_other_manager_takes_over_when_either_manager_is_killed()
         {
             await using var fleet = new VotingFleet(managers: 2, workers: 2, hasWitness: true);
             await fleet.HealAsync();
@@ -35,7 +35,7 @@ public static class TwoManagersSpecs
     public sealed class WithoutAWitness
     {
         [Fact]
-        public async Task The_one_that_is_left_stands_still_says_why_and_goes_on_when_it_is_forced_to()
+        public async Task The_surviving_manager_reports_the_lost_majority_and_leads_after_force_authority()
         {
             await using var fleet = new VotingFleet(managers: 2, workers: 1);
             await fleet.HealAsync();

@@ -15,7 +15,7 @@ public sealed class CutOffOwnerSpecs
     private const int Servers = 4;
 
     [SkippableFact]
-    public async Task Its_clients_are_shown_and_promised_nothing_that_the_next_owner_does_not_have()
+    public async Task A_cut_off_primary_returns_and_acknowledges_nothing_that_the_next_primary_lacks()
     {
         Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
         await using var network = await IsolatedNetwork.CreateAsync(Servers);

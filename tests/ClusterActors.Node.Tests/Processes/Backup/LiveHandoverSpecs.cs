@@ -9,7 +9,7 @@ namespace ClusterActors.Node.Tests.Processes.Backup;
 public sealed class LiveHandoverSpecs
 {
     [Fact]
-    public async Task Nobody_waits_for_the_lease_of_an_owner_who_can_be_asked()
+    public async Task A_store_moves_from_a_reachable_primary_without_waiting_for_its_lease()
     {
         // With a lease longer than any order is waited for.
         await using var fleet = new DataFleet(workers: 3, seed: 5, null, "authority.lease=32s", "backup.whenShort=refuse");

@@ -14,7 +14,7 @@ public sealed class LossSpecs
     private const string Refuse = "backup.whenShort=refuse";
 
     [Fact]
-    public async Task Every_acknowledged_write_is_there_after_a_worker_is_lost_with_its_disk()
+    public async Task Acknowledged_writes_survive_the_loss_of_a_worker_and_its_disk()
     {
         await using var fleet = new DataFleet(2, 4, null, Refuse);
         await fleet.HealAsync();
@@ -23,7 +23,7 @@ public sealed class LossSpecs
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task Every_acknowledged_write_is_there_after_a_worker_its_backup_or_both_are_killed_and_one_disk_at_a_time_is_lost()
+    public async Task Acknowledged_writes_survive_kills_of_primary_and_replica_and_the_loss_of_one_disk_at_a_time()
     {
         await using var fleet = new DataFleet(2, 1, null, Refuse);
         await fleet.HealAsync();
@@ -39,7 +39,7 @@ public sealed class LossSpecs
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task Every_acknowledged_write_is_there_after_two_of_three_disks_are_lost_where_all_must_have_it()
+    public async Task With_acks_all_acknowledged_writes_survive_the_loss_of_two_of_three_disks()
     {
         await using var fleet = new DataFleet(3, 2, null, Refuse, "backup.copies=2", "backup.acks=all");
         await fleet.HealAsync();
@@ -53,7 +53,7 @@ public sealed class LossSpecs
     [InlineData("one", 1, 1)]
     [InlineData("one", 2, 1)]
     [InlineData("all", 2, 2)]
-    public async Task Every_acknowledged_write_is_there_after_as_many_losses_as_asked(string acks, int copies, int disks)
+    public async Task Acknowledged_writes_survive_repeated_random_losses_that_the_acks_level_tolerates(string acks, int copies, int disks)
     {
         var minutes = double.Parse(Environment.GetEnvironmentVariable(ResizeUnderLoadSpecs.SoakMinutes) ?? "10", CultureInfo.InvariantCulture);
         var (watch, seed) = (Stopwatch.StartNew(), Random.Shared.Next(10, 1_000_000));

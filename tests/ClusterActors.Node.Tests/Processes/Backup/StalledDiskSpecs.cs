@@ -9,7 +9,7 @@ namespace ClusterActors.Node.Tests.Processes.Backup;
 public sealed class StalledDiskSpecs
 {
     [SkippableFact]
-    public async Task An_idle_worker_leaves_allocation_and_returns_by_itself()
+    public async Task An_idle_worker_with_a_stalled_disk_drains_and_returns_when_the_disk_recovers()
     {
         using var disk = await FreezableDisk.MountOrSkipAsync();
         await using var fleet = await StartAsync(disk);
@@ -28,7 +28,7 @@ public sealed class StalledDiskSpecs
     }
 
     [SkippableFact]
-    public async Task Its_data_can_be_adopted_from_the_replica()
+    public async Task The_store_of_a_worker_with_a_stalled_disk_can_be_adopted_from_the_replica()
     {
         using var disk = await FreezableDisk.MountOrSkipAsync();
         await using var fleet = await StartAsync(disk);

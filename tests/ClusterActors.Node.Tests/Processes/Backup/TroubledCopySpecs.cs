@@ -10,7 +10,7 @@ public sealed class TroubledCopySpecs
     private const int Reserve = 8 * 1024 * 1024;
 
     [SkippableFact]
-    public async Task A_backup_that_sleeps_or_has_a_full_disk_holds_up_writes_for_a_moment_and_counts_again_afterwards()
+    public async Task Writes_continue_without_a_paused_or_full_replica_and_it_is_in_sync_again_after_recovery()
     {
         Skip.If(await SmallDisk.WhyNotAsync() is not null, await SmallDisk.WhyNotAsync());
         using var disk = await SmallDisk.MountAsync(96);

@@ -13,7 +13,7 @@ public sealed class AdoptedDataSpecs
     private static readonly string[] Settings = ["authority.lease=2s", "worker.handler=data", "worker.threads=2", "store.reserve=1MiB"];
 
     [Fact]
-    public async Task It_is_adopted_served_under_its_name_exported_and_imported_elsewhere()
+    public async Task The_store_of_a_lost_worker_is_adopted_served_under_its_name_exported_and_imported()
     {
         using var folder = new ScratchFolder();
         var file = Path.Combine(folder.Path, "worker-1.entries");

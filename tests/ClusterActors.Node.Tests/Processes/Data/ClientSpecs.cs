@@ -11,7 +11,7 @@ public sealed class ClientSpecs(OneServer server) : IClassFixture<OneServer>
 
     [Theory]
     [MemberData(nameof(Connections))]
-    public async Task Text_is_kept_as_it_is(string connection)
+    public async Task Text_is_stored_unchanged(string connection)
     {
         await using var client = await ConnectAsync(connection);
         Assert.True((await client.AskTextAsync($"op=put&key={connection}/text&value=Bo %26 Al %25 ü 😀 %0A%00")).IsOk);
@@ -24,7 +24,7 @@ public sealed class ClientSpecs(OneServer server) : IClassFixture<OneServer>
 
     [Theory]
     [MemberData(nameof(Connections))]
-    public async Task Every_byte_is_kept_as_it_is_also_where_it_is_asked_for_as_text(string connection)
+    public async Task Binary_values_are_returned_unchanged_even_for_a_text_request(string connection)
     {
         await using var client = await ConnectAsync(connection);
         var value = Enumerable.Range(0, 256).Concat(Enumerable.Range(0, 256).Reverse()).Select(number => (byte)number).ToArray();
@@ -36,7 +36,7 @@ public sealed class ClientSpecs(OneServer server) : IClassFixture<OneServer>
 
     [Theory]
     [MemberData(nameof(Connections))]
-    public async Task A_value_of_a_mebibyte_is_kept_and_one_byte_more_is_refused_on_a_connection_that_stays(string connection)
+    public async Task A_1_MiB_value_is_stored_and_a_larger_one_is_refused_without_closing_the_connection(string connection)
     {
         await using var client = await ConnectAsync(connection);
         var value = new byte[Mebi + 1];
@@ -54,7 +54,7 @@ public sealed class ClientSpecs(OneServer server) : IClassFixture<OneServer>
 
     [Theory]
     [MemberData(nameof(Connections))]
-    public async Task A_key_of_1024_bytes_is_kept_and_one_byte_more_is_refused_on_a_connection_that_stays(string connection)
+    public async Task A_1024_byte_key_is_stored_and_a_longer_one_is_refused_without_closing_the_connection(string connection)
     {
         await using var client = await ConnectAsync(connection);
         var key = connection + new string('ü', (DataLimits.MaxKeyBytes - connection.Length) / 2);
@@ -68,7 +68,7 @@ public sealed class ClientSpecs(OneServer server) : IClassFixture<OneServer>
 
     [Theory]
     [MemberData(nameof(Connections))]
-    public async Task What_one_kind_of_client_writes_the_other_reads_and_watches(string connection)
+    public async Task TCP_and_WebSocket_clients_read_and_watch_each_others_writes(string connection)
     {
         var pushes = System.Threading.Channels.Channel.CreateUnbounded<DataPush>();
         await using var other = connection == "tcp"

@@ -14,11 +14,11 @@ public sealed class CrashSpecs : IDisposable
 
     [Fact]
     [Trait("Category", "Slow")]
-    public Task Every_acknowledged_write_is_there_after_each_of_five_kills() => RunAsync(1, done => done < 5, server => server.KillAsync());
+    public Task Acknowledged_writes_survive_five_kills() => RunAsync(1, done => done < 5, server => server.KillAsync());
 
     [Fact]
     [Trait("Category", "Soak")]
-    public Task Every_acknowledged_write_is_there_after_as_many_kills_as_asked()
+    public Task Acknowledged_writes_survive_repeated_kills_in_a_soak_run()
     {
         var minutes = double.Parse(Environment.GetEnvironmentVariable(ResizeUnderLoadSpecs.SoakMinutes) ?? "10", CultureInfo.InvariantCulture);
         var watch = Stopwatch.StartNew();
@@ -27,11 +27,11 @@ public sealed class CrashSpecs : IDisposable
 
     [Fact]
     [Trait("Category", "Slow")]
-    public Task Every_acknowledged_write_is_there_after_it_left_under_load() => RunAsync(2, done => done < 2, server => server.LeaveAsync());
+    public Task Acknowledged_writes_survive_a_graceful_shutdown_under_load() => RunAsync(2, done => done < 2, server => server.LeaveAsync());
 
     [Fact]
     [Trait("Category", "Slow")]
-    public Task Every_acknowledged_write_is_there_when_files_of_the_log_are_begun_and_dropped_all_the_time() =>
+    public Task Acknowledged_writes_survive_kills_during_constant_log_segment_rotation() =>
         RunAsync(
             3,
             done => done < 3,
@@ -69,7 +69,7 @@ public sealed class CrashSpecs : IDisposable
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_server_that_is_killed_while_it_makes_its_store_starts_again()
+    public async Task A_server_that_is_killed_while_it_creates_its_store_starts_again()
     {
         for (var kill = 0; kill < 4; kill++)
         {

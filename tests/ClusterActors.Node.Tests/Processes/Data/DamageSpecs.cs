@@ -9,7 +9,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
     private const int StoreBroken = 4;
 
     [Fact]
-    public async Task A_flipped_byte_in_the_log_ends_the_start_with_4_and_is_named_by_file_and_offset()
+    public async Task A_flipped_byte_in_the_log_fails_startup_with_exit_code_4_and_its_file_and_offset()
     {
         using var folder = store.Copy();
         var segment = StoredLog.In(folder.Path).Newest;
@@ -22,7 +22,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_flipped_byte_in_the_head_of_a_file_of_the_log_ends_the_start_with_4()
+    public async Task A_flipped_byte_in_a_log_segment_header_fails_startup_with_exit_code_4()
     {
         using var folder = store.Copy();
         var segment = StoredLog.In(folder.Path).Newest;
@@ -33,7 +33,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_log_that_is_gone_ends_the_start_with_4()
+    public async Task A_missing_log_fails_startup_with_exit_code_4()
     {
         using var folder = store.Copy();
         var log = Path.GetDirectoryName(StoredLog.In(folder.Path).Newest.FilePath)!;
@@ -44,7 +44,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_log_and_entries_that_are_gone_end_the_start_with_4_while_it_is_known_that_there_were_some()
+    public async Task A_store_that_lost_both_its_log_and_its_entries_fails_startup_with_exit_code_4()
     {
         using var folder = store.Copy();
         var origin = DataServer.OriginIn(folder.Path);
@@ -56,7 +56,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_damaged_origin_file_ends_the_start_with_4()
+    public async Task A_damaged_origin_file_fails_startup_with_exit_code_4()
     {
         using var folder = store.Copy();
         var file = Path.Combine(DataServer.OriginIn(folder.Path), "origin.json");
@@ -67,7 +67,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task A_missing_origin_file_ends_the_start_with_4()
+    public async Task A_missing_origin_file_fails_startup_with_exit_code_4()
     {
         using var folder = store.Copy();
         var file = Path.Combine(DataServer.OriginIn(folder.Path), "origin.json");
@@ -80,7 +80,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
     [Trait("Category", "Slow")]
     [InlineData("CURRENT")]
     [InlineData("MANIFEST-*")]
-    public async Task Damaged_entries_end_the_start_with_4(string pattern)
+    public async Task Damaged_entries_fail_startup_with_exit_code_4(string pattern)
     {
         using var folder = store.Copy();
         var entries = Path.Combine(DataServer.OriginIn(folder.Path), "entries");
@@ -92,7 +92,7 @@ public sealed class DamageSpecs(KilledStore store) : IClassFixture<KilledStore>
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task Entries_ahead_of_the_log_end_the_start_with_4()
+    public async Task Entries_ahead_of_the_log_fail_startup_with_exit_code_4()
     {
         using var folder = store.Copy();
         using var older = store.Copy();

@@ -14,7 +14,7 @@ public sealed class ExpirySpecs
     private static readonly TimeSpan Rounding = TimeSpan.FromMilliseconds(2);
 
     [Fact]
-    public async Task An_entry_expires_at_its_time_over_a_restart_and_does_not_come_back()
+    public async Task An_entry_expires_on_time_across_a_restart_and_stays_expired()
     {
         using var folder = new ScratchFolder();
         await using var server = new DataServer(folder.Path);
@@ -47,7 +47,7 @@ public sealed class ExpirySpecs
     }
 
     [SkippableFact]
-    public async Task A_watcher_is_told_that_an_entry_of_an_earlier_run_has_expired()
+    public async Task A_watcher_is_notified_when_an_entry_from_before_a_restart_expires()
     {
         using var folder = new ScratchFolder();
         await using var server = new DataServer(folder.Path);

@@ -8,7 +8,7 @@ public sealed class ForeignLibrarySpecs : IDisposable
     private readonly ScratchFolder _folder = new();
 
     [Fact]
-    public async Task In_the_current_directory_it_is_not_loaded()
+    public async Task A_RocksDB_library_in_the_current_directory_is_not_loaded()
     {
         Requires.Linux("shared libraries");
         var other = Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "libSystem.Native.so");

@@ -14,7 +14,7 @@ public sealed class FullDiskSpecs
     private static readonly string[] OwnManager = ["clustersSwitch=1", "clustersRole=3", "clustersPort=0", "clustersServer=[]"];
 
     [SkippableFact]
-    public async Task A_full_disk_refuses_writes_serves_reads_leaves_allocation_and_comes_back_by_itself()
+    public async Task A_worker_with_a_full_disk_refuses_writes_serves_reads_drains_and_recovers_by_itself()
     {
         await SkipUnlessItCanBeMadeAsync();
         using var disk = await SmallDisk.MountAsync(64);
@@ -42,7 +42,7 @@ public sealed class FullDiskSpecs
     }
 
     [SkippableFact]
-    public async Task A_server_that_is_killed_while_its_disk_is_full_starts_again_and_has_everything()
+    public async Task A_server_that_is_killed_while_its_disk_is_full_restarts_with_all_its_data()
     {
         await SkipUnlessItCanBeMadeAsync();
         using var disk = await SmallDisk.MountAsync(64);
@@ -68,7 +68,7 @@ public sealed class FullDiskSpecs
     }
 
     [SkippableFact]
-    public async Task A_disk_that_somebody_else_fills_to_the_last_byte_loses_nothing()
+    public async Task No_write_is_lost_when_another_process_fills_the_disk_completely()
     {
         await SkipUnlessItCanBeMadeAsync();
         using var disk = await SmallDisk.MountAsync(64);

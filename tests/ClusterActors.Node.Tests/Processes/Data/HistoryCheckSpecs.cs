@@ -10,7 +10,7 @@ public class HistoryCheckSpecs
     private long _clock;
 
     [Fact]
-    public void What_is_as_it_should_be_is_not_blamed()
+    public void A_correct_history_has_no_faults()
     {
         Put("a", "a.1#9", 1);
         Unknown(DataOperation.Put, "a", "a.2#9");
@@ -74,7 +74,7 @@ public class HistoryCheckSpecs
     }
 
     [Fact]
-    public void A_value_that_was_shown_and_is_gone_is_found()
+    public void A_value_that_was_read_and_then_lost_is_found()
     {
         Put("a", "a.1#9", 1);
         Unknown(DataOperation.Put, "a", "a.2#9");
@@ -86,7 +86,7 @@ public class HistoryCheckSpecs
     }
 
     [Fact]
-    public void A_value_that_was_pushed_and_is_gone_is_found()
+    public void A_value_that_was_pushed_and_then_lost_is_found()
     {
         Unknown(DataOperation.Put, "a", "a.2#9");
         Add(Begin(DataOperation.Watch, "a") with { Shows = "a.2#9", Version = Version(2) });
@@ -97,7 +97,7 @@ public class HistoryCheckSpecs
     }
 
     [Fact]
-    public void An_entry_that_was_seen_to_be_gone_and_is_back_is_found()
+    public void A_removed_entry_that_reappears_is_found()
     {
         Put("a", "a.1#9", 1);
         Unknown(DataOperation.Remove, "a", null);
@@ -109,7 +109,7 @@ public class HistoryCheckSpecs
     }
 
     [Fact]
-    public void A_conflict_that_rests_on_what_is_gone_is_found()
+    public void A_conflict_with_a_write_that_was_later_lost_is_found()
     {
         Unknown(DataOperation.Put, "a", "a.1#9");
         Conflict("a", EntryCondition.Absent, Version(1));
@@ -120,7 +120,7 @@ public class HistoryCheckSpecs
     }
 
     [Fact]
-    public void A_value_that_nobody_wrote_is_found()
+    public void A_read_of_a_value_that_was_never_written_is_found()
     {
         Get("a", "a.1#9", 1);
 
@@ -128,7 +128,7 @@ public class HistoryCheckSpecs
     }
 
     [Fact]
-    public void A_value_that_was_refused_is_found()
+    public void A_read_of_a_refused_write_is_found()
     {
         Add(Begin(DataOperation.Put, "a") with { Writes = "a.1#9", End = DeedEnd.Refused });
         Get("a", "a.1#9", 1);
@@ -158,7 +158,7 @@ public class HistoryCheckSpecs
     }
 
     [Fact]
-    public void A_counter_that_was_begun_twice_is_found()
+    public void A_counter_that_was_created_twice_is_found()
     {
         Put("c", "a.1=1#9", 1, EntryCondition.Absent);
         Put("c", "b.1=1#9", 2, EntryCondition.Absent);
@@ -194,7 +194,7 @@ public class HistoryCheckSpecs
     }
 
     [Fact]
-    public void One_version_of_two_writes_is_found()
+    public void Two_writes_with_the_same_version_are_found()
     {
         Put("a", "a.1#9", 1);
         Put("b", "a.2#9", 1);
@@ -203,7 +203,7 @@ public class HistoryCheckSpecs
     }
 
     [Fact]
-    public void A_write_of_an_earlier_run_that_comes_behind_later_ones_is_found()
+    public void A_write_from_before_a_restart_that_is_applied_after_later_writes_is_found()
     {
         Unknown(DataOperation.Put, "a", "a.1#9");
         Restart();
@@ -214,7 +214,7 @@ public class HistoryCheckSpecs
     }
 
     [Fact]
-    public void A_value_of_which_one_byte_is_another_is_no_value()
+    public void A_changed_or_truncated_value_does_not_match_its_label()
     {
         var value = LabelledValue.Of("a.1#300");
         Assert.Equal("a.1#300", LabelledValue.LabelOf(value));

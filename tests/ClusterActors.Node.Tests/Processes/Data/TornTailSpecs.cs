@@ -10,7 +10,7 @@ public sealed class TornTailSpecs(KilledStore store) : IClassFixture<KilledStore
 
     [Theory]
     [MemberData(nameof(Tails))]
-    public async Task A_torn_tail_is_cut_and_said_and_everything_acknowledged_is_there(string tail)
+    public async Task A_torn_tail_is_truncated_and_logged_and_acknowledged_writes_survive(string tail)
     {
         using var folder = store.Copy();
         var segment = StoredLog.In(folder.Path).Newest;
@@ -35,7 +35,7 @@ public sealed class TornTailSpecs(KilledStore store) : IClassFixture<KilledStore
     }
 
     [Fact]
-    public async Task A_last_mark_that_did_not_reach_the_disk_is_not_missed()
+    public async Task No_write_is_lost_when_the_last_durable_mark_did_not_reach_the_disk()
     {
         using var folder = store.Copy();
         var segment = StoredLog.In(folder.Path).Newest;

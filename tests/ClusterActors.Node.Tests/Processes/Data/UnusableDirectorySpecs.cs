@@ -10,7 +10,7 @@ public sealed class UnusableDirectorySpecs : IDisposable
     private readonly ScratchFolder _folder = new();
 
     [Fact]
-    public async Task A_data_directory_that_is_a_file_ends_the_start_with_3()
+    public async Task A_data_directory_that_is_a_file_fails_startup_with_exit_code_3()
     {
         var file = Path.Combine(_folder.Path, "file");
         await File.WriteAllTextAsync(file, "not a directory");
@@ -22,7 +22,7 @@ public sealed class UnusableDirectorySpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_store_that_is_a_file_ends_the_start_and_is_named()
+    public async Task A_store_directory_that_is_a_file_fails_startup_with_its_path()
     {
         var store = DataServer.OriginIn(_folder.Path);
         Directory.CreateDirectory(Path.GetDirectoryName(store)!);
@@ -35,7 +35,7 @@ public sealed class UnusableDirectorySpecs : IDisposable
     }
 
     [SkippableFact]
-    public async Task A_data_directory_that_is_read_only_ends_the_start_with_a_sentence()
+    public async Task A_read_only_data_directory_fails_startup_with_an_error_message()
     {
         Skip.If(await SmallDisk.WhyNotAsync() is not null, await SmallDisk.WhyNotAsync());
         using var disk = await SmallDisk.MountAsync(1);
@@ -51,7 +51,7 @@ public sealed class UnusableDirectorySpecs : IDisposable
     [Trait("Category", "Slow")]
     [InlineData]
     [InlineData("env", "DOTNET_SYSTEM_IO_DISABLEFILELOCKING=1")]
-    public async Task A_second_node_of_the_same_name_and_directory_ends_with_3_and_the_first_goes_on(params string[] outer)
+    public async Task A_second_node_with_the_same_name_and_directory_exits_with_3_and_the_first_keeps_serving(params string[] outer)
     {
         await using var first = new DataServer(_folder.Path) { Outer = outer };
         await first.StartAsync();

@@ -34,7 +34,7 @@ public sealed class WatchSpecs : IDisposable
     }
 
     [Fact]
-    public async Task What_a_watcher_was_pushed_before_a_kill_is_there_after_it()
+    public async Task Writes_that_were_pushed_to_a_watcher_survive_a_kill()
     {
         await using var server = new DataServer(_folder.Path);
         await server.StartAsync();

@@ -38,7 +38,7 @@ public sealed class SecretRotationSpecs(ITestOutputHelper output) : IAsyncLifeti
     public void Dispose() => _files.Dispose();
 
     [SkippableFact]
-    public async Task No_call_fails_no_link_ends_and_a_caller_without_the_secret_is_always_refused()
+    public async Task A_rotation_fails_no_call_closes_no_link_and_admits_no_caller_without_the_secret()
     {
         string[] secrets = [.. Enumerable.Range(0, 3).Select(_ => Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)))];
         await StartAsync(secrets[0]);

@@ -49,7 +49,7 @@ public sealed class BusyConnectionSpecs : IDisposable
 
     [Theory]
     [MemberData(nameof(WaitingModes))]
-    public async Task A_ping_is_answered_and_messages_wait_their_turn(Mode mode)
+    public async Task During_a_call_a_ping_is_answered_and_further_messages_are_queued(Mode mode)
     {
         var script = Echo(mode);
         await using var node = await script.StartAsync(mode);

@@ -102,7 +102,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
         [.. handler.Journal.Select(line => line[(line.IndexOf(' ', StringComparison.Ordinal) + 1)..])];
 
     [Fact]
-    public void The_first_batch_begins_with_the_connection_and_keeps_the_order()
+    public void The_first_batch_calls_OnConnected_and_then_handles_its_messages_in_order()
     {
         var handler = new ScriptedHandler(neverBlocks: false) { Connected = client => client.Say("welcome") };
         var batch = Create(handler);
@@ -117,7 +117,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void A_failure_is_kept_with_the_answers_before_it_and_nothing_behind_it_is_handled()
+    public void A_failed_batch_retains_the_exception_and_earlier_replies_and_skips_later_messages()
     {
         var handler = new ScriptedHandler(neverBlocks: false)
         {
@@ -139,7 +139,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void Emptied_it_can_be_used_again()
+    public void A_batch_can_be_reused_after_Reset()
     {
         var handler = new ScriptedHandler(neverBlocks: false)
         {
@@ -161,7 +161,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void The_last_batch_reports_the_end_and_keeps_its_failure()
+    public void The_last_batch_calls_OnDisconnected_and_records_its_exception()
     {
         var handler = new ScriptedHandler(neverBlocks: false) { Disconnected = _ => throw new InvalidOperationException("too late") };
         var batch = Create(handler, isLast: true);
@@ -173,7 +173,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task With_a_message_to_all_it_is_done_only_when_every_loop_has_that()
+    public async Task A_batch_with_a_broadcast_completes_only_when_every_loop_has_received_it()
     {
         ScriptedHandler? handler = null;
         handler = new ScriptedHandler(neverBlocks: false) { Message = (_, text) => handler!.Host.SayToAll(text) };
@@ -190,7 +190,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_sent_outside_of_the_clients_own_call_goes_to_its_connection()
+    public async Task A_send_outside_the_call_of_a_client_bypasses_the_batch_and_reaches_the_connection()
     {
         IClient? kept = null;
         var batch = Create(new ScriptedHandler(neverBlocks: false) { Message = (client, _) => kept = client });
@@ -206,7 +206,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_for_whom_more_waits_than_may_is_given_up_once()
+    public async Task Sends_over_the_pending_limit_fail_and_the_overrun_is_reported_once()
     {
         IClient? kept = null;
         var batch = Create(new ScriptedHandler(neverBlocks: false) { Message = (client, _) => kept = client });
@@ -225,7 +225,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task With_something_owed_it_is_done_only_when_the_last_of_it_is_there()
+    public async Task A_batch_with_deferrals_completes_only_when_the_last_deferral_is_done()
     {
         var owed = new List<IDeferral>();
         var handler = new ScriptedHandler(neverBlocks: false)
@@ -249,7 +249,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void What_is_there_before_the_handler_returns_sends_nothing_back_by_itself()
+    public void A_deferral_completed_inside_its_call_does_not_wake_the_dispatcher()
     {
         var batch = Create(new ScriptedHandler(neverBlocks: false) { Message = (client, _) => client.Defer().Done() });
         Add(batch, "a", "b");
@@ -260,7 +260,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Told_by_many_threads_at_once_it_goes_back_once()
+    public async Task Deferrals_completed_concurrently_wake_the_dispatcher_at_most_once()
     {
         for (var round = 0; round < 300; round++)
         {
@@ -292,7 +292,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void A_postponed_message_comes_again_with_those_behind_it()
+    public void A_postponed_message_and_later_messages_are_handled_after_the_deferral_settles()
     {
         IDeferral? owed = null;
         var handler = new ScriptedHandler(neverBlocks: false)
@@ -330,7 +330,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void Without_anything_owed_a_message_cannot_be_postponed()
+    public void Postpone_fails_without_a_pending_deferral()
     {
         var batch = Create(new ScriptedHandler(neverBlocks: false) { Message = (client, _) => client.Postpone() });
         Add(batch, "a");
@@ -342,7 +342,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void Outside_of_the_clients_own_call_nothing_is_deferred()
+    public void Defer_and_Postpone_throw_outside_the_call_of_the_client()
     {
         IClient? kept = null;
         var batch = Create(new ScriptedHandler(neverBlocks: false) { Message = (client, _) => kept = client });
@@ -354,7 +354,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void A_failure_behind_something_owed_waits_for_it_and_drops_the_rest()
+    public void A_failure_after_a_deferral_waits_for_it_and_drops_the_remaining_messages()
     {
         IDeferral? owed = null;
         var handler = new ScriptedHandler(neverBlocks: false)
@@ -375,7 +375,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void A_failure_when_it_settles_is_the_clients()
+    public void An_exception_while_settling_is_recorded_as_the_failure_of_the_batch()
     {
         var batch = Create(new ScriptedHandler(neverBlocks: false)
         {
@@ -391,7 +391,7 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void With_many_answers_the_rest_waits_for_the_next_time()
+    public void A_batch_pauses_at_the_reply_size_limit_and_continues_with_the_remaining_messages()
     {
         var batch = Create(new ScriptedHandler(neverBlocks: false) { Message = (client, text) => client.Say(text + new string('x', 300)) });
         Add(batch, "a", "b", "c", "d");

@@ -35,7 +35,7 @@ public sealed class EntryFileSpecs : IDisposable
     }
 
     [Fact]
-    public async Task What_is_written_is_read()
+    public async Task Written_entries_are_read_back_unchanged()
     {
         var large = new byte[RecordLimits.MaxValueBytes];
         new Random(5).NextBytes(large);
@@ -50,7 +50,7 @@ public sealed class EntryFileSpecs : IDisposable
     }
 
     [Fact]
-    public async Task No_entries_are_a_file_too()
+    public async Task An_export_without_entries_is_a_valid_file()
     {
         await WriteAsync();
 
@@ -111,7 +111,7 @@ public sealed class EntryFileSpecs : IDisposable
     [InlineData("clusteractors-entries=2&partitions=1&sections=1&date=2026-01-02T12:00:00Z\nx\n", "byte 74: expected the first line of a store;")]
     [InlineData("clusteractors-skipped=w\n", "byte 0: an export file begins with a line like")]
     [InlineData("clusteractors-entries=1&origin=w&point=1.1.1&date=2026-01-02T12:00:00Z\n", "byte 71: the file is truncated; export it again.")]
-    public async Task What_is_wrong_with_a_file_is_told_with_its_place(string content, string sentence)
+    public async Task An_invalid_file_is_reported_with_the_cause_and_the_byte_offset(string content, string sentence)
     {
         await File.WriteAllTextAsync(FilePath, content);
         var console = new CapturedConsole();
@@ -122,7 +122,7 @@ public sealed class EntryFileSpecs : IDisposable
     }
 
     [Fact]
-    public async Task A_file_that_is_not_completed_leaves_nothing_and_one_that_is_there_stays()
+    public async Task An_incomplete_export_leaves_no_file_and_an_existing_file_is_not_overwritten()
     {
         await using (var writer = EntryFileWriter.Create(FilePath))
         {

@@ -13,7 +13,7 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
     [SkippableTheory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task Disks_of_a_worker_and_of_a_manager_that_go_back_in_time_lose_no_write(int voters)
+    public async Task No_write_is_lost_when_the_disk_of_a_worker_or_manager_reverts_to_a_snapshot(int voters)
     {
         Requires.Linux("signals");
         await using var fleet = new IncidentFleet(output, workers: 3, voters);
@@ -45,7 +45,7 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
-    public async Task Of_two_workers_the_one_with_an_old_disk_waits_for_the_other()
+    public async Task A_worker_with_an_outdated_disk_waits_for_the_only_other_worker()
     {
         Requires.Linux("signals");
         await using var fleet = new IncidentFleet(output, workers: 2, voters: 1);
@@ -143,7 +143,7 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
     [SkippableTheory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task One_cut_link_leaves_the_store_writable_through_the_workers_that_reach_the_leader(int voters)
+    public async Task A_single_cut_link_leaves_the_store_writable_through_the_workers_that_reach_the_leader(int voters)
     {
         Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
         await using var network = await IsolatedNetwork.CreateAsync(3);

@@ -7,7 +7,7 @@ namespace ClusterActors.Node.Tests.Processes.Data.FleetStore;
 public sealed class ReplacementSpecs(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Every_worker_is_replaced_and_then_one_is_killed_with_its_disk()
+    public async Task No_write_is_lost_when_every_worker_is_replaced_and_one_then_loses_its_disk()
     {
         await using var fleet = new StoreFleet(output);
         var manager = fleet.Add("manager", role: 2);

@@ -14,7 +14,7 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     private static readonly LoadShape Light = new() { Clients = 1, Burst = 2, Lengths = [40, 300] };
 
     [SkippableFact]
-    public async Task The_local_stores_open_whole_and_the_fleet_store_works_afterwards()
+    public async Task An_upgrade_keeps_the_local_stores_intact_and_the_fleet_store_works_afterwards()
     {
         var previous = PreviousOrSkip();
         await using var fleet = new StoreFleet(output) { Handler = "data" };
@@ -60,7 +60,7 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     [SkippableTheory]
     [InlineData(0)] // the only manager is upgraded first
     [InlineData(1)] // and last
-    public async Task The_fleet_store_serves_throughout_and_gains_its_third_copy(int first)
+    public async Task The_fleet_store_serves_throughout_an_upgrade_and_gains_a_second_replica(int first)
     {
         var previous = PreviousOrSkip();
         await using var fleet = new IncidentFleet(output, workers: 3, voters: 1);
