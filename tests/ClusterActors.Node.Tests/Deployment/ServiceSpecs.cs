@@ -69,7 +69,7 @@ public sealed class ServiceSpecs : IDisposable
             "clustersRole=1", "port=0", "clustersPort=0", $"clustersServer=127.0.0.1:{FreePort.Next()}", "akkaMember=off", "worker.handler=data", $"http.port={http}"]));
 
         Assert.StartsWith("READY=1\nSTATUS=Not ready yet: ", await ReceiveAsync(systemd, "READY"), StringComparison.Ordinal);
-        await Fleet.HoldsAsync(async () => await new CapturedConsole().RunAsync("health", "--live", "--set", $"http.port={http}") == 0, () => $"the node is live\n{node.Output}");
+        await Fleet.HoldsAsync(async () => await CapturedConsole.WithRealTime().RunAsync("health", "--live", "--set", $"http.port={http}") == 0, () => $"the node is live\n{node.Output}");
     }
 
     [SkippableTheory]
@@ -124,7 +124,7 @@ public sealed class ServiceSpecs : IDisposable
 
         await using var node = await NodeProcess.RunToolAsync("env", NodeProcess.Root, [.. environment, .. Instruction("CMD")]);
         await Fleet.SeesAsync(node.Manager, "one", ServerState.Up);
-        Assert.Equal(0, await new CapturedConsole().RunAsync("drain", "one", "--manager", node.Manager.ToString()));
+        Assert.Equal(0, await CapturedConsole.WithRealTime().RunAsync("drain", "one", "--manager", node.Manager.ToString()));
 
         // The first request starts the web server, which can outlast the check's timeout on a busy machine.
         await Fleet.HoldsAsync(async () => await RunAsync(check) == (0, "ok\n"), () => $"the node is live\n{node.Output}");
@@ -142,7 +142,7 @@ public sealed class ServiceSpecs : IDisposable
 
         static async Task<string> FailureAsync(params string[] arguments)
         {
-            var console = new CapturedConsole();
+            var console = CapturedConsole.WithRealTime();
             Assert.Equal(1, await console.RunAsync(["health", .. arguments]));
             return console.Errors;
         }
@@ -157,9 +157,9 @@ public sealed class ServiceSpecs : IDisposable
         var port = ((IPEndPoint)listener.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
         string[] check = ["health", "--live", "--set", "http.enabled=off", "--set", $"{closed}={FreePort.Next()}", "--set", $"{open}={port}"];
 
-        Assert.Equal(1, await new CapturedConsole().RunAsync(check));
+        Assert.Equal(1, await CapturedConsole.WithRealTime().RunAsync(check));
         listener.Start();
-        Assert.Equal(0, await new CapturedConsole().RunAsync(check));
+        Assert.Equal(0, await CapturedConsole.WithRealTime().RunAsync(check));
     }
 
     private static string[] Instruction(string start) => JsonSerializer.Deserialize<string[]>(

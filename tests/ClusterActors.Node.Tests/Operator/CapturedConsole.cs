@@ -13,7 +13,7 @@ internal sealed class CapturedConsole
     private readonly StringBuilder _out = new();
     private readonly StringBuilder _error = new();
 
-    public CapturedConsole(int width = 120)
+    public CapturedConsole(int width = 120, TimeProvider? time = null)
     {
         var console = AnsiConsole.Create(new AnsiConsoleSettings
         {
@@ -25,7 +25,7 @@ internal sealed class CapturedConsole
         console.Profile.Width = width;
         console.Profile.Capabilities.Unicode = true;
         Time.SetUtcNow(new DateTimeOffset(2026, 1, 2, 12, 0, 0, TimeSpan.Zero));
-        Console = new OperatorConsole(console, WriterTo(_error), Time) { WatchInterval = TimeSpan.Zero, By = "alice@ops-1" };
+        Console = new OperatorConsole(console, WriterTo(_error), time ?? Time) { WatchInterval = TimeSpan.Zero, By = "alice@ops-1" };
     }
 
     public OperatorConsole Console { get; init; }
@@ -53,6 +53,9 @@ internal sealed class CapturedConsole
 
     /// <summary>The lines of the output without the blanks that pad them.</summary>
     public IReadOnlyList<string> Lines => [.. Output.Split('\n').Select(line => line.TrimEnd())];
+
+    /// <summary>Returns a console for real nodes. On the fake clock, a command that retries, as during an election, would wait forever.</summary>
+    public static CapturedConsole WithRealTime(int width = 120) => new(width, TimeProvider.System);
 
     public Task<int> RunAsync(params string[] args) => RunAsync(CancellationToken.None, args);
 

@@ -44,7 +44,7 @@ public static class CommandSpecs
         /// <summary>Calls the console, which must say these words and end so.</summary>
         public async Task<string> CallAsync(int exitCode, string words, params IEnumerable<string> call)
         {
-            var console = new CapturedConsole(width: 500);
+            var console = CapturedConsole.WithRealTime(width: 500);
             var ended = await console.RunAsync([.. call, "--manager", Manager.Manager.ToString()]);
             var output = console.Output + console.Errors;
             Assert.True(output.Contains(words, StringComparison.Ordinal), $"\"{words}\" is not in: {output}");

@@ -8,7 +8,7 @@ public static class ExchangeSpecs
 {
     private static async Task<(int Code, CapturedConsole Console)> OrderAsync(NodeProcess manager, params string[] arguments)
     {
-        var console = new CapturedConsole();
+        var console = CapturedConsole.WithRealTime();
         return (await console.RunAsync(["exchange", .. arguments, "--manager", manager.Manager.ToString()]), console);
     }
 

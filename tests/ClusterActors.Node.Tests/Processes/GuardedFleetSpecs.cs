@@ -41,7 +41,7 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
 
     private async Task<(int Code, CapturedConsole Console)> CallAsync(params string[] arguments)
     {
-        var console = new CapturedConsole();
+        var console = CapturedConsole.WithRealTime();
         return (await console.RunAsync([.. arguments, "--manager", fleet.Manager.Manager.ToString()]), console);
     }
 

@@ -107,8 +107,8 @@ public sealed class MoveClientsSpecs : IAsyncLifetime
 
     private async Task<(int Code, string Output)> RunAsync(CancellationToken cancellation, params string[] arguments)
     {
-        var captured = new CapturedConsole();
-        var console = captured.Console with { Time = TimeProvider.System, WatchInterval = TimeSpan.FromMilliseconds(100) };
+        var captured = CapturedConsole.WithRealTime();
+        var console = captured.Console with { WatchInterval = TimeSpan.FromMilliseconds(100) };
         var code = await Node.Operator.CommandLine.RunAsync([.. arguments, "--manager", Manager.ToString()], console, (_, _) => throw new InvalidOperationException(), cancellation);
         return (code, captured.Output + captured.Errors);
     }

@@ -44,8 +44,8 @@ public sealed class RolloutSpecs
         // The command only leaves a request, so the rollout must itself notice the restart.
         async Task<(int Code, string Output)> RolloutAsync(params string[] arguments)
         {
-            var captured = new CapturedConsole(width: 200);
-            var console = captured.Console with { Time = TimeProvider.System, WatchInterval = TimeSpan.FromMilliseconds(300) };
+            var captured = CapturedConsole.WithRealTime(width: 200);
+            var console = captured.Console with { WatchInterval = TimeSpan.FromMilliseconds(300) };
             var run = Node.Operator.CommandLine.RunAsync(
                 ["rollout", "--timeout", "100s", "--manager", fleet.Addresses[0].ToString(), .. arguments], console, (_, _) => throw new InvalidOperationException(), CancellationToken.None);
             while (await Task.WhenAny(run, Task.Delay(50)) != run)

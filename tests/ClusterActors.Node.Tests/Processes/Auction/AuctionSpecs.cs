@@ -95,7 +95,7 @@ public sealed class AuctionSpecs
 
         async Task<string> RunAsync(params string[] arguments)
         {
-            var console = new CapturedConsole();
+            var console = CapturedConsole.WithRealTime();
             Assert.True(await console.RunAsync([.. arguments, "--manager", auction.Manager]) == 0, console.Errors);
             return console.Output;
         }
@@ -113,10 +113,10 @@ public sealed class AuctionSpecs
         foreach (var tab in tabs)
             await tab.RunAsync($"({RecordNotices}, {KeepBidding})");
 
-        var captured = new CapturedConsole(width: 200);
+        var captured = CapturedConsole.WithRealTime(width: 200);
         var code = await Node.Operator.CommandLine.RunAsync(
             ["rollout", "--skip", "manager", "--manager", auction.Manager, "--", "sh", "-c", "echo restart $1 > \"$0\"", auction.Input, "{node}"],
-            captured.Console with { Time = TimeProvider.System, WatchInterval = TimeSpan.FromMilliseconds(300) },
+            captured.Console with { WatchInterval = TimeSpan.FromMilliseconds(300) },
             (_, _) => throw new InvalidOperationException(),
             CancellationToken.None);
         Assert.True(code == 0 && captured.Output.Contains("node 2 of 2", StringComparison.Ordinal), captured.Output + captured.Errors);

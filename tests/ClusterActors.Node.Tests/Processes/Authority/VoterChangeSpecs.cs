@@ -78,10 +78,10 @@ public sealed class VoterChangeSpecs(ITestOutputHelper output)
     /// <summary>Runs a command. One that must succeed is repeated, as the manual says, if a busy machine lets it time out.</summary>
     private static async Task<string> RunAsync(VotingFleet fleet, int exitCode, params string[] arguments)
     {
-        var console = new CapturedConsole();
+        var console = CapturedConsole.WithRealTime();
         string[] managers = [.. fleet.Managers.Where(manager => manager.IsAwake).SelectMany(manager => new[] { "--manager", manager.Address.ToString() })];
         await Fleet.HoldsAsync(
-            async () => await (console = new CapturedConsole()).RunAsync([.. arguments, .. managers]) == exitCode,
+            async () => await (console = CapturedConsole.WithRealTime()).RunAsync([.. arguments, .. managers]) == exitCode,
             () => $"{string.Join(' ', arguments)} exits with {exitCode}: {console.Output}{console.Errors}\n{string.Join("\n\n", fleet.Managers.Select(manager => manager.Output))}");
         return string.Join(' ', (console.Output + console.Errors).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
     }

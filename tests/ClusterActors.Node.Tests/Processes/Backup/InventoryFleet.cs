@@ -54,8 +54,8 @@ internal static class InventoryFleet
     /// <summary>Runs an operator's command in this process, with the real clock.</summary>
     public static async Task<(int Code, string Output)> RunAsync(this DataFleet fleet, params string[] arguments)
     {
-        var captured = new CapturedConsole(width: 400);
-        var console = captured.Console with { Time = TimeProvider.System, WatchInterval = TimeSpan.FromMilliseconds(100) };
+        var captured = CapturedConsole.WithRealTime(width: 400);
+        var console = captured.Console with { WatchInterval = TimeSpan.FromMilliseconds(100) };
         using var limit = new CancellationTokenSource(TestSupport.Eventually.Limit);
         var code = await Node.Operator.CommandLine.RunAsync(
             [.. arguments, "--manager", fleet.Manager.Address.ToString()], console, (_, _) => throw new InvalidOperationException(), limit.Token);

@@ -124,7 +124,7 @@ public sealed class ReloadSpecs(ReloadSpecs.Nodes nodes) : IClassFixture<ReloadS
     {
         nodes.Configure("manager", "links.maxCount = 77");
         nodes.Configure("worker", "worker.maxClientCount = 1\nworker.limits.burst = soon");
-        var console = new CapturedConsole();
+        var console = CapturedConsole.WithRealTime();
 
         Assert.Equal(ExitCodes.Configuration, await console.RunAsync("reload", "--manager", nodes.Manager.Manager.ToString()));
 
@@ -153,7 +153,7 @@ public sealed class ReloadSpecs(ReloadSpecs.Nodes nodes) : IClassFixture<ReloadS
     [SkippableFact]
     public async Task An_unknown_node_is_named()
     {
-        var console = new CapturedConsole();
+        var console = CapturedConsole.WithRealTime();
 
         Assert.Equal(ExitCodes.Failed, await console.RunAsync("reload", "wroker", "--manager", nodes.Manager.Manager.ToString()));
 
@@ -207,7 +207,7 @@ public sealed class ReloadSpecs(ReloadSpecs.Nodes nodes) : IClassFixture<ReloadS
 
     private async Task<CapturedConsole> ReloadAsync(params string[] arguments)
     {
-        var console = new CapturedConsole();
+        var console = CapturedConsole.WithRealTime();
         var code = await console.RunAsync(["reload", .. arguments, "--manager", nodes.Manager.Manager.ToString()]);
         Assert.True(code == ExitCodes.Success, console.Errors);
         return console;

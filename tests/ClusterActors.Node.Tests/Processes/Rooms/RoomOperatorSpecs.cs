@@ -56,7 +56,7 @@ public sealed class RoomOperatorSpecs
 
         async Task<(string Output, string Errors)> RunAsync(int exitCode, params string[] arguments)
         {
-            var console = new CapturedConsole();
+            var console = CapturedConsole.WithRealTime();
             var actual = await console.RunAsync(["rooms", .. arguments, "--manager", fleet["m"].Address.ToString()]);
             Assert.True(actual == exitCode, $"exit code {actual}: {console.Output}{console.Errors}");
             return (console.Output, console.Errors);

@@ -102,8 +102,14 @@ internal sealed class IncidentFleet : IAsyncDisposable
         return data!;
     }
 
-    public Task LogsAsync(FleetMember node, string text) =>
-        Fleet.HoldsAsync(() => Task.FromResult(node.Newest.Contains(text, StringComparison.Ordinal)), () => $"{node.Node} logs '{text}'\n{Store.Context()}");
+    /// <summary>Waits until a node logs a text, and repeats an action until then.</summary>
+    public Task LogsAsync(FleetMember node, string text, Action? meanwhile = null) => Fleet.HoldsAsync(
+        () =>
+        {
+            meanwhile?.Invoke();
+            return Task.FromResult(node.Newest.Contains(text, StringComparison.Ordinal));
+        },
+        () => $"{node.Node} logs '{text}'\n{Store.Context()}");
 
     public ValueTask DisposeAsync() => Store.DisposeAsync();
 }

@@ -123,8 +123,8 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
         (fleet[2].Outer, fleet[2].Folder) = (disk.Within, disk.Path);
         await fleet.StartAsync();
 
-        disk.Fill(4 << 20);
-        await fleet.LogsAsync(fleet[2], "is full");
+        // The worker may still be deleting the files of partitions that have just moved, which frees space again.
+        await fleet.LogsAsync(fleet[2], "is full", meanwhile: () => disk.Fill(4 << 20));
         await fleet.WriteAsync(fleet[0], "second");
         disk.Free();
         await fleet.IsWholeAsync();
