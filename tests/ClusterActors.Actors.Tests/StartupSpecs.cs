@@ -68,11 +68,10 @@ public sealed class StartupSpecs
         Assert.Contains($":{other.Port}: the port is in use", failure.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task A_server_on_a_non_loopback_host_accepts_IPv4_and_IPv6_clients()
     {
-        if (!Socket.OSSupportsIPv6)
-            return;
+        Skip.IfNot(Socket.OSSupportsIPv6, "needs IPv6");
         await using var node = await TestNode.StartAsync("clustersSwitch = 0, host = \"10.11.12.13\", worker.handler = echo");
         foreach (var address in (IPAddress[])[IPAddress.Loopback, IPAddress.IPv6Loopback])
         {

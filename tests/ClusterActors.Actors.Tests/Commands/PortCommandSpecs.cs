@@ -52,11 +52,10 @@ public sealed class PortCommandSpecs
         }
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task An_opened_port_accepts_IPv4_and_IPv6_clients_with_bind_any()
     {
-        if (!Socket.OSSupportsIPv6)
-            return;
+        Skip.IfNot(Socket.OSSupportsIPv6, "needs IPv6");
         await using var worker = await CommandedWorker.StartAsync("bind = any, worker.handler = echo");
         var port = FreePort.Next();
         await worker.DoAsync($"action=7&port={port}");

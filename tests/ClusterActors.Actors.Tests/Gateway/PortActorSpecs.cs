@@ -69,8 +69,7 @@ public sealed class PortActorSpecs : TestKit
     public void A_port_that_needs_privileges_is_out_of_range()
     {
         Requires.Linux("privileged ports");
-        if (Environment.IsPrivilegedProcess)
-            return;
+        Skip.If(Environment.IsPrivilegedProcess, "root may open every port");
         var io = Sys.ActorOf(IoActor.Props(_loops, 1, PollEngine.Auto, TimeProvider.System), "io");
 
         Start(io, 81);

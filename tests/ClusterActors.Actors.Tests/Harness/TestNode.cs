@@ -6,6 +6,7 @@ using Akka.Event;
 using Akka.Hosting;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Actors.Worker.Ports;
 using ClusterActors.TestSupport;
@@ -65,12 +66,14 @@ internal sealed class TestNode : IAsyncDisposable
     /// <param name="time">A clock that stands still unless it is advanced; authority has its own.</param>
     /// <param name="prepare">Puts files where the node will look for them.</param>
     /// <param name="services">Registers services in the host.</param>
+    /// <param name="feature">A feature to add to the built-in ones.</param>
     public static async Task<TestNode> StartAsync(
         string hocon = "",
         IBusinessHandler? handler = null,
         FakeTimeProvider? time = null,
         Action<NodeSettings>? prepare = null,
-        Action<IServiceCollection>? services = null)
+        Action<IServiceCollection>? services = null,
+        INodeFeature? feature = null)
     {
         var files = new TemporaryFiles();
         try
@@ -81,7 +84,7 @@ internal sealed class TestNode : IAsyncDisposable
                     .WithFallback(ConfigurationFactory.ParseString(Basis)),
                 "test");
             prepare?.Invoke(settings);
-            return await StartAsync(settings, handler, time, files, services);
+            return await StartAsync(settings, handler, time, files, services, feature);
         }
         catch
         {
@@ -91,13 +94,13 @@ internal sealed class TestNode : IAsyncDisposable
     }
 
     private static async Task<TestNode> StartAsync(
-        NodeSettings settings, IBusinessHandler? handler, FakeTimeProvider? time, TemporaryFiles files, Action<IServiceCollection>? services)
+        NodeSettings settings, IBusinessHandler? handler, FakeTimeProvider? time, TemporaryFiles files, Action<IServiceCollection>? services, INodeFeature? feature)
     {
         var startup = new Startup(settings.ClustersSwitch, settings.Ports.Count);
         var log = new ConcurrentQueue<string>();
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         services?.Invoke(builder.Services);
-        builder.Services.AddAkka("test", akka => akka
+        builder.Services.AddAkka("test", akka => (feature is null ? akka : akka.AddNodeFeature(feature))
             .WithActors((system, _) => KeepLog((ExtendedActorSystem)system, log))
             .AddClusterActors(settings, startup, handler, time)
             .AddHocon(ConfigurationFactory.ParseString(Quiet), HoconAddMode.Prepend));

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Actors.Tests.Hosting;
 
@@ -40,5 +42,14 @@ public class WakeUpEventSpecs
     }
 
     [Fact]
-    public void Wait_returns_after_its_timeout_without_a_signal() => _bell.Wait(() => true, TimeSpan.FromMicroseconds(10));
+    public async Task Wait_without_a_signal_sleeps_until_its_timeout_and_then_returns()
+    {
+        var timeout = TimeSpan.FromMilliseconds(50);
+        var start = Stopwatch.GetTimestamp();
+
+        await Task.Run(() => _bell.Wait(() => true, timeout)).WaitAsync(Eventually.Limit);
+
+        // The timers of Windows can fire one tick early.
+        Assert.InRange(Stopwatch.GetElapsedTime(start), timeout / 2, Eventually.Limit);
+    }
 }

@@ -83,6 +83,9 @@ public static class MembershipActorSpecs
 
             other.Join(Akka.Cluster.Cluster.Get(Sys).SelfAddress);
             await Hears(new MemberReachable("other"));
+
+            // A member that has not yet received its welcome ignores the request to leave.
+            await Eventually.HoldsAsync(() => other.SelfMember.Status == Akka.Cluster.MemberStatus.Up, "the other member knows that it is up");
             other.Leave(other.SelfAddress);
 
             await Hears(new MemberLeaving("other"));

@@ -57,7 +57,7 @@ public class FrameReaderSpecs
         }
     }
 
-    public class What_a_caller_must_hold
+    public class Buffer_size_needed
     {
         [Theory]
         [InlineData("", 0)] // no frame has begun

@@ -19,12 +19,12 @@ public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
 
     public sealed class With_sockets() : TlsSpecs(PollEngine.Sockets);
 
-    public sealed class With_epoll_where_everybody_may_dial() : TlsSpecs(PollEngine.Epoll)
+    public sealed class With_epoll_and_a_public_certificate() : TlsSpecs(PollEngine.Epoll)
     {
         protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
     }
 
-    public sealed class With_sockets_where_everybody_may_dial() : TlsSpecs(PollEngine.Sockets)
+    public sealed class With_sockets_and_a_public_certificate() : TlsSpecs(PollEngine.Sockets)
     {
         protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
     }

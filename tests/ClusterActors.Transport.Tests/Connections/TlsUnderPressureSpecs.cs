@@ -15,12 +15,12 @@ public abstract class TlsUnderPressureSpecs(PollEngine engine) : TlsContract(eng
 
     public sealed class With_sockets() : TlsUnderPressureSpecs(PollEngine.Sockets);
 
-    public sealed class With_epoll_where_everybody_may_dial() : TlsUnderPressureSpecs(PollEngine.Epoll)
+    public sealed class With_epoll_and_a_public_certificate() : TlsUnderPressureSpecs(PollEngine.Epoll)
     {
         protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
     }
 
-    public sealed class With_sockets_where_everybody_may_dial() : TlsUnderPressureSpecs(PollEngine.Sockets)
+    public sealed class With_sockets_and_a_public_certificate() : TlsUnderPressureSpecs(PollEngine.Sockets)
     {
         protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
     }

@@ -50,8 +50,10 @@ public sealed partial class MonitoringFilesSpecs
     public async Task Every_alert_is_documented()
     {
         var manual = await ReadAsync("docs/operate/monitor.md");
+        var alerts = Alerts().Matches(await ReadAsync("monitoring/alerts.yml"));
 
-        Assert.All(Alerts().Matches(await ReadAsync("monitoring/alerts.yml")), alert => Assert.Contains($"`{alert.Groups["name"].Value}`", manual, StringComparison.Ordinal));
+        Assert.NotEmpty(alerts);
+        Assert.All(alerts, alert => Assert.Contains($"`{alert.Groups["name"].Value}`", manual, StringComparison.Ordinal));
     }
 
     private static IEnumerable<string> PrometheusNames(Instrument instrument)

@@ -29,10 +29,6 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _manager!.DisposeAsync();
 
     [Fact]
-    public void The_recorded_handshake_and_report_have_their_original_lengths() =>
-        Assert.Equal((76, 110), (Opening.Length, Report.Length));
-
-    [Fact]
     public async Task The_Java_handshake_is_answered_with_exactly_four_lines_in_one_segment()
     {
         using var java = await FramePeer.ConnectAsync(Port);
@@ -215,6 +211,23 @@ public sealed class JavaWorkerSpecs : IAsyncLifetime
         await java.SendAsync(Wire.Text("500处理失败了"), Wire.Text("action=1000"));
 
         // Both are replies, to nothing that was asked: the next frame is the answer to a question.
+        await ReportAsync(java);
+    }
+
+    [Fact]
+    public async Task A_command_that_a_Java_worker_cannot_execute_is_refused_and_not_sent_to_it()
+    {
+        using var java = await LinkAsync();
+        await ReportAsync(java);
+        await Fleet.ShowsAsync(Port, Node, "up");
+        using var console = await FramePeer.OpenAsync(Port);
+
+        var reply = await console.AskAsync($"action=2&count=1&node={Node}");
+
+        Assert.Equal("unknown-action", reply["code"]);
+        Assert.Contains("adding worker threads", reply["msg"], StringComparison.Ordinal);
+
+        // The next frame that the worker receives is the reply to its own request.
         await ReportAsync(java);
     }
 

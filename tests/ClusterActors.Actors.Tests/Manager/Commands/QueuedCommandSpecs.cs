@@ -112,7 +112,7 @@ public class QueuedCommandSpecs
         }
     }
 
-    public class That_cannot_be_sent
+    public class A_command_that_cannot_be_sent
     {
         private readonly ManagerDriver _manager = new();
 
