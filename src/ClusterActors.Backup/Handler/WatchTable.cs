@@ -1,7 +1,7 @@
-using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Data;
+using Watchers = System.Collections.Immutable.ImmutableDictionary<ClusterActors.Actors.Worker.IClient, ClusterActors.Actors.Worker.MessageKind>;
 
 namespace ClusterActors.Actors.Data;
 
@@ -13,22 +13,10 @@ namespace ClusterActors.Actors.Data;
 /// <param name="origin">The origin to name in pushes; null for the local store.</param>
 internal sealed class WatchTable(string? origin = null) : IDataListener
 {
-    private sealed class Watchers
-    {
-        private volatile ImmutableDictionary<IClient, MessageKind> _clients = ImmutableDictionary<IClient, MessageKind>.Empty;
-
-        public ImmutableDictionary<IClient, MessageKind> Clients
-        {
-            get => _clients;
-            set => _clients = value;
-        }
-    }
-
     public const byte KeyMark = (byte)'=';
     public const byte PrefixMark = (byte)'*';
 
     private readonly WatchedNames<Watchers> _watchers = new();
-    private readonly Lock _changing = new();
     private readonly HashSet<IClient> _notified = [];
     private int _count;
 
@@ -42,28 +30,18 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
     /// <param name="name">From <see cref="NameOf"/>.</param>
     /// <param name="client">The watching client.</param>
     /// <param name="kind">The message kind of pushes.</param>
-    public void Add(byte[] name, IClient client, MessageKind kind)
+    /// <param name="isNew">False if the client already has this watch.</param>
+    public void Add(byte[] name, IClient client, MessageKind kind, bool isNew)
     {
-        lock (_changing)
-        {
-            var watchers = _watchers.Find(name) ?? new Watchers();
-            _count += watchers.Clients.ContainsKey(client) ? 0 : 1;
-            watchers.Clients = watchers.Clients.SetItem(client, kind);
-            _watchers.Add(name, watchers);
-        }
+        Interlocked.Add(ref _count, isNew ? 1 : 0);
+        _watchers.Update(name, watchers => (watchers ?? Watchers.Empty).SetItem(client, kind));
     }
 
     /// <summary>Removes a watch that was added.</summary>
     public void Remove(byte[] name, IClient client)
     {
-        lock (_changing)
-        {
-            var watchers = _watchers.Find(name)!;
-            _count--;
-            watchers.Clients = watchers.Clients.Remove(client);
-            if (watchers.Clients.IsEmpty)
-                _watchers.Remove(name);
-        }
+        _watchers.Update(name, watchers => watchers?.Remove(client) is { IsEmpty: false } others ? others : null);
+        Interlocked.Decrement(ref _count);
     }
 
     /// <inheritdoc/>
@@ -76,7 +54,7 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
     /// <inheritdoc/>
     public void Ended(string why)
     {
-        foreach (var client in _watchers.Values.SelectMany(watchers => watchers.Clients.Keys).Distinct())
+        foreach (var client in _watchers.Values.SelectMany(watchers => watchers.Keys).Distinct())
             client.Close(why);
     }
 
@@ -86,7 +64,7 @@ internal sealed class WatchTable(string? origin = null) : IDataListener
         byte[]? text = null, binary = null;
         foreach (var watchers in found)
         {
-            foreach (var (client, kind) in watchers.Clients)
+            foreach (var (client, kind) in watchers)
             {
                 // Push once, even if several watches of the client match.
                 if (found.Count > 1 && !_notified.Add(client))
@@ -126,8 +104,7 @@ internal sealed class ClientWatches(IClient client, WatchTable table)
         var watched = WatchTable.NameOf(name, isPrefix);
         if (_names.Count >= MaxWatches && !_names.Contains(watched))
             return false;
-        _names.Add(watched);
-        table.Add(watched, client, kind);
+        table.Add(watched, client, kind, isNew: _names.Add(watched));
         return true;
     }
 

@@ -6,35 +6,46 @@ namespace ClusterActors.Actors.Data;
 
 /// <summary>
 /// Finds the watched keys and prefixes that match a key, with one lookup per prefix length in use. Names come from
-/// <see cref="WatchTable.NameOf"/>. One thread at a time changes it, and any thread searches.
+/// <see cref="WatchTable.NameOf"/>. Thread-safe.
 /// </summary>
 internal sealed class WatchedNames<T>
     where T : class
 {
     private readonly ConcurrentDictionary<byte[], T> _values = new(BytesComparer.Instance);
-    private volatile ImmutableDictionary<int, int> _prefixLengths = ImmutableDictionary<int, int>.Empty;
-    private volatile int _count;
+    private ImmutableDictionary<int, int> _prefixLengths = ImmutableDictionary<int, int>.Empty;
+    private int _count;
 
     public ICollection<T> Values => _values.Values;
 
     public T? Find(byte[] name) => _values.GetValueOrDefault(name);
 
-    public void Add(byte[] name, T value)
-    {
-        if (_values.TryAdd(name, value))
-            Count(name, 1);
-    }
+    public void Add(byte[] name, T value) => Update(name, present => present ?? value);
 
-    public void Remove(byte[] name)
+    public void Remove(byte[] name) => Update(name, static _ => null);
+
+    /// <summary>Replaces the value of a name, where null means none. <paramref name="change"/> may be called several times.</summary>
+    public void Update(byte[] name, Func<T?, T?> change)
     {
-        if (_values.TryRemove(name, out _))
-            Count(name, -1);
+        // Count first: lookups would miss a name that exists but is not counted.
+        Count(name, 1);
+        while (true)
+        {
+            var before = Find(name);
+            var after = change(before);
+            var isDone = before is null ? after is null || _values.TryAdd(name, after)
+                : after is null ? _values.TryRemove(KeyValuePair.Create(name, before))
+                : _values.TryUpdate(name, after, before);
+            if (!isDone)
+                continue;
+            Count(name, (after is null ? -1 : 0) - (before is null ? 0 : 1));
+            return;
+        }
     }
 
     /// <summary>Returns the values of all names that match a key; null if there are none.</summary>
     public List<T>? Matching(ReadOnlySpan<byte> key)
     {
-        if (_count == 0 || key.Length > DataLimits.MaxKeyBytes)
+        if (Volatile.Read(ref _count) == 0 || key.Length > DataLimits.MaxKeyBytes)
             return null;
         var values = _values.GetAlternateLookup<ReadOnlySpan<byte>>();
         Span<byte> name = stackalloc byte[1 + key.Length];
@@ -42,7 +53,7 @@ internal sealed class WatchedNames<T>
         name[0] = WatchTable.KeyMark;
         List<T>? found = values.TryGetValue(name, out var exact) ? [exact] : null;
         name[0] = WatchTable.PrefixMark;
-        foreach (var (length, _) in _prefixLengths)
+        foreach (var (length, _) in Volatile.Read(ref _prefixLengths))
         {
             if (length <= name.Length && values.TryGetValue(name[..length], out var value))
                 (found ??= []).Add(value);
@@ -53,10 +64,11 @@ internal sealed class WatchedNames<T>
 
     private void Count(byte[] name, int change)
     {
-        _count += change;
-        if (name[0] != WatchTable.PrefixMark)
-            return;
-        var count = _prefixLengths.GetValueOrDefault(name.Length) + change;
-        _prefixLengths = count == 0 ? _prefixLengths.Remove(name.Length) : _prefixLengths.SetItem(name.Length, count);
+        Interlocked.Add(ref _count, change);
+        if (name[0] == WatchTable.PrefixMark)
+        {
+            ImmutableInterlocked.Update(ref _prefixLengths, lengths =>
+                lengths.GetValueOrDefault(name.Length) + change is > 0 and var count ? lengths.SetItem(name.Length, count) : lengths.Remove(name.Length));
+        }
     }
 }
