@@ -95,23 +95,31 @@ public static class NodeRegistration
         services.TryAddSingleton(provider => NodeOf(provider).Get<IDataOrigins>());
         services.TryAddSingleton(provider => NodeOf(provider).Get<UseFleetStore>()());
         return services;
-
-        static NodeContext NodeOf(IServiceProvider provider) =>
-            NodeContext.Of(provider.GetService<HostedNode>()?.System ?? provider.GetRequiredService<ActorSystem>());
     }
 
-    private static AkkaConfigurationBuilder AddToHost(
+    /// <summary>Returns the node of a host. It may not have started yet.</summary>
+    /// <exception cref="InvalidOperationException">The host has no node.</exception>
+    internal static NodeContext NodeOf(IServiceProvider provider) => NodeContext.Of(
+        provider.GetService<HostedNode>()?.System ?? provider.GetService<ActorSystem>()
+        ?? throw new InvalidOperationException("This application has no ClusterActors node. Call builder.Services.AddClusterActors()."));
+
+    internal static AkkaConfigurationBuilder AddToHost(
         this AkkaConfigurationBuilder builder, LoadedConfiguration configuration, HandlerSource? handler)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         var settings = configuration.Settings;
-        var startup = new Startup(settings.ClustersSwitch, settings.Ports.Count);
+
+        // A node without any port would count as ready before it has started, and could then no longer fail.
+        var hasPorts = settings.ClustersSwitch || settings.Ports.Count > 0;
+        var startup = new Startup(settings.ClustersSwitch, hasPorts ? settings.Ports.Count : 1);
         return builder
             .AddHocon(HostLog, HoconAddMode.Append)
             .AddNode(settings, startup, handler, TimeProvider.System, configuration.Akka)
             .AddStartup(async (system, _) =>
             {
                 SharedSystemCheck.Run(system);
+                if (!hasPorts)
+                    startup.ExpectBusinessPorts(0);
                 var ports = await startup.Ready.ConfigureAwait(false);
                 ports.LogReady(system, settings.Node, WorkerPage.AddressOf(settings, ports));
             });

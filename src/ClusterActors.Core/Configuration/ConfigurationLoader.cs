@@ -25,20 +25,24 @@ public static class ConfigurationLoader
     /// <param name="configuration">For example <c>builder.Configuration</c>, with <c>"ClusterActors": { "port": [9090] }</c> in
     /// appsettings.json or <c>ClusterActors__port__0=9090</c> in the environment.</param>
     /// <exception cref="ConfigurationException">The configuration is invalid. The exception lists all errors.</exception>
-    public static LoadedConfiguration Load(IConfiguration configuration)
+    public static LoadedConfiguration Load(IConfiguration configuration) => Load(configuration, static (section, _, _) => section);
+
+    /// <summary>Reads the section of a host, and lets <paramref name="adjust"/> change it, given that of reference.hocon.</summary>
+    internal static LoadedConfiguration Load(IConfiguration configuration, Func<HoconSection, HoconSection, SettingsJournal, HoconSection> adjust)
     {
         ArgumentNullException.ThrowIfNull(configuration);
 
         // A provider that watches its file drops all values when the file is malformed. Reload throws instead.
-        return ConfigurationSource.Open(() => LoadSection(configuration), refresh: () => (configuration as IConfigurationRoot)?.Reload());
-    }
+        return ConfigurationSource.Open(LoadSection, refresh: () => (configuration as IConfigurationRoot)?.Reload());
 
-    private static LoadedConfiguration LoadSection(IConfiguration configuration)
-    {
-        var reference = Reference();
-        var section = HostSettings.ToSection(configuration, KnownKeys.Root, (HoconSection)reference.Members[KnownKeys.Root]);
-        var written = Reading(() => HoconResolver.Resolve(reference.With([KnownKeys.Root], section), Environment.GetEnvironmentVariable));
-        return Read(written, reference, MachineNames.Own, new SettingsJournal(), new HashSet<string>());
+        LoadedConfiguration LoadSection()
+        {
+            var (reference, journal) = (Reference(), new SettingsJournal());
+            var defaults = (HoconSection)reference.Members[KnownKeys.Root];
+            var section = adjust(HostSettings.ToSection(configuration, KnownKeys.Root, defaults), defaults, journal);
+            var written = Reading(() => HoconResolver.Resolve(reference.With([KnownKeys.Root], section), Environment.GetEnvironmentVariable));
+            return Read(written, reference, MachineNames.Own, journal, new HashSet<string>());
+        }
     }
 
     internal static LoadedConfiguration Load(

@@ -58,7 +58,7 @@ internal static class NodeSettingsReader
             Compat = CompatSettings.Read(reader.Section("compat")),
         });
 
-        NodeSettingsRules.Check(settings, reader.Refuse);
+        NodeSettingsRules.Check(settings, reader.Refuse, journal.NeedsNoPort);
         settings.Worker.Limits.Check(reader, settings.Connection.MaxMessageBytes);
         var (node, former) = settings.Node.Length > 0 ? (settings.Node, null) : DefaultNode(settings, machineName);
         return settings with

@@ -6,7 +6,7 @@ internal static class NodeSettingsRules
     /// <summary>Reports an error for a key, with the problem, the expected value and the conflicting keys.</summary>
     public delegate void Refusal(string name, string problem, string allowed, params string[] others);
 
-    public static void Check(NodeSettings settings, Refusal refuse)
+    public static void Check(NodeSettings settings, Refusal refuse, bool needsNoPort)
     {
         CheckPorts(settings, refuse);
         if (settings.ClustersSwitch)
@@ -15,7 +15,7 @@ internal static class NodeSettingsRules
         }
         else
         {
-            CheckStandalone(settings, refuse);
+            CheckStandalone(settings, refuse, needsNoPort);
         }
     }
 
@@ -98,7 +98,7 @@ internal static class NodeSettingsRules
         }
     }
 
-    private static void CheckStandalone(NodeSettings settings, Refusal refuse)
+    private static void CheckStandalone(NodeSettings settings, Refusal refuse, bool needsNoPort)
     {
         if (settings.ClustersRole == NodeRole.Manager)
         {
@@ -109,7 +109,7 @@ internal static class NodeSettingsRules
                 "clustersSwitch");
         }
 
-        if (settings.Ports.Count == 0)
+        if (settings.Ports.Count == 0 && !needsNoPort)
         {
             refuse("port", "a standalone node (clustersSwitch 0) is unreachable without a port", "at least one port", "clustersSwitch");
         }

@@ -201,6 +201,9 @@ internal sealed class SettingsJournal
     private readonly List<string> _unused = [];
     private int _refused;
 
+    /// <summary>Whether a standalone node may be without a client port, because it is inside an application.</summary>
+    public bool NeedsNoPort { get; set; }
+
     public ImmutableArray<ChangedSetting> Changed => _changed.ToImmutable();
 
     /// <summary>Variables that no substitution uses, each with its location.</summary>

@@ -14,7 +14,7 @@ internal static class DescriptorLimit
     public static void Check(NodeSettings settings, ILoggingAdapter log)
     {
         var (limit, needed) = ((long)DescriptorReserve.Allowed(), settings.Worker.MaxClientCount + OtherDescriptors);
-        if (settings.RunsWorker && limit < needed)
+        if (settings is { RunsWorker: true, Ports.Count: > 0 } && limit < needed)
         {
             log.Warning(
                 "The process may open {Limit} file descriptors, but worker.maxClientCount = {MaxClientCount} needs about {Needed}. "

@@ -1,0 +1,32 @@
+using ClusterActors.Actors;
+using ClusterActors.Actors.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace ClusterActors;
+
+/// <summary>Extension methods that make an application a node of a fleet.</summary>
+public static class ClusterActorsServices
+{
+    /// <summary>
+    /// Gives the application rooms and the fleet store, without a handler. Settings are read from the configuration section
+    /// <c>ClusterActors</c>. Without any, the application runs as a single instance.
+    /// </summary>
+    /// <remarks>
+    /// The node starts before the application's hosted services and stops after them. You can call this more than once. If you also add a
+    /// node with a handler, as with <c>AddClusterActors&lt;THandler&gt;</c>, the application uses that node.
+    /// </remarks>
+    /// <param name="services">The services of the host.</param>
+    /// <param name="configure">Sets options in code.</param>
+    public static IServiceCollection AddClusterActors(this IServiceCollection services, Action<ClusterActorsOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        services.AddOptions();
+        if (configure is not null)
+            services.Configure(configure);
+        services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton<ApplicationNode>();
+        HostedNode.Register(services);
+        return services.AddClusterActorsServices();
+    }
+}
