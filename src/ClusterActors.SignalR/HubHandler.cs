@@ -1,10 +1,12 @@
 using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
+using ClusterActors.SignalR.Kestrel;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -27,6 +29,7 @@ public class HubHandler : IAsyncBusinessHandler, IClientGate, IHubRouter
     private readonly ClientResults _results;
     private readonly LargeMessages _large;
     private readonly WorkerLifetime _lifetime;
+    private readonly KestrelHubs? _kestrel;
 
     /// <summary>Creates the handler. The container calls this.</summary>
     /// <param name="services">The services, on which <see cref="HubServices.AddHubHandler"/> was called.</param>
@@ -40,15 +43,23 @@ public class HubHandler : IAsyncBusinessHandler, IClientGate, IHubRouter
         _results = services.GetRequiredService<ClientResults>();
         _large = services.GetRequiredService<LargeMessages>();
         _lifetime = services.GetRequiredService<WorkerLifetime>();
+        _kestrel = services.GetService<KestrelHubs>();
         _gate = new HubGate(services, _routes, _sessions);
-        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IServer)) == true)
+        if (_routes.Count > 0 && services.GetService<IServiceProviderIsService>()?.IsService(typeof(IServer)) == true)
             WarnOfMiddleware(services.GetRequiredService<ILoggerFactory>().CreateLogger(MiddlewareCategory));
     }
 
     void IBusinessHandler.Start(IBusinessHost host)
     {
         _sessions.Start();
-        _ = _lifetime.StartAsync();
+        if (_kestrel is null)
+        {
+            _ = _lifetime.StartAsync();
+            return;
+        }
+
+        ((BusinessHost)host).Hosted!.IsUsed = true;
+        _kestrel.WhenMapped(() => _ = _lifetime.StartAsync());
     }
 
     ValueTask<ClientAdmission> IClientGate.AdmitAsync(ClientRequest request, CancellationToken cancellation) => _gate.AdmitAsync(request, cancellation);
@@ -78,14 +89,14 @@ public class HubHandler : IAsyncBusinessHandler, IClientGate, IHubRouter
 
     void IHubRouter.Disconnecting(IClient client, string reason) => (client.State as HubSession)?.ForbidReconnect(reason);
 
-    private string Paths => string.Join(", ", _routes.Keys.Order(StringComparer.Ordinal));
+    private string Paths => string.Join(", ", _routes.Keys.Concat(_kestrel?.Paths ?? []).Order(StringComparer.Ordinal));
 
     private void WarnOfMiddleware(ILogger log) => log.LogWarning(
         "This application's middleware neither runs for nor protects the hubs {Hubs}, because they are served on the node's client port. "
         + "Only authentication, authorization policies and hub filters apply. Move other checks there, and then set the log level of {Category} to Error",
-        Paths,
+        string.Join(", ", _routes.Keys.Order(StringComparer.Ordinal)),
         MiddlewareCategory);
 
-    private FleetHub Find(string path) => _routes.GetValueOrDefault(HubMap.Normalize(path))?.Hub
+    private FleetHub Find(string path) => _routes.GetValueOrDefault(HubMap.Normalize(path))?.Hub ?? _kestrel?.Find(path)
         ?? throw new ArgumentException($"There is no hub at {Wording.Quote(path)}. The hubs are {Paths}.");
 }

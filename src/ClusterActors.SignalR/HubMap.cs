@@ -56,7 +56,7 @@ public sealed class HubMap
         // A closed type wins over SignalR's open one, so hubs that are not mapped here keep their own manager.
         if (!_endpoints.Exists(other => other.HubType == typeof(THub)))
         {
-            _services.AddKeyedSingleton(typeof(THub), (provider, _) => FleetHub.Create<THub>(path, provider));
+            _services.AddKeyedSingleton(typeof(THub), (provider, _) => FleetHub.Create<THub>(() => path, provider));
             _services.AddSingleton<HubLifetimeManager<THub>>(provider => new FleetLifetimeManager<THub>(HubOf(provider), provider.GetRequiredService<ClientResults>()));
             _services.AddSingleton<IHubPresence<THub>>(provider => new HubPresence<THub>(HubOf(provider)));
         }

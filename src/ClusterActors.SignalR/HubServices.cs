@@ -34,10 +34,17 @@ public static class HubServices
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configure);
-        var map = services.FirstOrDefault(service => service.ServiceType == typeof(HubMap))?.ImplementationInstance as HubMap ?? new HubMap(services);
+        var map = AddShared(services);
         configure(map);
         if (map.Endpoints.Count == 0)
             throw new ArgumentException("No hub is mapped. Call hubs.MapHub<THub>(\"/path\").", nameof(configure));
+        return services;
+    }
+
+    /// <summary>Registers what the hubs of both transports need.</summary>
+    internal static HubMap AddShared(IServiceCollection services)
+    {
+        var map = services.FirstOrDefault(service => service.ServiceType == typeof(HubMap))?.ImplementationInstance as HubMap ?? new HubMap(services);
         services.AddSignalR();
         services.TryAddSingleton(map);
         services.TryAddSingleton<HubSessions>();
@@ -45,6 +52,6 @@ public static class HubServices
         services.TryAddSingleton<LargeMessages>();
         services.TryAddSingleton<ClientResults>();
         services.TryAddSingleton<HubHandler>();
-        return services;
+        return map;
     }
 }

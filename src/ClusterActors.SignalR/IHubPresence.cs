@@ -6,7 +6,7 @@ namespace ClusterActors.SignalR;
 
 /// <summary>Lists and counts the members of a hub's groups on all workers. Inject it into the hub or any other service.</summary>
 /// <remarks>Each call queries the workers that have members, and waits up to 5 seconds for them. An early call waits for the node to start.</remarks>
-/// <typeparam name="THub">A hub that is mapped with <see cref="HubMap.MapHub{THub}(string)"/>.</typeparam>
+/// <typeparam name="THub">A hub of the fleet.</typeparam>
 public interface IHubPresence<THub>
     where THub : Hub
 {
@@ -30,7 +30,7 @@ public interface IHubPresence<THub>
 }
 
 /// <summary>Queries the fleet's groups under the names of one hub.</summary>
-internal sealed class HubPresence<THub>(FleetHub hub) : IHubPresence<THub>
+internal class HubPresence<THub>(FleetHub hub) : IHubPresence<THub>
     where THub : Hub
 {
     public async Task<GroupMembers> GetMembersAsync(string groupName, CancellationToken cancellation = default)
@@ -39,14 +39,14 @@ internal sealed class HubPresence<THub>(FleetHub hub) : IHubPresence<THub>
         return await hub.Groups.WhoIsInAsync(hub.Names.OfGroup(groupName)).WaitAsync(cancellation).ConfigureAwait(false);
     }
 
-    public Task<int> CountAsync(string groupName, CancellationToken cancellation = default) => CountInAsync(hub.Names.OfGroup(groupName), cancellation);
+    public Task<int> CountAsync(string groupName, CancellationToken cancellation = default) => CountInAsync(HubRecipients.OfGroup(groupName), cancellation);
 
     public async Task<bool> IsOnlineAsync(string userId, CancellationToken cancellation = default) =>
-        await CountInAsync(hub.Names.OfUser(userId), cancellation).ConfigureAwait(false) > 0;
+        await CountInAsync(HubRecipients.OfUser(userId), cancellation).ConfigureAwait(false) > 0;
 
-    private async Task<int> CountInAsync(string group, CancellationToken cancellation)
+    private async Task<int> CountInAsync(HubRecipients group, CancellationToken cancellation)
     {
         await hub.WhenStartedAsync(cancellation).ConfigureAwait(false);
-        return (await hub.Groups.CountAsync(group).WaitAsync(cancellation).ConfigureAwait(false)).Count;
+        return (await hub.Groups.CountAsync(group.NameIn(hub.Names)).WaitAsync(cancellation).ConfigureAwait(false)).Count;
     }
 }

@@ -23,8 +23,8 @@ public static class RoomSubscriptions
         ArgumentNullException.ThrowIfNull(context);
         if (!RoomMessages.IsRoom(room.Group))
             throw new ArgumentException("A hub connection can subscribe only to a room whose type name and id together have at most 120 bytes of UTF-8.", nameof(room));
-        var session = HubSession.Of(context.Features);
-        return session.Route.Hub.Groups.AddAsync(session.ConnectionId, room.Group);
+        var session = IHubSession.Of(context.Features);
+        return session.Hub.Groups.AddAsync(session.ConnectionId, room.Group);
     }
 
     /// <summary>Ends the subscription of the calling connection. It has no effect if there is none.</summary>
@@ -34,6 +34,6 @@ public static class RoomSubscriptions
     {
         ArgumentNullException.ThrowIfNull(room);
         ArgumentNullException.ThrowIfNull(context);
-        room.Unsubscribe(HubSession.Of(context.Features).Client);
+        room.Unsubscribe(IHubSession.Of(context.Features).Client);
     }
 }

@@ -53,6 +53,9 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
     /// <summary>Sends to groups. Set before the handler starts.</summary>
     public GroupService? GroupService { get; set; }
 
+    /// <summary>The clients whose connections another server of this process holds. Set before the handler starts.</summary>
+    public HostedClients? Hosted { get; set; }
+
     /// <summary>Executes the requests of backends. Set after the handler has started.</summary>
     public PushService? Push { get; set; }
 

@@ -49,6 +49,20 @@ internal sealed class HandlerFailures(ILoggingAdapter log, string handler)
         failure, "The handler failed for an exchange with {From} ({Handler}, failure {Count} since the start)",
         from, handler, CountOne(failure));
 
+    /// <summary>Applies an encoder, if there is one. Returns null if it fails.</summary>
+    public ExchangeMessage? Encode(IMessageEncoder? encoder, ExchangeMessage message, string? group, IClient? recipient)
+    {
+        try
+        {
+            return encoder is null ? message : encoder.Encode(message, group, recipient);
+        }
+        catch (Exception failure)
+        {
+            Encoder(failure);
+            return null;
+        }
+    }
+
     /// <summary>Records a failure of an <see cref="IMessageEncoder"/>.</summary>
     public void Encoder(Exception failure) => log.Error(
         failure, "A message encoder failed, so its clients miss a message ({Handler}, failure {Count} since the start)", handler, CountOne(failure));

@@ -116,7 +116,7 @@ internal sealed class WorkerFeature : INodeFeature
 
     private void StartCommands(NodeContext node, StartedWorker worker)
     {
-        var mover = node.StartActor<ClientMoverActor>(ClientMoverActor.Props(node.Loops, node.Get<WorkerClients>().Broadcaster), "client-mover");
+        var mover = node.StartActor<ClientMoverActor>(ClientMoverActor.Props(node.Loops, node.Get<WorkerClients>().Broadcaster, node.Get<BusinessHost>().Hosted!), "client-mover");
         var rule = ResizeRule.ReaderWriters(ToLimits(node.Settings.Worker));
         var loops = node.System.ActorOf(ReaderWriterActor.Props(node.GetActor<IoActor>(), () => node.Loops.Count, rule), "reader-writers");
         var props = CommandActor.Props(

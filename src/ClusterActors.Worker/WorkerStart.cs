@@ -54,17 +54,28 @@ internal sealed class WorkerStart
         var backup = _node.FindActor<WorkerContracts.ILocalStores>();
         var store = _host.Store = backup is null ? null : _host.Store;
         var exchange = StartExchange(store);
-        var groups = _host.GroupService = StartGroups(exchange);
+        var connections = new ConnectionTable(Settings.Node);
+        var hosted = _host.Hosted = new HostedClients(_node.Loops, _clients.Slots, connections, _clients.Broadcaster.Of(HostedClients.Lane).Counters, _clients.Order)
+        {
+            Failures = _failures,
+            OutputLimit = Settings.Connection.OutputLimit,
+            Metrics = _node.Metrics,
+            Log = _log,
+            Throttle = LogThrottle.Of(System),
+        };
+        var groups = _host.GroupService = StartGroups(exchange, connections, hosted);
         _handler.Start(_host);
         _host.Push = new PushService(_host, groups, _handler as IHubRouter);
 
         if (Settings.Worker.ProcessorsAwake)
             System.ActorOf(ProcessorActor.Props(() => _node.Loops.Rounds, new ProcessorLatency()), "processors");
-        var search = System.ActorOf(ClientSearchActor.Props(_node.Loops, _clients.Broadcaster, _gateway.MaxMessageBytes / 2), "clients");
+        var search = System.ActorOf(ClientSearchActor.Props(_node.Loops, _clients.Broadcaster, hosted, _gateway.MaxMessageBytes / 2), "clients");
         var calls = new HandlerWork(_log, LogThrottle.Of(System), _node.Metrics.Meter);
         var worker = StartWorkerActor(PortFactory(groups, calls), backup);
 
         _node.Add<ISubscriberGroups>(groups);
+        if (hosted.IsUsed)
+            _node.Get<WorkerAdditions>().Reports.Add(static report => report with { Hosted = true });
         _node.Get<WorkerAdditions>().Outputs.Add(("messages to other workers", groups.FlushAsync));
         return new StartedWorker(worker, exchange, search, calls, groups.RefreshWorkersAsync);
     }
@@ -103,14 +114,14 @@ internal sealed class WorkerStart
         return exchange;
     }
 
-    private GroupService StartGroups(IActorRef exchange)
+    private GroupService StartGroups(IActorRef exchange, ConnectionTable connections, HostedClients hosted)
     {
         var limits = Settings.Worker.Groups;
         var options = new GroupsSettings
         {
             Node = Settings.Node,
-            Clients = new GroupLanes(_node.Loops, _clients.Broadcaster),
-            Connections = new ConnectionTable(Settings.Node),
+            Clients = new GroupLanes(_node.Loops, _clients.Broadcaster, hosted),
+            Connections = connections,
             Limit = new MembershipLimit(limits.PerClient, limits.Memberships),
             IsAlone = !Settings.ClustersSwitch,
             Gateway = _node.GetActor<GatewayActor>(),

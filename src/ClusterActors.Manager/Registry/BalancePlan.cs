@@ -42,7 +42,7 @@ internal sealed record BalancePlan(ImmutableArray<WorkerBalance> Workers, bool I
 
     // Clients that are moved toward a worker that they cannot reach would only come back.
     private static bool AcceptsClients(ServerView server) =>
-        server is { State: ServerState.Up, Report: { MaxClientCount: > 0, Port: > 0 } }
+        server is { State: ServerState.Up, Report: { MaxClientCount: > 0 } and ({ Port: > 0 } or { Hosted: true }) }
         && !server.Notes.Any(note => note.StartsWith(ServerNotes.Unreached, StringComparison.Ordinal));
 }
 

@@ -74,6 +74,7 @@ internal static class EligibilityReason
             Eligibility.Eligible => "reports on time and has room",
             Eligibility.Suspect => OfSuspect(server),
             Eligibility.Full => string.Create(CultureInfo.InvariantCulture, $"full ({server.UsedSlots} of {server.Capacity(settings)})"),
+            Eligibility.NoPort when server.Report.Hosted => "it gets its clients from a load balancer, through the port of its application",
             Eligibility.NoPort => "no client port is open",
             Eligibility.ManagerOnly => "dedicated manager: accepts no clients",
             Eligibility.Draining when server.Report.LastResort => "not ready: starting or stopping, so it gets clients only if no other worker can take them",

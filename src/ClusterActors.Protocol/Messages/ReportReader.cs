@@ -19,7 +19,7 @@ internal ref struct ReportReader
     private string[]? _leases, _urls;
     private IReadOnlyList<OriginView>? _origins;
     private IReadOnlyList<FleetEvent>? _events;
-    private bool _draining, _notReady, _lastResort;
+    private bool _draining, _notReady, _lastResort, _hosted;
     private bool? _decommissioned;
     private string? _allowed;
 
@@ -36,6 +36,7 @@ internal ref struct ReportReader
             5 => name.SequenceEqual("ports"u8) ? Ports(value) : !name.SequenceEqual("epoch"u8) || Whole(value, ref _epoch),
             6 => name.SequenceEqual("leases"u8) ? Leases(value)
                 : name.SequenceEqual("moving"u8) ? Whole(value, int.MaxValue, ref _moving)
+                : name.SequenceEqual("hosted"u8) ? Flag(value, ref _hosted)
                 : name.SequenceEqual("uptime"u8) ? Whole(value, ref _uptime)
                 : !name.SequenceEqual("events"u8) || Events(value),
             7 => name.SequenceEqual("origins"u8) ? Origins(value)
@@ -104,6 +105,7 @@ internal ref struct ReportReader
         Moving = _moving,
         NotReady = _notReady,
         LastResort = _lastResort,
+        Hosted = _hosted,
         Release = _release,
         HandlerVersion = _handlerVersion,
         Uptime = _uptime,

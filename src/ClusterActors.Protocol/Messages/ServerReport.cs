@@ -122,6 +122,9 @@ public sealed record ServerReport
     /// </summary>
     public bool LastResort { get; init; }
 
+    /// <summary>Whether a load balancer sends it clients, through the port of its application. <c>hosted</c> (extension), 1 or absent.</summary>
+    public bool Hosted { get; init; }
+
     /// <summary>The version of the program, such as <c>0.7.0</c>. Parameter <c>release</c> (extension).</summary>
     public string? Release { get; init; }
 
@@ -218,6 +221,7 @@ internal static class ReportFields
         Number(ref sink, "moving"u8, report.Moving);
         Number(ref sink, "notReady"u8, report.NotReady ? 1 : null);
         Number(ref sink, "lastResort"u8, report.LastResort ? 1 : null);
+        Number(ref sink, "hosted"u8, report.Hosted ? 1 : null);
         if (report.Release is { } release)
             sink.Text("release"u8, release);
         if (report.HandlerVersion is { } handlerVersion)

@@ -24,7 +24,7 @@ namespace ClusterActors.SignalR.Connections;
 /// SignalR reads them on the thread pool, so a hub that blocks delays no other client.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "EndAsync stops the only timer of the cancellation sources.")]
-internal sealed class HubSession : ConnectionContext, IDuplexPipe, IConnectionUserFeature, IHttpContextFeature, IHttpTransportFeature,
+internal sealed class HubSession : ConnectionContext, IHubSession, IDuplexPipe, IConnectionUserFeature, IHttpContextFeature, IHttpTransportFeature,
     IConnectionHeartbeatFeature, ITransferFormatFeature, IConnectionLifetimeNotificationFeature
 {
     private static readonly PipeOptions InputOptions = new(useSynchronizationContext: false);
@@ -62,6 +62,10 @@ internal sealed class HubSession : ConnectionContext, IDuplexPipe, IConnectionUs
     }
 
     public HubRoute Route { get; }
+
+    public FleetHub Hub => Route.Hub;
+
+    public bool IsCloseRequested => _closeRequested.IsCancellationRequested;
 
     /// <summary>The accessor that hubs may use, if the application has registered one.</summary>
     public IHttpContextAccessor? Accessor { get; init; }
@@ -118,13 +122,14 @@ internal sealed class HubSession : ConnectionContext, IDuplexPipe, IConnectionUs
     /// <summary>Returns the session behind a hub connection.</summary>
     /// <exception cref="InvalidOperationException">Another server, such as Kestrel, has accepted the connection.</exception>
     public static HubSession Of(IFeatureCollection features) => features.Get<HubSession>() ?? throw new InvalidOperationException(
-        "This hub connection does not belong to a ClusterActors worker. Map the hub in AddClusterActorsHubs only, and not with app.MapHub.");
+        "This hub connection does not belong to a ClusterActors worker. Map the hub in AddClusterActorsHubs only, or with app.MapHub only and "
+        + "call AddSignalR().AddClusterActors().");
 
     /// <summary>Starts the hub connection on the thread pool.</summary>
     public void Start(IClient client, HubSessions sessions)
     {
         _output = new ClientWriter(client);
-        client.Encoder = Route.Hub.BeforeHandshake;
+        client.Encoder = Hub.BeforeHandshake;
         _running = RunAsync(sessions);
     }
 
@@ -188,12 +193,12 @@ internal sealed class HubSession : ConnectionContext, IDuplexPipe, IConnectionUs
             Accessor?.HttpContext = http;
 
             // Before SignalR's handshake, so that a client whose start has completed is known to all workers.
-            await Route.Hub.JoinAsync(Client).ConfigureAwait(false);
+            await Hub.JoinAsync(Client).ConfigureAwait(false);
             await Route.Handler.OnConnectedAsync(this).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            sessions.Log.LogError(failure, "The connection {Connection} to the hub {Hub} has failed", ConnectionId, Route.Hub.Path);
+            sessions.Log.LogError(failure, "The connection {Connection} to the hub {Hub} has failed", ConnectionId, Hub.Path);
         }
         finally
         {

@@ -15,7 +15,7 @@ internal sealed class HubSessions(IBusinessHost host, HubMap map, ILogger<HubHan
     private static readonly TimeSpan MoveInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<string, HubSession> _sessions = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, IHubSession> _sessions = new(StringComparer.Ordinal);
     private readonly PeriodicTimer _heartbeat = new(HeartbeatInterval);
 
     public string Node => host.Node;
@@ -27,16 +27,17 @@ internal sealed class HubSessions(IBusinessHost host, HubMap map, ILogger<HubHan
 
     public void Start()
     {
-        _ = BeatAsync();
+        if (map.Endpoints.Count > 0)
+            _ = BeatAsync();
         if (map.MoveClientsOnDrain)
             _ = MoveOnDrainAsync();
     }
 
-    public HubSession? Find(string connectionId) => _sessions.GetValueOrDefault(connectionId);
+    public IHubSession? Find(string connectionId) => _sessions.GetValueOrDefault(connectionId);
 
-    public bool TryAdd(HubSession session) => _sessions.TryAdd(session.ConnectionId, session);
+    public bool TryAdd(IHubSession session) => _sessions.TryAdd(session.ConnectionId, session);
 
-    public void Remove(HubSession session) => _sessions.TryRemove(KeyValuePair.Create(session.ConnectionId, session));
+    public void Remove(IHubSession session) => _sessions.TryRemove(KeyValuePair.Create(session.ConnectionId, session));
 
     /// <summary>Ends a request or a connection, and disposes of what the application has registered with it.</summary>
     public Task CompleteAsync(HttpContext http) => HubRequest.Of(http).CompleteAsync(
@@ -48,8 +49,10 @@ internal sealed class HubSessions(IBusinessHost host, HubMap map, ILogger<HubHan
     {
         while (await _heartbeat.WaitForNextTickAsync().ConfigureAwait(false))
         {
-            foreach (var (id, session) in _sessions)
+            foreach (var (id, each) in _sessions)
             {
+                if (each is not HubSession session)
+                    continue;
                 try
                 {
                     session.Tick();
@@ -78,7 +81,7 @@ internal sealed class HubSessions(IBusinessHost host, HubMap map, ILogger<HubHan
                 // A paced drain closes the clients at the operator's rate.
                 if (!IsMovingClients || host.Stopping.IsCancellationRequested || host is BusinessHost { Moves.IsPaced: true })
                     break;
-                if (session.Connection is null || session.ConnectionClosedRequested.IsCancellationRequested)
+                if (session.Connection is null || session.IsCloseRequested)
                     continue;
                 session.RequestClose();
                 if (++moved % MovesPerStep == 0)

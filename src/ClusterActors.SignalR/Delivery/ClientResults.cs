@@ -62,8 +62,8 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
         CompletionMessage? completion;
         try
         {
-            completion = hub.FindLocal(connectionId) is { } local
-                ? await InvokeLocalAsync(local, invocation, pending, cancellation).ConfigureAwait(false)
+            completion = hub.FindLocal(connectionId) is { Connection: { } local } session
+                ? await InvokeLocalAsync(session, local, invocation, pending, cancellation).ConfigureAwait(false)
                 : await InvokeRemoteAsync(hub, invocation, pending, cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
@@ -97,7 +97,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
     /// <param name="envelope">The request.</param>
     /// <param name="session">The recipient; null if it is not a connection of the envelope's hub.</param>
     /// <returns>Whether to send the envelope's message to the client.</returns>
-    public bool Relay(HubEnvelope envelope, HubSession? session)
+    public bool Relay(HubEnvelope envelope, IHubSession? session)
     {
         var id = Encoding.UTF8.GetString(envelope.InvocationId.Span);
         if (envelope.Kind == EnvelopeKind.Cancellation)
@@ -150,7 +150,8 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
         }
     }
 
-    private async Task<CompletionMessage?> InvokeLocalAsync(HubConnectionContext connection, InvocationMessage invocation, Pending pending, CancellationToken cancellation)
+    private async Task<CompletionMessage?> InvokeLocalAsync(
+        IHubSession session, HubConnectionContext connection, InvocationMessage invocation, Pending pending, CancellationToken cancellation)
     {
         _pendingFromClients[invocation.InvocationId!] = pending;
         try
@@ -158,7 +159,7 @@ internal sealed class ClientResults(IBusinessHost host, IHubProtocolResolver pro
             using var aborted = connection.ConnectionAborted.Register(() => pending.TrySetResult(null));
 
             // Cancelling the write itself would end the connection.
-            await connection.WriteAsync(invocation, CancellationToken.None).AsTask().WaitAsync(cancellation).ConfigureAwait(false);
+            await session.WriteAsync(connection, invocation, CancellationToken.None).WaitAsync(cancellation).ConfigureAwait(false);
             return await pending.Task.WaitAsync(cancellation).ConfigureAwait(false) ?? throw new IOException(Disconnected(pending.ConnectionId));
         }
         catch (OperationCanceledException) when (connection.ConnectionAborted.IsCancellationRequested)

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.SignalR.Connections;
@@ -13,44 +14,56 @@ namespace ClusterActors.SignalR.Delivery;
 /// <summary>One hub's connections and groups across the fleet. Thread-safe.</summary>
 internal sealed class FleetHub
 {
+    private sealed record Address(string Path, HubGroupNames Names, FrozenDictionary<string, HubEncoder> Encoders, HubEncoder BeforeHandshake);
+
     private readonly IBusinessHost _host;
     private readonly HubSessions _sessions;
     private readonly WorkerLifetime _lifetime;
     private readonly LargeMessages _large;
+    private readonly ClientResults _results;
     private readonly IHubProtocol[] _protocols;
-    private readonly FrozenDictionary<string, HubEncoder> _encoders;
+    private readonly Func<string> _findPath;
+    private volatile Address? _address;
 
-    private FleetHub(string path, IHubProtocol[] protocols, IServiceProvider services)
+    private FleetHub(Func<string> findPath, IHubProtocol[] protocols, IServiceProvider services)
     {
-        var results = services.GetRequiredService<ClientResults>();
+        _results = services.GetRequiredService<ClientResults>();
         _host = services.GetRequiredService<IBusinessHost>();
         _sessions = services.GetRequiredService<HubSessions>();
         _lifetime = services.GetRequiredService<WorkerLifetime>();
         _large = services.GetRequiredService<LargeMessages>();
         _protocols = protocols;
-        _encoders = protocols.ToFrozenDictionary(protocol => protocol.Name, protocol => new HubEncoder(path, protocol, results, _large), StringComparer.OrdinalIgnoreCase);
-        Path = path;
-        Names = new HubGroupNames(path);
-        BeforeHandshake = new HubEncoder(path, protocol: null, results, _large);
+        _findPath = findPath;
     }
 
     /// <summary>The first path at which the hub is mapped. It identifies the hub in the fleet.</summary>
-    public string Path { get; }
+    public string Path => Bound.Path;
 
-    public HubGroupNames Names { get; }
+    public HubGroupNames Names => Bound.Names;
 
     /// <summary>The encoder of a connection that has not chosen its protocol yet.</summary>
-    public IMessageEncoder BeforeHandshake { get; }
+    public IMessageEncoder BeforeHandshake => Bound.BeforeHandshake;
+
+    /// <summary>
+    /// Whether a send to a group waits until this worker's members have the message. SignalR writes the result of a hub method
+    /// straight to a connection of the application's server, so the result would otherwise overtake that message.
+    /// </summary>
+    public bool WaitsForMembers { get; set; }
 
     public IGroups Groups => _host.Groups;
 
-    public static FleetHub Create<THub>(string path, IServiceProvider services)
+    // An application's endpoints are known only when its server starts, and its hosted services can send before that.
+    private Address Bound => _address ?? Bind();
+
+    /// <param name="findPath">Returns the hub's path. It is first called when the worker has started, or a client connects.</param>
+    /// <param name="services">The application's services.</param>
+    public static FleetHub Create<THub>(Func<string> findPath, IServiceProvider services)
         where THub : Hub
     {
         var supported = services.GetRequiredService<IOptions<HubOptions<THub>>>().Value.SupportedProtocols
             ?? services.GetRequiredService<IOptions<HubOptions>>().Value.SupportedProtocols;
         var protocols = services.GetRequiredService<IHubProtocolResolver>().AllProtocols;
-        return new FleetHub(path, [.. protocols.Where(protocol => supported?.Contains(protocol.Name, StringComparer.OrdinalIgnoreCase) != false)], services);
+        return new FleetHub(findPath, [.. protocols.Where(protocol => supported?.Contains(protocol.Name, StringComparer.OrdinalIgnoreCase) != false)], services);
     }
 
     /// <summary>Adds a new client to the group of all connections and to that of its user.</summary>
@@ -65,7 +78,7 @@ internal sealed class FleetHub
     {
         var session = HubSession.Of(connection.Features);
         session.Connection = connection;
-        session.Client.Encoder = _encoders[connection.Protocol.Name];
+        session.Client.Encoder = EncoderOf(connection.Protocol);
 
         // SignalR has asked the IUserIdProvider again, and its answer is the one that counts.
         var admitted = session.Client.Admission.User;
@@ -78,7 +91,9 @@ internal sealed class FleetHub
     }
 
     /// <summary>Returns a connection of this hub on this worker, or null.</summary>
-    public HubConnectionContext? FindLocal(string connectionId) => _sessions.Find(connectionId) is { } session && session.Route.Hub == this ? session.Connection : null;
+    public IHubSession? FindLocal(string connectionId) => _sessions.Find(connectionId) is { } session && session.Hub == this ? session : null;
+
+    public IMessageEncoder EncoderOf(IHubProtocol protocol) => Bound.Encoders[protocol.Name];
 
     /// <summary>Serializes a call of a client method.</summary>
     public byte[] Pack(string method, object?[] arguments)
@@ -88,7 +103,7 @@ internal sealed class FleetHub
     }
 
     /// <summary>Serializes a message that differs between protocols.</summary>
-    public byte[] Pack(Func<IHubProtocol, HubMessage> message) => HubEnvelope.Write(EnvelopeKind.Message, Path, _protocols, message);
+    public byte[] Pack(Func<IHubProtocol, HubMessage> message) => HubEnvelope.Write(EnvelopeKind.Message, _address?.Path ?? "", _protocols, message);
 
     /// <summary>Serializes a call whose result this worker waits for.</summary>
     public byte[] PackWithResult(InvocationMessage invocation) =>
@@ -101,25 +116,33 @@ internal sealed class FleetHub
     public Task WhenStartedAsync(CancellationToken cancellation) => _lifetime.WhenStartedAsync(cancellation);
 
     /// <summary>Sends an envelope to a group of the fleet, and waits while other workers lag.</summary>
-    public Task SendToGroupAsync(string group, byte[] envelope, IReadOnlyList<string>? except, CancellationToken cancellation)
+    public Task SendToGroupAsync(HubRecipients group, byte[] envelope, IReadOnlyList<string>? except, CancellationToken cancellation)
     {
         return _lifetime.HasStarted ? SendNowAsync(group, envelope, except, cancellation) : SendLaterAsync(this, group, envelope, except?.ToList(), cancellation);
 
-        static Task SendLaterAsync(FleetHub hub, string group, byte[] envelope, List<string>? except, CancellationToken cancellation) =>
+        static Task SendLaterAsync(FleetHub hub, HubRecipients group, byte[] envelope, List<string>? except, CancellationToken cancellation) =>
             hub._lifetime.RunAfterStartAsync(() => hub.SendNowAsync(group, envelope, except, CancellationToken.None), cancellation);
     }
 
     /// <summary>Sends an envelope of any size to a connection on any worker. An id that was never issued is not an error.</summary>
     public Task SendToConnectionAsync(string connectionId, byte[] envelope, CancellationToken cancellation) =>
-        RunForConnectionAsync(connectionId, (node, token) => SendNowAsync(node, connectionId, envelope, token), cancellation);
+        RunForConnectionAsync(connectionId, (node, token) => SendNowAsync(node, connectionId, HubEnvelope.WithHub(envelope, Path), token), cancellation);
 
     /// <summary>Adds a connection on any worker to a group of the fleet.</summary>
-    public Task AddAsync(string connectionId, string group, CancellationToken cancellation) =>
-        RunForConnectionAsync(connectionId, (_, token) => ConfirmAsync(Groups.AddAsync(connectionId, group, token)), cancellation);
+    public Task AddAsync(string connectionId, HubRecipients group, CancellationToken cancellation) =>
+        RunForConnectionAsync(connectionId, (_, token) => ConfirmAsync(Groups.AddAsync(connectionId, group.NameIn(Names), token)), cancellation);
 
     /// <summary>Removes a connection on any worker from a group of the fleet.</summary>
-    public Task RemoveAsync(string connectionId, string group, CancellationToken cancellation) =>
-        RunForConnectionAsync(connectionId, (_, token) => ConfirmAsync(Groups.RemoveAsync(connectionId, group, token)), cancellation);
+    public Task RemoveAsync(string connectionId, HubRecipients group, CancellationToken cancellation) =>
+        RunForConnectionAsync(connectionId, (_, token) => ConfirmAsync(Groups.RemoveAsync(connectionId, group.NameIn(Names), token)), cancellation);
+
+    private Address Bind()
+    {
+        var path = _findPath();
+        var encoders = _protocols.ToFrozenDictionary(protocol => protocol.Name, protocol => new HubEncoder(path, protocol, _results, _large), StringComparer.OrdinalIgnoreCase);
+        var address = new Address(path, new HubGroupNames(path), encoders, new HubEncoder(path, protocol: null, _results, _large));
+        return Interlocked.CompareExchange(ref _address, address, null) ?? address;
+    }
 
     private Task RunForConnectionAsync(string connectionId, Func<string, CancellationToken, Task> operation, CancellationToken cancellation)
     {
@@ -141,10 +164,14 @@ internal sealed class FleetHub
         }
     }
 
-    private Task SendNowAsync(string group, byte[] envelope, IReadOnlyList<string>? except, CancellationToken cancellation) => CheckSentAsync(
-        except is { Count: > 0 }
-            ? _host.SendToGroupExceptAsync(group, except, MessageKind.Binary, envelope, cancellation)
+    private Task SendNowAsync(HubRecipients recipients, byte[] envelope, IReadOnlyList<string>? except, CancellationToken cancellation)
+    {
+        (var group, envelope) = (recipients.NameIn(Names), HubEnvelope.WithHub(envelope, Path));
+        return CheckSentAsync(
+            WaitsForMembers ? ((BusinessHost)_host).GroupService!.DeliverAsync(group, except, MessageKind.Binary, envelope, cancellation)
+            : except is { Count: > 0 } ? _host.SendToGroupExceptAsync(group, except, MessageKind.Binary, envelope, cancellation)
             : _host.SendToGroupAsync(group, MessageKind.Binary, envelope, cancellation: cancellation));
+    }
 
     private Task SendNowAsync(string node, string connectionId, byte[] envelope, CancellationToken cancellation)
     {

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.SignalR.Protocol;
 namespace ClusterActors.SignalR.Delivery;
 
 /// <summary>Implements SignalR's <c>Clients</c> and <c>Groups</c> with the groups and connection ids of the fleet.</summary>
-internal sealed class FleetLifetimeManager<THub>(FleetHub hub, ClientResults results) : HubLifetimeManager<THub>
+internal class FleetLifetimeManager<THub>(FleetHub hub, ClientResults results) : HubLifetimeManager<THub>
     where THub : Hub
 {
     public override Task OnConnectedAsync(HubConnectionContext connection) => hub.OpenAsync(connection);
@@ -19,17 +19,17 @@ internal sealed class FleetLifetimeManager<THub>(FleetHub hub, ClientResults res
     }
 
     public override Task SendAllAsync(string methodName, object?[] args, CancellationToken cancellationToken = default) =>
-        hub.SendToGroupAsync(hub.Names.All, hub.Pack(methodName, args), except: null, cancellationToken);
+        hub.SendToGroupAsync(HubRecipients.All, hub.Pack(methodName, args), except: null, cancellationToken);
 
     public override Task SendAllExceptAsync(
         string methodName, object?[] args, IReadOnlyList<string> excludedConnectionIds, CancellationToken cancellationToken = default) =>
-        hub.SendToGroupAsync(hub.Names.All, hub.Pack(methodName, args), excludedConnectionIds, cancellationToken);
+        hub.SendToGroupAsync(HubRecipients.All, hub.Pack(methodName, args), excludedConnectionIds, cancellationToken);
 
     public override Task SendConnectionAsync(string connectionId, string methodName, object?[] args, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(connectionId);
-        return hub.FindLocal(connectionId) is { } local
-            ? local.WriteAsync(new InvocationMessage(methodName, args), cancellationToken).AsTask()
+        return hub.FindLocal(connectionId) is { Connection: { } connection } local
+            ? local.WriteAsync(connection, new InvocationMessage(methodName, args), cancellationToken)
             : hub.SendToConnectionAsync(connectionId, hub.Pack(methodName, args), cancellationToken);
     }
 
@@ -43,31 +43,31 @@ internal sealed class FleetLifetimeManager<THub>(FleetHub hub, ClientResults res
     }
 
     public override Task SendGroupAsync(string groupName, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
-        hub.SendToGroupAsync(hub.Names.OfGroup(groupName), hub.Pack(methodName, args), except: null, cancellationToken);
+        hub.SendToGroupAsync(HubRecipients.OfGroup(groupName), hub.Pack(methodName, args), except: null, cancellationToken);
 
     public override Task SendGroupExceptAsync(
         string groupName, string methodName, object?[] args, IReadOnlyList<string> excludedConnectionIds, CancellationToken cancellationToken = default) =>
-        hub.SendToGroupAsync(hub.Names.OfGroup(groupName), hub.Pack(methodName, args), excludedConnectionIds, cancellationToken);
+        hub.SendToGroupAsync(HubRecipients.OfGroup(groupName), hub.Pack(methodName, args), excludedConnectionIds, cancellationToken);
 
     public override Task SendGroupsAsync(IReadOnlyList<string> groupNames, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
-        SendToEachAsync([.. groupNames.Select(hub.Names.OfGroup)], hub.Pack(methodName, args), cancellationToken);
+        SendToEachAsync([.. groupNames.Select(HubRecipients.OfGroup)], hub.Pack(methodName, args), cancellationToken);
 
     public override Task SendUserAsync(string userId, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
-        hub.SendToGroupAsync(hub.Names.OfUser(userId), hub.Pack(methodName, args), except: null, cancellationToken);
+        hub.SendToGroupAsync(HubRecipients.OfUser(userId), hub.Pack(methodName, args), except: null, cancellationToken);
 
     public override Task SendUsersAsync(IReadOnlyList<string> userIds, string methodName, object?[] args, CancellationToken cancellationToken = default) =>
-        SendToEachAsync([.. userIds.Distinct(StringComparer.Ordinal).Select(hub.Names.OfUser)], hub.Pack(methodName, args), cancellationToken);
+        SendToEachAsync([.. userIds.Distinct(StringComparer.Ordinal).Select(HubRecipients.OfUser)], hub.Pack(methodName, args), cancellationToken);
 
     public override Task AddToGroupAsync(string connectionId, string groupName, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(connectionId);
-        return hub.AddAsync(connectionId, hub.Names.OfGroup(groupName), cancellationToken);
+        return hub.AddAsync(connectionId, HubRecipients.OfGroup(groupName), cancellationToken);
     }
 
     public override Task RemoveFromGroupAsync(string connectionId, string groupName, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(connectionId);
-        return hub.RemoveAsync(connectionId, hub.Names.OfGroup(groupName), cancellationToken);
+        return hub.RemoveAsync(connectionId, HubRecipients.OfGroup(groupName), cancellationToken);
     }
 
     public override Task<T> InvokeConnectionAsync<T>(string connectionId, string methodName, object?[] args, CancellationToken cancellationToken) =>
@@ -81,7 +81,7 @@ internal sealed class FleetLifetimeManager<THub>(FleetHub hub, ClientResults res
 
     public override bool TryGetReturnType(string invocationId, [NotNullWhen(true)] out Type? type) => results.TryGetReturnType(invocationId, out type);
 
-    private async Task SendToEachAsync(string[] groups, byte[] envelope, CancellationToken cancellation)
+    private async Task SendToEachAsync(HubRecipients[] groups, byte[] envelope, CancellationToken cancellation)
     {
         foreach (var group in groups)
             await hub.SendToGroupAsync(group, envelope, except: null, cancellation).ConfigureAwait(false);

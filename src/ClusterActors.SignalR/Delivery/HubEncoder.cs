@@ -32,7 +32,7 @@ internal sealed class HubEncoder(string path, IHubProtocol? protocol, ClientResu
 
         // A connection id of another hub is unknown to the sender's hub, as it is in ASP.NET Core.
         var isReceived = protocol is not null && envelope.Hub.Span.SequenceEqual(_hub);
-        if (envelope.Kind != EnvelopeKind.Message && !results.Relay(envelope, isReceived ? HubSession.Of(recipient!) : null))
+        if (envelope.Kind != EnvelopeKind.Message && !results.Relay(envelope, isReceived ? IHubSession.Of(recipient!) : null))
             return null;
         if (!isReceived)
             return null;
@@ -45,7 +45,7 @@ internal sealed class HubEncoder(string path, IHubProtocol? protocol, ClientResu
     {
         if (large.Take(Encoding.UTF8.GetString(envelope.InvocationId.Span)) is { } stored)
             return stored;
-        HubSession.Of(recipient).RequestClose();
+        IHubSession.Of(recipient).RequestClose();
         throw new IOException($"A large message for the connection {recipient.ConnectionId} was lost between workers, so the client is told to reconnect.");
     }
 

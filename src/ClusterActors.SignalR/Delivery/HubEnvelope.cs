@@ -72,6 +72,17 @@ internal readonly record struct HubEnvelope(
     public static byte[] WriteNotice(EnvelopeKind kind, string hub, string id, ReadOnlySpan<byte> part = default) =>
         [.. Write(kind, hub, [], _ => PingMessage.Instance, id), .. part];
 
+    /// <summary>Adds the hub's path to an envelope that was written without one.</summary>
+    public static byte[] WithHub(byte[] envelope, string hub)
+    {
+        const int HubStart = 1 + sizeof(int);
+        if (BinaryPrimitives.ReadInt32LittleEndian(envelope.AsSpan(1)) != 0)
+            return envelope;
+        byte[] whole = [.. envelope.AsSpan(0, HubStart), .. Encoding.UTF8.GetBytes(hub), .. envelope.AsSpan(HubStart)];
+        BinaryPrimitives.WriteInt32LittleEndian(whole.AsSpan(1), whole.Length - envelope.Length);
+        return whole;
+    }
+
     /// <summary>Reads an envelope without copying it. Returns false for any other message.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> bytes, out HubEnvelope envelope)
     {

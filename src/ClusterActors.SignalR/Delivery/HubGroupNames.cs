@@ -23,3 +23,15 @@ internal sealed class HubGroupNames(string path)
         ? name
         : $"$hubs#{Convert.ToHexStringLower(SHA256.HashData(MemoryMarshal.AsBytes(name.AsSpan())))}";
 }
+
+/// <summary>All connections of a hub, one of its groups or one of its users. It can be named before the hub's path is known.</summary>
+internal readonly record struct HubRecipients(string? Group, string? User)
+{
+    public static HubRecipients All => default;
+
+    public static HubRecipients OfGroup(string groupName) => new(groupName ?? throw new ArgumentNullException(nameof(groupName)), null);
+
+    public static HubRecipients OfUser(string userId) => new(null, userId ?? throw new ArgumentNullException(nameof(userId)));
+
+    public string NameIn(HubGroupNames names) => Group is not null ? names.OfGroup(Group) : User is not null ? names.OfUser(User) : names.All;
+}

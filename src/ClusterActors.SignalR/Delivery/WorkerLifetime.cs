@@ -19,6 +19,7 @@ internal sealed class WorkerLifetime(IBusinessHost host, ILogger<HubHandler> log
 
     private readonly Channel<Func<Task>> _queuedBeforeStart = Channel.CreateBounded<Func<Task>>(MaxQueued);
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isStarting;
     private int _hasLoggedWait;
     private int _hasLoggedStop;
 
@@ -28,6 +29,7 @@ internal sealed class WorkerLifetime(IBusinessHost host, ILogger<HubHandler> log
     /// <summary>Runs the queued operations in order, and then releases the callers that wait.</summary>
     public async Task StartAsync()
     {
+        _isStarting = true;
         _queuedBeforeStart.Writer.TryComplete();
         while (_queuedBeforeStart.Reader.TryRead(out var operation))
         {
@@ -61,10 +63,11 @@ internal sealed class WorkerLifetime(IBusinessHost host, ILogger<HubHandler> log
     public Task WhenStartedAsync(CancellationToken cancellation)
     {
         RequireWorker();
-        if (host is BusinessHost { GroupService: null } && Interlocked.Exchange(ref _hasLoggedWait, 1) == 0)
+        if (!_isStarting && Interlocked.Exchange(ref _hasLoggedWait, 1) == 0)
         {
             log.LogWarning(
-                "A call of a hub's context waits for the node to start. If a hosted service awaits it in StartAsync, register that service after AddClusterActorsHubs");
+                "A call of a hub's context waits for the node to start. If a hosted service awaits it in StartAsync, register that service after "
+                + "AddClusterActorsHubs. With app.MapHub, make the call in StartedAsync or ExecuteAsync");
         }
 
         return _started.Task.WaitAsync(cancellation);

@@ -52,20 +52,8 @@ internal sealed partial class ClientHandle
             EndWait(true);
     }
 
-    /// <summary>Applies an encoder of this client, if there is one. Never throws.</summary>
-    /// <returns>What the client receives; <see langword="null"/> for nothing.</returns>
-    internal ExchangeMessage? Encode(IMessageEncoder? encoder, ExchangeMessage message, string? group, bool isDirect)
-    {
-        try
-        {
-            return encoder is null ? message : encoder.Encode(message, group, isDirect ? this : null);
-        }
-        catch (Exception failure)
-        {
-            Context.Failures.Encoder(failure);
-            return null;
-        }
-    }
+    public ExchangeMessage? Encode(IMessageEncoder? encoder, ExchangeMessage message, string? group, bool isDirect) =>
+        Context.Failures.Encode(encoder, message, group, isDirect ? this : null);
 
     /// <summary>Writes a message that another worker has sent to this client's id. On the event loop only.</summary>
     internal void Deliver(ExchangeMessage message)

@@ -6,6 +6,7 @@ using Akka.Event;
 using ClusterActors.Actors.Gateway.Clients.Dispatch;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -18,7 +19,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 /// be in flight, it follows that message through the <see cref="DeliveryOrder"/>.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A cancellation source without a timer holds nothing.")]
-internal sealed partial class ClientHandle(Connection connection, IActorRef actor, ClientContext context) : IClient
+internal sealed partial class ClientHandle(Connection connection, IActorRef actor, ClientContext context) : IWorkerClient
 {
     /// <summary>Frames were pushed: <see cref="WritePushes"/>.</summary>
     internal sealed record PushesPending : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -78,11 +79,9 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
     /// <summary>The actor of the connection, while it is open. On the event loop only.</summary>
     internal ClientActor? Present { get; set; }
 
-    /// <summary>The number of the connection's lane.</summary>
-    internal int Lane => connection.LaneNumber;
+    public int Lane => connection.LaneNumber;
 
-    /// <summary>Whether nothing can be sent any more.</summary>
-    internal bool IsGone => _gone;
+    public bool IsGone => _gone;
 
     /// <summary>Whether sends or a close are on their way through the <see cref="DeliveryOrder"/>.</summary>
     internal bool HasDiverted => Volatile.Read(ref _diverted) != 0;
@@ -137,8 +136,11 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
     /// <summary>Ends the connection after a fault of the dispatcher.</summary>
     internal void Abort(Exception failure) => Tell(new DispatchFailed(failure));
 
-    /// <summary>Notes that the client is about to join a group. Called on the thread that asks for it.</summary>
-    internal void NoteGroup(string group)
+    public void Dismiss(FramedActor.CloseRequest request) => Tell(request);
+
+    public ClientView Describe() => Present!.Describe();
+
+    public void NoteGroup(string group)
     {
         HandlerScope.OfThisThread.Flush();
         Interlocked.Or(ref _buckets, DeliveryOrder.BitOf(group));

@@ -22,7 +22,7 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
     /// <param name="Done">Called when the last client has been asked to leave.</param>
     internal sealed record Leave(TimeSpan Duration, Action Done) : INoSerializationVerificationNeeded;
 
-    private sealed record Collected(Order Order, List<ClientHandle> Clients) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    private sealed record Collected(Order Order, List<IWorkerClient> Clients) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Step : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -33,7 +33,7 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
         /// <summary>Receives the number of clients that will move.</summary>
         public Action<int> Started => started;
 
-        public List<ClientHandle> Clients { get; } = [];
+        public List<IWorkerClient> Clients { get; } = [];
 
         public int LanesLeft { get; set; }
     }
@@ -53,14 +53,15 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
     private readonly MoveProgress _progress = MoveProgress.Of(Context.System);
     private readonly LoopGroup _loops;
     private readonly Broadcaster _clients;
+    private readonly HostedClients _hosted;
     private Order? _order;
-    private ClientMove<ClientHandle>? _move;
+    private ClientMove<IWorkerClient>? _move;
     private Leave? _leave;
     private TimeSpan _steppedAt;
 
-    public ClientMoverActor(LoopGroup loops, Broadcaster clients)
+    public ClientMoverActor(LoopGroup loops, Broadcaster clients, HostedClients hosted)
     {
-        (_loops, _clients) = (loops, clients);
+        (_loops, _clients, _hosted) = (loops, clients, hosted);
 
         // Closed first, so that a client that comes and goes in between cannot make the count negative.
         _progress.CountMovableWith(() => (int)Math.Max(0, -clients.Total(ClientCount.MovableClosed) + clients.Total(ClientCount.MovableOpened)));
@@ -70,7 +71,7 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(LoopGroup loops, Broadcaster clients) => Akka.Actor.Props.Create(() => new ClientMoverActor(loops, clients));
+    public static Props Props(LoopGroup loops, Broadcaster clients, HostedClients hosted) => Akka.Actor.Props.Create(() => new ClientMoverActor(loops, clients, hosted));
 
     protected override void OnReceive(object message)
     {
@@ -113,9 +114,12 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
         _order?.Started(0);
         (_order, _move) = (order, null);
         var (self, clients, all) = (Self, _clients, order.Command.All);
+
+        // A load balancer chose this worker for the hosted clients, so all of them can move.
+        order.Clients.AddRange(order.Command.Count == 0 ? [] : _hosted.All.Where(client => !client.IsCloseRequested));
         order.LanesLeft = order.Command.Count == 0 ? 0 : _loops.RunOnEachLane(lane =>
         {
-            var found = new List<ClientHandle>();
+            var found = new List<IWorkerClient>();
             clients.Of(lane).Scan(int.MaxValue, int.MaxValue, client =>
             {
                 if (!client.IsLeaving && (all || client.Client.IsMovable))
@@ -130,7 +134,7 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
     private void Begin(Order order)
     {
         // The oldest connections go first, so that a client that has just been moved stays.
-        var move = new ClientMove<ClientHandle>(
+        var move = new ClientMove<IWorkerClient>(
             order.Clients.OrderBy(client => client.Id), order.Command.Count, TimeSpan.FromMilliseconds(order.Command.Milliseconds),
             static client => client.IsGone, static client => client.MoveLast);
         (_order, _move, _steppedAt, _progress.Moving) = (null, move, Now, move.Remaining);
@@ -138,11 +142,11 @@ internal sealed class ClientMoverActor : UntypedActor, IWithTimers
         Timers.StartPeriodicTimer(nameof(Step), new Step(), StepInterval);
     }
 
-    private void Advance(ClientMove<ClientHandle> move)
+    private void Advance(ClientMove<IWorkerClient> move)
     {
         var now = Now;
         foreach (var client in move.Advance(now - _steppedAt))
-            client.Tell(_leave is null ? Moving : Leaving);
+            client.Dismiss(_leave is null ? Moving : Leaving);
         (_steppedAt, _progress.Moving) = (now, move.Remaining);
         if (move.Remaining > 0)
             return;

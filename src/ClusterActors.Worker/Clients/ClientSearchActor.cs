@@ -41,25 +41,29 @@ internal sealed class ClientSearchActor : UntypedActor
 
     private readonly LoopGroup _loops;
     private readonly Broadcaster _clients;
+    private readonly HostedClients _hosted;
     private readonly int _maxBytes;
 
-    public ClientSearchActor(LoopGroup loops, Broadcaster clients, int maxBytes)
+    public ClientSearchActor(LoopGroup loops, Broadcaster clients, HostedClients hosted, int maxBytes)
     {
         _loops = loops;
         _clients = clients;
+        _hosted = hosted;
         _maxBytes = maxBytes;
     }
 
     /// <remarks><paramref name="maxBytes"/> limits the size of a page of clients.</remarks>
-    public static Props Props(LoopGroup loops, Broadcaster clients, int maxBytes) =>
-        Akka.Actor.Props.Create(() => new ClientSearchActor(loops, clients, maxBytes));
+    public static Props Props(LoopGroup loops, Broadcaster clients, HostedClients hosted, int maxBytes) =>
+        Akka.Actor.Props.Create(() => new ClientSearchActor(loops, clients, hosted, maxBytes));
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
             case WorkerCommands.Execute { Command: ServerCommand.ListClients or ServerCommand.Disconnect } execute:
-                Scan(new Search(execute.Run, Sender, execute.Command));
+                var search = new Search(execute.Run, Sender, execute.Command);
+                search.Parts.GetOrAdd(HostedClients.Lane, Part(search.Command)).ScanAll(_hosted.All.Where(client => !client.IsCloseRequested));
+                Scan(search);
                 break;
             case LaneScanned scanned:
                 HandleScanned(scanned.Search);
@@ -139,6 +143,14 @@ internal sealed class ClientSearch(ClientFilter filter, long before = 0, int max
     /// <summary>Scans the next batch.</summary>
     public void Scan(ClientSet clients) => _next = clients.Scan(_next, CloseWith is null ? ScanBatchSize : CloseBatchSize, Scan);
 
+    /// <summary>Scans clients that have no event loop.</summary>
+    public void ScanAll(IEnumerable<IWorkerClient> clients)
+    {
+        foreach (var client in clients)
+            Match(client);
+        _next = 0;
+    }
+
     /// <summary>Returns the newest matches of all lanes. The first client may exceed <paramref name="maxBytes"/>.</summary>
     public static ClientPage Page(ICollection<ClientSearch> parts, int maxCount, int maxBytes)
     {
@@ -158,25 +170,29 @@ internal sealed class ClientSearch(ClientFilter filter, long before = 0, int max
 
     private void Scan(ClientActor client)
     {
-        var handle = client.Client;
-        if (client.IsLeaving
-            || (filter.Id is { } id && handle.Id != id)
+        if (!client.IsLeaving)
+            Match(client.Client);
+    }
+
+    private void Match(IWorkerClient handle)
+    {
+        if ((filter.Id is { } id && handle.Id != id)
             || (_address is not null && !_address.Equals(handle.Remote.Address))
             || (filter.User is { } user && handle.Admission.User != user))
             return;
         Count++;
         if (CloseWith is not null)
-            handle.Tell(CloseWith);
+            handle.Dismiss(CloseWith);
         else if (handle.Id < before)
-            Keep(client);
+            Keep(handle);
     }
 
-    private void Keep(ClientActor client)
+    private void Keep(IWorkerClient client)
     {
         _older++;
-        if (_kept.Count == maxCount && client.Client.Id < _kept.First().Key)
+        if (_kept.Count == maxCount && client.Id < _kept.First().Key)
             return;
-        _kept[client.Client.Id] = client.Describe();
+        _kept[client.Id] = client.Describe();
         if (_kept.Count > maxCount)
             _ = _kept.Remove(_kept.First().Key);
     }

@@ -10,20 +10,20 @@ namespace ClusterActors.Actors.Gateway.Clients;
 /// <param name="node">The node id of this worker.</param>
 internal sealed class ConnectionTable(string node)
 {
-    private readonly ConcurrentDictionary<string, ClientHandle> _clients = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, IWorkerClient> _clients = new(StringComparer.Ordinal);
 
     /// <summary>The clients whose id is known.</summary>
-    public IEnumerable<KeyValuePair<string, ClientHandle>> All => _clients;
+    public IEnumerable<KeyValuePair<string, IWorkerClient>> All => _clients;
 
     /// <summary>Creates an id for a client.</summary>
-    public string CreateId(ClientHandle client) => ConnectionIds.Of(node, client.Admission.ConnectionKey ?? ConnectionIds.CreateKey());
+    public string CreateId(IWorkerClient client) => ConnectionIds.Of(node, client.Admission.ConnectionKey ?? ConnectionIds.CreateKey());
 
     /// <summary>Enters a client.</summary>
-    public void Add(string id, ClientHandle client) => _clients[id] = client;
+    public void Add(string id, IWorkerClient client) => _clients[id] = client;
 
     /// <summary>Removes a client that has disconnected.</summary>
-    public void Remove(string id, ClientHandle client) => _clients.TryRemove(KeyValuePair.Create(id, client));
+    public void Remove(string id, IWorkerClient client) => _clients.TryRemove(KeyValuePair.Create(id, client));
 
     /// <summary>Returns the client with an id; <see langword="null"/> if it is not connected to this worker.</summary>
-    public ClientHandle? Find(string id) => _clients.GetValueOrDefault(id);
+    public IWorkerClient? Find(string id) => _clients.GetValueOrDefault(id);
 }

@@ -10,8 +10,8 @@ using ClusterActors.Transport.Loops;
 
 namespace ClusterActors.Actors.Gateway.Clients;
 
-/// <summary>Adds, removes and sends to group members on their own lanes. Calls from one thread run in order.</summary>
-internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
+/// <summary>Adds, removes and sends to group members on their own lanes. Only the groups actor calls it.</summary>
+internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster, HostedClients hosted)
 {
     /// <summary>A client has left a group, or could not be added.</summary>
     public sealed record MemberRemoved(LaneMembers Members) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -29,14 +29,28 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
     public static FramedActor.CloseRequest CreateCloseRequest(string reason) => new(CloseCode.PolicyViolation, reason, CloseGrace);
 
     /// <summary>Adds a client. If it has disconnected or is already a member, <see cref="MemberRemoved"/> undoes the addition.</summary>
-    public void Add(LaneMembers members, ClientHandle client) => loops.RunOnLane(members.Lane, _ => members.Admit(client));
+    public void Add(LaneMembers members, IWorkerClient client)
+    {
+        if (client is ClientHandle own)
+            loops.RunOnLane(members.Lane, _ => members.Admit(own));
+        else
+            HostedClients.Admit(members, (HostedClient)client);
+    }
 
     /// <summary>
     /// Adds a client and replays messages to it before any later group message, even if it is already a member.
     /// </summary>
     /// <remarks><paramref name="report"/> is called on any thread with whether the client is still connected.</remarks>
-    public void Add(LaneMembers members, ClientHandle client, string group, ImmutableArray<ExchangeMessage> messages, Action<bool> report)
+    public void Add(LaneMembers members, IWorkerClient member, string group, ImmutableArray<ExchangeMessage> messages, Action<bool> report)
     {
+        if (member is not ClientHandle client)
+        {
+            Add(members, member);
+            hosted.Send((HostedClient)member, messages, group);
+            report(!member.IsGone);
+            return;
+        }
+
         var isRunning = loops.RunOnLane(members.Lane, _ =>
         {
             members.Admit(client);
@@ -48,11 +62,19 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
     }
 
     /// <summary>Removes a client. <see cref="MemberRemoved"/> confirms it.</summary>
-    public void Remove(LaneMembers members, ClientHandle client) => loops.RunOnLane(members.Lane, _ => client.Present?.Memberships.Remove(members));
+    public void Remove(LaneMembers members, IWorkerClient client)
+    {
+        if (client is ClientHandle own)
+            loops.RunOnLane(members.Lane, _ => own.Present?.Memberships.Remove(members));
+        else
+            HostedClients.Remove(members, (HostedClient)client);
+    }
 
     /// <summary>Disconnects the members of a group.</summary>
     public void Close(ImmutableArray<LaneMembers> lanes, FramedActor.CloseRequest goodbye)
     {
+        foreach (var client in SplitOffHosted(ref lanes) ?? [])
+            client.Dismiss(goodbye);
         foreach (var members in lanes)
         {
             loops.RunOnLane(members.Lane, _ =>
@@ -68,11 +90,24 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
     }
 
     /// <summary>Disconnects one client.</summary>
-    public void Close(ClientHandle client, FramedActor.CloseRequest goodbye) => loops.RunOnLane(client.Lane, _ => Close(goodbye, client));
+    public void Close(IWorkerClient client, FramedActor.CloseRequest goodbye)
+    {
+        if (client is ClientHandle own)
+            loops.RunOnLane(own.Lane, _ => Close(goodbye, own));
+        else
+            client.Dismiss(goodbye);
+    }
 
     /// <summary>Sends a message to one client, then calls <paramref name="done"/> on any thread.</summary>
-    public void Send(ClientHandle client, ExchangeMessage message, Action done)
+    public void Send(IWorkerClient recipient, ExchangeMessage message, Action done)
     {
+        if (recipient is not ClientHandle client)
+        {
+            hosted.Send((HostedClient)recipient, [message], group: null);
+            done();
+            return;
+        }
+
         var isRunning = loops.RunOnLane(client.Lane, _ =>
         {
             client.Deliver(message);
@@ -83,8 +118,10 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
     }
 
     /// <summary>Sends a message to all members but the excluded ones, then calls <paramref name="done"/> on any thread.</summary>
-    public void Send(ImmutableArray<LaneMembers> lanes, ExchangeMessage message, string? group, HashSet<ClientHandle>? except, Action done)
+    public void Send(ImmutableArray<LaneMembers> lanes, ExchangeMessage message, string? group, HashSet<IWorkerClient>? except, Action done)
     {
+        if (SplitOffHosted(ref lanes) is { } members)
+            hosted.Send(members, message, group, except);
         if (lanes.IsEmpty)
         {
             done();
@@ -110,9 +147,25 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
         var tally = new MemberTally(lanes.Length, isCountOnly, report);
         foreach (var members in lanes)
         {
-            if (!loops.RunOnLane(members.Lane, _ => tally.Add(members.Clients)))
-                tally.Add([]);
+            if (members.Hosted is { } clients)
+                tally.Add(clients.Count, clients);
+            else if (!loops.RunOnLane(members.Lane, _ => tally.Add(members.Clients.Length, members.Handles)))
+                tally.Add(0, []);
         }
+    }
+
+    /// <summary>Removes the hosted clients from the members of a group, and returns them.</summary>
+    private static HashSet<HostedClient>? SplitOffHosted(ref ImmutableArray<LaneMembers> lanes)
+    {
+        for (var index = 0; index < lanes.Length; index++)
+        {
+            if (lanes[index].Hosted is not { } clients)
+                continue;
+            lanes = lanes.RemoveAt(index);
+            return clients;
+        }
+
+        return null;
     }
 
     private static void Close(FramedActor.CloseRequest goodbye, ClientHandle client)
@@ -139,131 +192,27 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster)
         private int _count;
         private int _left = lanes;
 
-        public void Add(ReadOnlySpan<ClientActor> clients)
+        public void Add(int count, IEnumerable<IClient> clients)
         {
-            var before = Interlocked.Add(ref _count, clients.Length) - clients.Length;
+            var before = Interlocked.Add(ref _count, count) - count;
             if (!isCountOnly)
-                List(clients, Math.Clamp(MaxListed - before, 0, clients.Length));
+                List(clients, Math.Clamp(MaxListed - before, 0, count));
             if (Interlocked.Decrement(ref _left) == 0)
                 report(new GroupRoster(_count, [.. _users.Take(MaxListed)], [.. _connections]));
         }
 
-        private void List(ReadOnlySpan<ClientActor> clients, int connections)
+        private void List(IEnumerable<IClient> clients, int connections)
         {
             var users = ImmutableArray.CreateBuilder<string>();
             foreach (var client in clients)
             {
-                if (client.Client.Admission.User is { } user && users.Count < MaxListed)
+                if (client.Admission.User is { } user && users.Count < MaxListed)
                     users.Add(user);
             }
 
             ImmutableInterlocked.Update(ref _users, static (all, some) => all.Union(some), users.DrainToImmutable());
-            foreach (var client in clients[..connections])
-                _connections.Enqueue((client.Client.ConnectionId, client.Client.Admission.User ?? ""));
+            foreach (var client in clients.Take(connections))
+                _connections.Enqueue((client.ConnectionId, client.Admission.User ?? ""));
         }
     }
-}
-
-/// <summary>The clients of one lane that are in one group. Changed and read on the thread of that lane's loop only.</summary>
-/// <param name="lane">Number of the lane.</param>
-/// <param name="group">The state of the group in <paramref name="owner"/>.</param>
-/// <param name="owner">Is notified when a member leaves.</param>
-/// <param name="limit">Counts the memberships; null if they are not counted.</param>
-internal sealed class LaneMembers(int lane, object group, IActorRef owner, MembershipLimit? limit)
-{
-    private ClientActor[] _clients = new ClientActor[1];
-    private int _count;
-
-    public int Lane => lane;
-
-    /// <summary>The state of the group in the groups actor. May be read on any thread.</summary>
-    public object Group => group;
-
-    public ReadOnlySpan<ClientActor> Clients => _clients.AsSpan(0, _count);
-
-    /// <summary>Where memberships are counted; <see langword="null"/> if these are not.</summary>
-    public MembershipLimit? Limit => limit;
-
-    /// <summary>Makes a client a member, unless it is one or has disconnected.</summary>
-    public void Admit(ClientHandle client)
-    {
-        if (client.Present is null)
-            limit?.FreeAll(client);
-        if (client.Present?.Memberships.Add(this) != true)
-            Leave();
-    }
-
-    /// <summary>Adds a client and returns its index.</summary>
-    public int Add(ClientActor client)
-    {
-        if (_count == _clients.Length)
-            Array.Resize(ref _clients, _count * 2);
-        _clients[_count] = client;
-        return _count++;
-    }
-
-    /// <summary>Removes the client at an index. Returns the client that moved to that index, if any.</summary>
-    public ClientActor? Free(int slot)
-    {
-        var last = _clients[--_count];
-        _clients[slot] = last;
-        _clients[_count] = null!;
-        if (_count < _clients.Length / 4)
-            Array.Resize(ref _clients, _clients.Length / 2);
-        return slot == _count ? null : last;
-    }
-
-    /// <summary>Reports that a client has left, or could not be added.</summary>
-    public void Leave() => owner.Tell(new GroupLanes.MemberRemoved(this), ActorRefs.NoSender);
-}
-
-/// <summary>A client's groups and its index in each. On the client's event loop only.</summary>
-internal sealed class ClientMemberships(ClientActor client)
-{
-    private readonly List<(LaneMembers Members, int Place)> _all = [];
-    private MembershipLimit? _limit;
-
-    /// <summary>Makes the client a member. Returns false if it already is one.</summary>
-    public bool Add(LaneMembers members)
-    {
-        if (Find(members) >= 0)
-            return false;
-        _all.Add((members, members.Add(client)));
-        _limit ??= members.Limit;
-        return true;
-    }
-
-    /// <summary>Ends a membership, if there is one.</summary>
-    public void Remove(LaneMembers members)
-    {
-        if (Find(members) is var index && index >= 0)
-            RemoveAt(index);
-    }
-
-    /// <summary>Ends all memberships after the client has disconnected.</summary>
-    public void RemoveAll()
-    {
-        _limit?.FreeAll(client.Client);
-        for (var index = _all.Count - 1; index >= 0; index--)
-            RemoveAt(index);
-    }
-
-    private int Find(LaneMembers members)
-    {
-        var index = _all.Count - 1;
-        while (index >= 0 && _all[index].Members != members)
-            index--;
-        return index;
-    }
-
-    private void RemoveAt(int index)
-    {
-        var (members, slot) = _all[index];
-        _all[index] = _all[^1];
-        _all.RemoveAt(_all.Count - 1);
-        members.Free(slot)?.Memberships.Move(members, slot);
-        members.Leave();
-    }
-
-    private void Move(LaneMembers members, int slot) => _all[Find(members)] = (members, slot);
 }

@@ -15,7 +15,7 @@ namespace ClusterActors.Actors.Gateway.Clients;
 /// <param name="except">The members that do not get it, if any.</param>
 /// <param name="lanes">The number of lanes with members.</param>
 /// <param name="done">Called after every connection has tried to send the message.</param>
-internal sealed class SelectiveFanOut(LoopGroup loops, ExchangeMessage message, string? group, HashSet<ClientHandle>? except, int lanes, Action done)
+internal sealed class SelectiveFanOut(LoopGroup loops, ExchangeMessage message, string? group, HashSet<IWorkerClient>? except, int lanes, Action done)
 {
     private sealed class Frame(IMessageEncoder? encoder, SharedOutput? output, int bytes)
     {

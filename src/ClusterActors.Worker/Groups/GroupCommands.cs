@@ -17,7 +17,7 @@ internal static class GroupCommands
     /// <param name="Client">The client.</param>
     /// <param name="Limit">Where its membership is counted; <see langword="null"/> if it is not.</param>
     /// <param name="Published">Called when the other workers know of the member, or have not answered in time.</param>
-    public sealed record Add(string Group, ClientHandle Client, MembershipLimit? Limit, Action? Published = null) : INoSerializationVerificationNeeded;
+    public sealed record Add(string Group, IWorkerClient Client, MembershipLimit? Limit, Action? Published = null) : INoSerializationVerificationNeeded;
 
     /// <summary>Add a client, and replay the group's history to it.</summary>
     /// <param name="Group">The <see cref="GroupName"/>.</param>
@@ -26,12 +26,12 @@ internal static class GroupCommands
     /// <param name="After">Id of the last message that it has seen; <see langword="null"/>: none.</param>
     /// <param name="MaxMessages">How many messages it gets at most.</param>
     /// <param name="Completed">Called on any thread with whether the client got everything that it missed.</param>
-    public sealed record Join(string Group, ClientHandle Client, MembershipLimit Limit, string? After, int MaxMessages, Action<bool> Completed) : INoSerializationVerificationNeeded;
+    public sealed record Join(string Group, IWorkerClient Client, MembershipLimit Limit, string? After, int MaxMessages, Action<bool> Completed) : INoSerializationVerificationNeeded;
 
     /// <summary>Remove a client.</summary>
     /// <param name="Group">The <see cref="GroupName"/>.</param>
     /// <param name="Client">The client.</param>
-    public sealed record Remove(string Group, ClientHandle Client) : INoSerializationVerificationNeeded;
+    public sealed record Remove(string Group, IWorkerClient Client) : INoSerializationVerificationNeeded;
 
     /// <summary>Run an action after the earlier commands: <see cref="DeliveryOrder"/>.</summary>
     /// <param name="Action">The action; it must not block or throw.</param>

@@ -70,6 +70,18 @@ internal sealed partial class GroupService
         return Post(new GroupMessage(name, kind == MessageKind.Text, payload.ToArray()) { Except = ids }, owe);
     }
 
+    /// <summary>Sends a message to a group. The task also waits until this worker's members have it.</summary>
+    /// <returns>False if the node has stopped.</returns>
+    public async ValueTask<bool> DeliverAsync(string group, IReadOnlyCollection<string>? except, MessageKind kind, byte[] payload, CancellationToken cancellation)
+    {
+        var (name, delivered) = (GroupName.OfGroup(group), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        Func<Action> owe = () => () => delivered.TrySetResult();
+        if (!await Budget.SendAsync(() => except is { Count: > 0 } ? SendExcept(name, except, kind, payload, owe) : Send(name, kind, payload, null, owe), cancellation).ConfigureAwait(false))
+            return false;
+        await Task.WhenAny(delivered.Task, Budget.Closed).ConfigureAwait(false);
+        return true;
+    }
+
     /// <summary>Closes a connection, or the members of a group, on any worker and after the messages sent before.</summary>
     /// <param name="name">The <see cref="GroupName"/>; empty if a connection is named.</param>
     /// <param name="connectionId">The connection; empty if a group is named.</param>
@@ -78,7 +90,7 @@ internal sealed partial class GroupService
     public bool Close(string name, string connectionId, string reason) =>
         Post(new GroupMessage(name, true, Encoding.UTF8.GetBytes(reason)) { Operation = GroupOperation.Close, Connection = connectionId }, null);
 
-    private bool IsLocal(string connectionId, out ClientHandle? client)
+    private bool IsLocal(string connectionId, out IWorkerClient? client)
     {
         ArgumentNullException.ThrowIfNull(connectionId);
         client = settings.Connections.Find(connectionId);

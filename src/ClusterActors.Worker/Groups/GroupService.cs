@@ -74,7 +74,7 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
     /// A task that completes when the other workers know of the user. It waits at most two seconds for a worker, and not at
     /// all for one that has already failed to answer. It never fails.
     /// </returns>
-    public Task AddToOwnAsync(ClientHandle client)
+    public Task AddToOwnAsync(IWorkerClient client)
     {
         if (client.Admission.User is not { } user || !GroupName.IsUser(user))
             return Task.CompletedTask;
@@ -195,10 +195,10 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
         }
     }
 
-    private static ClientHandle OwnClient(IClient client)
+    private static IWorkerClient OwnClient(IClient client)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return client as ClientHandle ?? throw new ArgumentException($"A {client.GetType().Name} is not a client of this worker and cannot be in a group.", nameof(client));
+        return client as IWorkerClient ?? throw new ArgumentException($"A {client.GetType().Name} is not a client of this worker and cannot be in a group.", nameof(client));
     }
 }
 

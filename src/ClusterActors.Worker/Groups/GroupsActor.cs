@@ -192,8 +192,8 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             _publisher.Publish();
     }
 
-    private HashSet<ClientHandle>? Excluded(GroupMessage message) =>
-        message.Except.IsEmpty ? null : [.. message.Except.Select(_settings.Connections.Find).OfType<ClientHandle>()];
+    private HashSet<IWorkerClient>? Excluded(GroupMessage message) =>
+        message.Except.IsEmpty ? null : [.. message.Except.Select(_settings.Connections.Find).OfType<IWorkerClient>()];
 
     private void SendToConnection(GroupCommands.Send send)
     {
@@ -260,7 +260,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Counts a client as a member before its lane has added it.</summary>
-    private LaneMembers Reserve(string name, ClientHandle client, MembershipLimit? places)
+    private LaneMembers Reserve(string name, IWorkerClient client, MembershipLimit? places)
     {
         if (!_groups.TryGetValue(name, out var group))
         {
@@ -434,7 +434,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         bool IsAffected(string group) => gap.IsAll || hashes.Contains(GroupCodec.Hash(group));
     }
 
-    private void ReportGap(string from, List<LocalGroup> affected, List<KeyValuePair<string, ClientHandle>> connections)
+    private void ReportGap(string from, List<LocalGroup> affected, List<KeyValuePair<string, IWorkerClient>> connections)
     {
         _settings.Counters.Add(DeliveryCount.Gaps);
         _throttle.Log(

@@ -1,0 +1,35 @@
+using ClusterActors.Actors.Worker;
+using ClusterActors.SignalR.Delivery;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Protocol;
+
+namespace ClusterActors.SignalR.Connections;
+
+/// <summary>A hub connection that is a client of this worker, on the worker's own transport or on the application's server.</summary>
+internal interface IHubSession
+{
+    string ConnectionId { get; }
+
+    FleetHub Hub { get; }
+
+    IClient Client { get; }
+
+    /// <summary>SignalR's side of the connection; null before its handshake and after its end.</summary>
+    HubConnectionContext? Connection { get; }
+
+    bool IsCloseRequested { get; }
+
+    /// <summary>Returns the session of a client.</summary>
+    static IHubSession Of(IClient client) => (IHubSession)client.State!;
+
+    /// <summary>Returns the session behind a hub connection.</summary>
+    /// <exception cref="InvalidOperationException">The connection is not a client of a worker.</exception>
+    static IHubSession Of(IFeatureCollection features) => features.Get<IHubSession>() ?? HubSession.Of(features);
+
+    /// <summary>Sends a message after all that were sent to this connection or its groups before. The task waits for a slow client.</summary>
+    Task WriteAsync(HubConnectionContext connection, HubMessage message, CancellationToken cancellation) => connection.WriteAsync(message, cancellation).AsTask();
+
+    /// <summary>Has SignalR close the connection and tell the client to reconnect.</summary>
+    void RequestClose();
+}

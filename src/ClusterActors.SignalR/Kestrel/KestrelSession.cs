@@ -1,0 +1,91 @@
+using System.Net;
+using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Protocol.Messages;
+using ClusterActors.SignalR.Connections;
+using ClusterActors.SignalR.Delivery;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Connections;
+using Microsoft.AspNetCore.Http.Connections.Features;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.AspNetCore.SignalR.Protocol;
+
+namespace ClusterActors.SignalR.Kestrel;
+
+/// <summary>A hub connection of the application's server as a client of the worker. All messages are written through SignalR.</summary>
+internal sealed class KestrelSession : HostedClient, IHubSession
+{
+    // How long a client that does not read may delay its close.
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly HubConnectionContext _connection;
+    private readonly int _port;
+    private readonly bool _isEncrypted;
+
+    private KestrelSession(FleetHub hub, HubConnectionContext connection, HostedClients clients, string id)
+        : base(clients, id)
+    {
+        var http = connection.GetHttpContext();
+        (Hub, _connection, _port, _isEncrypted) = (hub, connection, http?.Connection.LocalPort ?? 0, http?.Request.IsHttps == true);
+        (State, Encoder) = (this, hub.EncoderOf(connection.Protocol));
+    }
+
+    public FleetHub Hub { get; }
+
+    public IClient Client => this;
+
+    public HubConnectionContext? Connection => IsGone ? null : _connection;
+
+    /// <summary>Gives a connection the id that <see cref="NegotiatePolicy"/> has told its client, and creates its session.</summary>
+    public static KestrelSession Create(FleetHub hub, HubConnectionContext connection, HostedClients clients, string node)
+    {
+        var id = ConnectionIds.Of(node, connection.ConnectionId);
+        if (!ConnectionIds.TryGetNode(id, out _))
+            id = ConnectionIds.Of(node, ConnectionIds.CreateKey());
+        var identity = connection.Features.Get<IConnectionIdFeature>() ?? throw new InvalidOperationException("The id of this hub connection cannot be set. Map the hub with app.MapHub.");
+        identity.ConnectionId = id;
+        var remote = connection.GetHttpContext()?.Connection;
+        return new KestrelSession(hub, connection, clients, id)
+        {
+            Remote = new IPEndPoint(remote?.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : remote?.RemoteIpAddress ?? IPAddress.None, remote?.RemotePort ?? 0),
+            Admission = connection.UserIdentifier is { } user ? ClientAdmission.Anonymous with { User = user } : ClientAdmission.Anonymous,
+        };
+    }
+
+    public override ClientView Describe() => new(
+        Id, Remote.ToString(), _port, (long)Age.TotalMilliseconds, _connection.Features.Get<IHttpTransportFeature>()?.TransportType == HttpTransportType.WebSockets, _isEncrypted)
+    { User = Admission.User };
+
+    public Task WriteAsync(HubConnectionContext connection, HubMessage message, CancellationToken cancellation)
+    {
+        if (!MustDivert)
+            return connection.WriteAsync(message, cancellation).AsTask();
+
+        // The caller may change the arguments once this method has returned.
+        var serialized = new SerializedHubMessage(message);
+        serialized.GetSerializedMessage(connection.Protocol);
+        var write = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Divert(() => write.SetResult(connection.WriteAsync(serialized, cancellation).AsTask()));
+        return write.Task.Unwrap();
+    }
+
+    public void RequestClose() => Dismiss(new(Protocol.Frames.CloseCode.GoingAway, "this server is moving its clients"));
+
+    protected override ValueTask Write(ExchangeMessage message) =>
+        _connection.WriteAsync(new SerializedHubMessage([new SerializedMessage(_connection.Protocol.Name, message.Payload)]));
+
+    protected override void CloseConnection(string reason, bool mayReturn) => _ = CloseAsync(reason, mayReturn);
+
+    private async Task CloseAsync(string reason, bool mayReturn)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
+        // It follows the messages that wait to be written. SignalR's own close message has no reason, and would not wait for them.
+        var close = new CloseMessage(mayReturn ? null : reason, mayReturn);
+        await _connection.WriteAsync(close).AsTask().WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (mayReturn && _connection.Features.Get<IConnectionLifetimeNotificationFeature>() is { } lifetime)
+            lifetime.RequestClose();
+        else
+            _connection.Abort();
+    }
+}

@@ -1,0 +1,90 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Telemetry;
+using ClusterActors.Actors.Worker;
+using ClusterActors.SignalR.Connections;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Connections;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Routing.Matching;
+using Microsoft.AspNetCore.SignalR;
+
+namespace ClusterActors.SignalR.Kestrel;
+
+/// <summary>
+/// Wraps the endpoints of hubs, inside all middleware. A negotiate reply gets the connection id of the fleet, which names this
+/// worker. A worker that is full or draining refuses new connections with 503, so that the load balancer tries another one.
+/// </summary>
+internal sealed class NegotiatePolicy(IBusinessHost host, HubSessions sessions) : MatcherPolicy, IEndpointSelectorPolicy
+{
+    public const string Full = "This server has no room for more connections (worker.maxClientCount).";
+
+    private readonly ConditionalWeakTable<RouteEndpoint, RouteEndpoint> _wrapped = [];
+
+    public override int Order => int.MaxValue;
+
+    public bool AppliesToEndpoints(IReadOnlyList<Endpoint> endpoints) => endpoints.Any(endpoint => endpoint.Metadata.GetMetadata<HubMetadata>() is not null);
+
+    public Task ApplyAsync(HttpContext httpContext, CandidateSet candidates)
+    {
+        for (var index = 0; index < candidates.Count; index++)
+        {
+            if (candidates.IsValidCandidate(index) && candidates[index] is { Endpoint: RouteEndpoint endpoint, Values: var values } && endpoint.Metadata.GetMetadata<HubMetadata>() is not null)
+                candidates.ReplaceEndpoint(index, _wrapped.GetValue(endpoint, Wrap), values);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private RouteEndpoint Wrap(RouteEndpoint endpoint)
+    {
+        var (next, negotiates) = (endpoint.RequestDelegate!, endpoint.Metadata.GetMetadata<NegotiateMetadata>() is not null);
+        return new RouteEndpoint(InvokeAsync, endpoint.RoutePattern, endpoint.Order, endpoint.Metadata, endpoint.DisplayName);
+
+        // A request with an id belongs to a connection that this server has accepted.
+        Task InvokeAsync(HttpContext http) =>
+            !negotiates && http.Request.Query.ContainsKey("id") ? next(http)
+            : TryRefuse(http) ?? (negotiates ? NegotiateAsync(http, next) : next(http));
+    }
+
+    private Task? TryRefuse(HttpContext http)
+    {
+        var isDraining = sessions.IsMovingClients;
+        if (((BusinessHost)host).Hosted is not { } clients || (!isDraining && !clients.IsFull))
+            return null;
+        clients.CountRefusal(isDraining ? ClientCount.RefusedLeaving : ClientCount.RefusedFull);
+        http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        http.Response.Headers.RetryAfter = "1";
+        return http.Response.WriteAsync(isDraining ? "This server is draining. Connect to another one." : Full);
+    }
+
+    private async Task NegotiateAsync(HttpContext http, RequestDelegate next)
+    {
+        var body = http.Response.Body;
+        using var buffer = new MemoryStream();
+        http.Response.Body = buffer;
+        try
+        {
+            await next(http).ConfigureAwait(false);
+        }
+        finally
+        {
+            http.Response.Body = body;
+        }
+
+        var reply = buffer.ToArray();
+
+        // In version 0 of the negotiation there is no token. The client then sends the id back in its place, so it must not change.
+        if (reply is [(byte)'{', ..] && JsonNode.Parse(reply) is { } json && json["connectionToken"] is not null)
+        {
+            json["connectionId"] = ConnectionIds.Of(host.Node, (string)json["connectionId"]!);
+            reply = JsonSerializer.SerializeToUtf8Bytes(json);
+            http.Response.ContentLength = reply.Length;
+        }
+
+        if (reply.Length > 0)
+            await body.WriteAsync(reply).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,55 @@
+using ClusterActors.Actors.Hosting;
+using ClusterActors.SignalR;
+using ClusterActors.SignalR.Kestrel;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace ClusterActors;
+
+/// <summary>Extension methods that scale SignalR out over a ClusterActors fleet.</summary>
+public static class SignalRBuilderExtensions
+{
+    /// <summary>
+    /// Makes the hubs that you map with <c>app.MapHub</c> work across all instances of the application. Their connections stay with
+    /// its own server. The application also gets <see cref="IHubPresence{THub}"/>, rooms and the fleet store.
+    /// </summary>
+    /// <remarks>Settings are read from the configuration section <c>ClusterActors</c>. Without any, the application runs as a single instance.</remarks>
+    /// <param name="builder">The result of <c>AddSignalR</c>.</param>
+    /// <param name="configure">Sets options in code.</param>
+    public static ISignalRServerBuilder AddClusterActors(this ISignalRServerBuilder builder, Action<ClusterActorsOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var services = builder.Services.AddClusterActors(configure);
+        if (services.Any(service => service.ServiceType == typeof(KestrelHubs)))
+            return builder;
+        HubServices.AddShared(services);
+        services.AddSingleton(new ApplicationHandler(provider => HandlerServices.OfHost<HubHandler>(provider)));
+        services.AddSingleton<KestrelHubs>();
+        services.AddSingleton(typeof(HubLifetimeManager<>), typeof(KestrelLifetimeManager<>));
+        services.AddSingleton(typeof(IHubPresence<>), typeof(KestrelPresence<>));
+        services.AddSingleton<KestrelStartup>();
+        services.AddSingleton<IStartupFilter>(provider => provider.GetRequiredService<KestrelStartup>());
+        services.AddHostedService(provider => provider.GetRequiredService<KestrelStartup>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, NegotiatePolicy>());
+        return builder;
+    }
+
+    /// <summary>
+    /// Sets the path that identifies a hub in the fleet. By default that is the first path at which this application maps it. Use this
+    /// in an application that sends to a hub without mapping it, such as a background service.
+    /// </summary>
+    /// <typeparam name="THub">The hub.</typeparam>
+    /// <param name="builder">The result of <c>AddSignalR</c>.</param>
+    /// <param name="path">The path at which the other instances map the hub, such as <c>/chat</c>.</param>
+    public static ISignalRServerBuilder AddHubPath<THub>(this ISignalRServerBuilder builder, string path)
+        where THub : Hub
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrWhiteSpace(path);
+        builder.Services.AddSingleton(new HubPath(typeof(THub), KestrelHubs.Normalize(path)));
+        return builder;
+    }
+}
