@@ -9,9 +9,20 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.SignalR.Tests;
 
 /// <summary>The client is always on worker 0, so a caller on worker 0 is local and one on worker 1 is remote.</summary>
-[Collection(nameof(SharedFleet))]
-public class ClientResultSpecs(HubFleet fleet)
+public abstract class ClientResultSpecs(HubServers fleet)
 {
+    [Collection(nameof(SharedFleet))]
+    public sealed class On_the_own_transport(HubFleet fleet) : ClientResultSpecs(fleet);
+
+    [Collection(nameof(SharedWebServers))]
+    public sealed class On_Kestrel(WebFleet fleet) : ClientResultSpecs(fleet);
+
+    [Collection(nameof(SharedWebServers))]
+    public sealed class On_both_kinds_of_worker(MixedFleet fleet) : ClientResultSpecs(fleet);
+
+    [Collection(nameof(SharedWebServers))]
+    public sealed class On_plain_SignalR(PlainServer fleet) : ClientResultSpecs(fleet);
+
     [Theory]
     [InlineData(0, false)]
     [InlineData(0, true)]
@@ -59,7 +70,7 @@ public class ClientResultSpecs(HubFleet fleet)
         using var other = await RawHubClient.ConnectAsync($"{fleet.Worker(0)}/test");
         var call = InvokeAsync<int>(caller, await client.CallAsync("Id"), "any");
         var invocationId = IdOf(await client.ReceiveAsync());
-        var manager = fleet.Fleet.Workers[0].Services.GetRequiredService<HubLifetimeManager<TestHub>>();
+        var manager = fleet.ServicesOf(0).GetRequiredService<HubLifetimeManager<TestHub>>();
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => manager.SetConnectionResultAsync("other", CompletionMessage.WithResult(invocationId, 1)));
         await other.SendAsync(new { type = 3, invocationId, result = 1 });
@@ -88,6 +99,8 @@ public class ClientResultSpecs(HubFleet fleet)
 
         client.Abort();
 
+        // A single server has no remote caller.
+        exception = fleet is PlainServer ? typeof(IOException) : exception;
         Assert.Equal($"Connection '{id}' disconnected.", (await Assert.ThrowsAsync(exception, () => call)).Message);
     }
 
@@ -104,7 +117,7 @@ public class ClientResultSpecs(HubFleet fleet)
         await cancellation.CancelAsync();
 
         Assert.Equal("Invocation canceled by the server.", (await Assert.ThrowsAsync<HubException>(() => call)).Message);
-        var manager = fleet.Fleet.Workers[0].Services.GetRequiredService<HubLifetimeManager<TestHub>>();
+        var manager = fleet.ServicesOf(0).GetRequiredService<HubLifetimeManager<TestHub>>();
         await Eventually.HoldsAsync(() => !manager.TryGetReturnType(invocationId, out _), "the client's worker has forgotten the invocation");
         await client.SendAsync(new { type = 3, invocationId, result = 1 });
         Assert.Equal("open", await client.CallAsync("Echo", "open"));

@@ -6,11 +6,69 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.SignalR.Tests;
 
 /// <summary>What SignalR requires of a backplane. A send to all clients follows each test's messages, so that absence can be checked.</summary>
-[Collection(nameof(SharedFleet))]
-public sealed class DeliverySpecs(HubFleet fleet) : IAsyncLifetime
+public abstract class DeliverySpecs(HubServers fleet) : IAsyncLifetime
 {
+    /// <summary>The tests that need a fleet.</summary>
+    public abstract class In_a_fleet(HubServers fleet) : DeliverySpecs(fleet)
+    {
+        [Fact]
+        public async Task A_disconnected_client_leaves_its_groups_and_its_user_stays_reachable()
+        {
+            var (hub, gone) = (Servers.ContextOf(0), C);
+            await hub.Groups.AddToGroupAsync(gone.Id, _group);
+            _clients.Remove('c');
+
+            await gone.DisposeAsync();
+
+            await Servers.Events.WaitForAsync($"disconnected {gone.Id}");
+            using var limit = new CancellationTokenSource(Eventually.Limit);
+            while (await Servers.PresenceOf(0).CountAsync(_group, limit.Token) > 0)
+                await Task.Delay(5, limit.Token);
+            await hub.Clients.Client(gone.Id).SendAsync("on", "lost");
+            await hub.Clients.User("ann").SendAsync("on", "hello");
+            Assert.Equal("a", await RecipientsAsync());
+        }
+
+        [Fact]
+        public async Task The_members_of_a_group_are_listed_and_counted_across_the_fleet()
+        {
+            foreach (var member in "acd")
+                await A.CallAsync("Join", _clients[member].Id, _group);
+
+            var members = await Servers.PresenceOf(1).GetMembersAsync(_group);
+
+            Assert.Equal(3, await A.CallAsync<int>("Count", _group));
+            Assert.Equal(["ann"], members.Users);
+            Assert.Equal("acd".Select(member => _clients[member].Id).Order(), members.Connections.Select(member => member.ConnectionId).Order());
+            Assert.True(await Servers.PresenceOf(1).IsOnlineAsync("bo"));
+            Assert.False(await Servers.PresenceOf(1).IsOnlineAsync("nobody"));
+        }
+
+        [Fact]
+        public async Task A_message_over_the_limit_fails_at_the_sender()
+        {
+            var failure = await Assert.ThrowsAsync<ArgumentException>(() => Servers.ContextOf(0).Clients.All.SendAsync("on", new string('x', 2_000_000)));
+
+            Assert.Contains("connection.maxMessageBytes", failure.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Collection(nameof(SharedFleet))]
+    public sealed class On_the_own_transport(HubFleet fleet) : In_a_fleet(fleet);
+
+    [Collection(nameof(SharedWebServers))]
+    public sealed class On_Kestrel(WebFleet fleet) : In_a_fleet(fleet);
+
+    [Collection(nameof(SharedWebServers))]
+    public sealed class On_both_kinds_of_worker(MixedFleet fleet) : In_a_fleet(fleet);
+
+    [Collection(nameof(SharedWebServers))]
+    public sealed class On_plain_SignalR(PlainServer fleet) : DeliverySpecs(fleet);
+
     private readonly string _group = $"group {Guid.NewGuid()}";
     private readonly Dictionary<char, HubClient> _clients = [];
+
+    private HubServers Servers => fleet;
 
     private HubClient A => _clients['a'];
 
@@ -77,24 +135,6 @@ public sealed class DeliverySpecs(HubFleet fleet) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_disconnected_client_leaves_its_groups_and_its_user_stays_reachable()
-    {
-        var (hub, gone) = (fleet.ContextOf(0), C);
-        await hub.Groups.AddToGroupAsync(gone.Id, _group);
-        _clients.Remove('c');
-
-        await gone.DisposeAsync();
-
-        await fleet.Events.WaitForAsync($"disconnected {gone.Id}");
-        using var limit = new CancellationTokenSource(Eventually.Limit);
-        while (await fleet.PresenceOf(0).CountAsync(_group, limit.Token) > 0)
-            await Task.Delay(5, limit.Token);
-        await hub.Clients.Client(gone.Id).SendAsync("on", "lost");
-        await hub.Clients.User("ann").SendAsync("on", "hello");
-        Assert.Equal("a", await RecipientsAsync());
-    }
-
-    [Fact]
     public async Task A_broken_connection_neither_fails_the_sender_nor_stops_its_group()
     {
         var hub = fleet.ContextOf(0);
@@ -158,7 +198,7 @@ public sealed class DeliverySpecs(HubFleet fleet) : IAsyncLifetime
     [InlineData(1)]
     public async Task One_hub_does_not_reach_the_connections_of_another(int worker)
     {
-        var other = fleet.Fleet.Workers[worker].Services.GetRequiredService<IHubContext<TypedHub, IGreeted>>();
+        var other = fleet.ServicesOf(worker).GetRequiredService<IHubContext<TypedHub, IGreeted>>();
         await fleet.ContextOf(worker).Groups.AddToGroupAsync(A.Id, _group);
 
         await other.Clients.All.On("wrong");
@@ -168,29 +208,6 @@ public sealed class DeliverySpecs(HubFleet fleet) : IAsyncLifetime
 
         await Assert.ThrowsAsync<IOException>(() => other.Clients.Client(A.Id).Twice(1).WaitAsync(Eventually.Limit));
         Assert.Equal("", await RecipientsAsync(worker));
-    }
-
-    [Fact]
-    public async Task The_members_of_a_group_are_listed_and_counted_across_the_fleet()
-    {
-        foreach (var member in "acd")
-            await A.CallAsync("Join", _clients[member].Id, _group);
-
-        var members = await fleet.PresenceOf(1).GetMembersAsync(_group);
-
-        Assert.Equal(3, await A.CallAsync<int>("Count", _group));
-        Assert.Equal(["ann"], members.Users);
-        Assert.Equal("acd".Select(member => _clients[member].Id).Order(), members.Connections.Select(member => member.ConnectionId).Order());
-        Assert.True(await fleet.PresenceOf(1).IsOnlineAsync("bo"));
-        Assert.False(await fleet.PresenceOf(1).IsOnlineAsync("nobody"));
-    }
-
-    [Fact]
-    public async Task A_message_over_the_limit_fails_at_the_sender()
-    {
-        var failure = await Assert.ThrowsAsync<ArgumentException>(() => fleet.ContextOf(0).Clients.All.SendAsync("on", new string('x', 2_000_000)));
-
-        Assert.Contains("connection.maxMessageBytes", failure.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Returns the letter of a client for each message that it has received from a worker.</summary>

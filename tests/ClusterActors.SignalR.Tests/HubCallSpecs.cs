@@ -4,9 +4,17 @@ using Microsoft.AspNetCore.SignalR.Client;
 
 namespace ClusterActors.SignalR.Tests;
 
-[Collection(nameof(SharedFleet))]
-public class HubCallSpecs(HubFleet fleet)
+public abstract class HubCallSpecs(HubServers fleet)
 {
+    [Collection(nameof(SharedFleet))]
+    public sealed class On_the_own_transport(HubFleet fleet) : HubCallSpecs(fleet);
+
+    [Collection(nameof(SharedWebServers))]
+    public sealed class On_Kestrel(WebFleet fleet) : HubCallSpecs(fleet);
+
+    [Collection(nameof(SharedWebServers))]
+    public sealed class On_plain_SignalR(PlainServer fleet) : HubCallSpecs(fleet);
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -7,7 +7,9 @@ using ClusterActors.Client;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using ClusterActors.Web.Http;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.SignalR.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace ClusterActors.SignalR.Tests;
@@ -54,5 +56,40 @@ public class PushSpecs
         Assert.Equal(WebSocketCloseStatus.NormalClosure, await raw.ReceiveCloseAsync());
         Assert.Contains("Signed out.", (await json.Closed)!.Message, StringComparison.Ordinal);
         await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_backend_pushes_through_a_manager_to_a_connection_of_Kestrel_and_disconnects_it()
+    {
+        using var files = new TemporaryFiles();
+        var (clusterPort, httpPort) = (FreePort.Next(), FreePort.Next());
+        string[] shared = [$"clustersServer=127.0.0.1:{clusterPort}", "akkaMember=off"];
+        var configuration = ConfigurationLoader.Load(
+            file: null,
+            [.. shared, "node=manager", "clustersRole=2", $"clustersPort={clusterPort}", "port=[0]", $"http.port={httpPort}", $"dataDirectory={JsonSerializer.Serialize(files.Root)}"]);
+        var ofManager = Host.CreateEmptyApplicationBuilder(null);
+        ofManager.Services.AddAkka("manager", akka => akka.AddClusterActors(configuration).AddClusterActorsHttp());
+        using var manager = ofManager.Build();
+        await manager.StartAsync();
+        var builder = WebFleet.CreateBuilder([.. shared, "node=shop", "clustersRole=1", "clustersPort=0", $"dataDirectory={files.Root}"]);
+        HubFleet.AddServices(builder.Services, new HubEvents());
+        builder.Services.AddSignalR().AddClusterActors();
+        await using var app = builder.Build();
+        WebFleet.MapHubs(app);
+        await app.StartAsync();
+        using var backend = new FleetPublisher(new FleetPublisherOptions { Urls = [new Uri($"http://127.0.0.1:{httpPort}")], RetryTimeout = Eventually.Limit });
+        await using var client = await HubClient.ConnectAsync($"{app.Urls.Single()}/test", HubFleet.TokenOf("ann"), reconnects: true);
+        await client.CallAsync("Join", client.Id, "red");
+
+        await backend.SendToHubAsync("/test", PushTarget.Group("red"), "on", ["group"]);
+        await backend.SendToHubAsync("/test", PushTarget.User("ann"), "on", ["user"]);
+        await backend.SendToHubAsync("/test", PushTarget.Connection(client.Id), "on", ["connection"]);
+        await backend.SendToHubAsync("/test", PushTarget.Everyone, "on", [HubClient.End]);
+        Assert.Equal(["group", "user", "connection"], await client.ReceiveUntilEndAsync());
+
+        await backend.DisconnectAsync(PushTarget.User("ann"), "Signed out.");
+        Assert.Contains("Signed out.", (await client.Closed)!.Message, StringComparison.Ordinal);
+        await app.StopAsync();
+        await manager.StopAsync();
     }
 }

@@ -34,7 +34,9 @@ internal sealed class KestrelLifetimeManager<THub>(KestrelHubs hubs, ClientResul
             sessions.Remove(session);
             clients.Remove(session);
         });
-        await _hub.JoinAsync(session).ConfigureAwait(false);
+
+        // The push API finds a user's connections in the worker's own group of that user.
+        await Task.WhenAll(_hub.JoinAsync(session), ((BusinessHost)host).GroupService!.AddToOwnAsync(session)).ConfigureAwait(false);
     }
 
     // If OnConnectedAsync has failed, SignalR has not aborted the connection.

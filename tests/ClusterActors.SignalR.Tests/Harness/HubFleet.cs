@@ -1,9 +1,6 @@
 using System.Security.Claims;
 using System.Security.Cryptography;
-using ClusterActors.Client;
-using ClusterActors.Protocol.Messages;
 using ClusterActors.Testing;
-using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,7 +10,7 @@ using Microsoft.IdentityModel.Tokens;
 namespace ClusterActors.SignalR.Tests.Harness;
 
 /// <summary>A manager and two workers with the test hubs, JSON, MessagePack and JWT authentication.</summary>
-public sealed class HubFleet : IAsyncLifetime, IAsyncDisposable
+public sealed class HubFleet : HubServers
 {
     /// <summary>SignalR's limit for a message from a client. It exceeds the limit of the transport.</summary>
     public const int MaxReceiveBytes = 2 << 20;
@@ -22,9 +19,9 @@ public sealed class HubFleet : IAsyncLifetime, IAsyncDisposable
 
     public TestFleet Fleet { get; private set; } = null!;
 
-    public HubEvents Events { get; } = new();
+    public override int ManagerPort => Fleet.ManagerPort;
 
-    public string Manager => $"http://127.0.0.1:{Fleet.ManagerClientPort}";
+    public override string Manager => $"http://127.0.0.1:{Fleet.ManagerClientPort}";
 
     public static string TokenOf(string user, string role = "guest", TimeSpan? lifetime = null) => new JsonWebTokenHandler().CreateToken(new SecurityTokenDescriptor
     {
@@ -74,32 +71,15 @@ public sealed class HubFleet : IAsyncLifetime, IAsyncDisposable
         return fleet;
     }
 
-    public string Worker(int index) => $"http://127.0.0.1:{Fleet.Workers[index].Port}";
+    public override string Worker(int index) => $"http://127.0.0.1:{Fleet.Workers[index].Port}";
 
-    public IHubContext<TestHub> ContextOf(int worker) => Fleet.Workers[worker].Services.GetRequiredService<IHubContext<TestHub>>();
+    public override IServiceProvider ServicesOf(int worker) => Fleet.Workers[worker].Services;
 
-    public IHubPresence<TestHub> PresenceOf(int worker) => Fleet.Workers[worker].Services.GetRequiredService<IHubPresence<TestHub>>();
-
-    /// <summary>Connects to <see cref="TestHub"/> on one worker.</summary>
-    public Task<HubClient> ConnectAsync(int worker, string? user = null, bool messagePack = false) =>
-        HubClient.ConnectAsync($"{Worker(worker)}/test", user is null ? null : TokenOf(user), messagePack);
-
-    public async Task DrainAsync(string node, bool on = true)
-    {
-        await using var manager = new ManagerClient([new ServerAddress("127.0.0.1", Fleet.ManagerPort)]);
-        await manager.CommandAsync(node, new ServerCommand.Drain(on));
-        using var limit = new CancellationTokenSource(Eventually.Limit);
-        while ((await manager.ViewAsync(limit.Token)).Nodes.Single(server => server.Node == node).State != (on ? ServerState.Draining : ServerState.Up))
-            await Task.Delay(10, limit.Token);
-    }
-
-    public async Task InitializeAsync() => Fleet = await TestFleet.StartAsync<HubHandler>(
+    public override async Task InitializeAsync() => Fleet = await TestFleet.StartAsync<HubHandler>(
         2, services => AddServices(services.AddHubHandler(MapHubs), Events),
         "akkaMember=off", "connection.handshakeTimeout=1m", "connection.slowConsumerTimeout=1h", "authority.lease=10s");
 
-    public Task DisposeAsync() => Fleet.DisposeAsync().AsTask();
-
-    ValueTask IAsyncDisposable.DisposeAsync() => Fleet.DisposeAsync();
+    public override Task DisposeAsync() => Fleet.DisposeAsync().AsTask();
 }
 
 /// <summary>The tests that share one fleet. They run one at a time, and leave both workers as they were.</summary>

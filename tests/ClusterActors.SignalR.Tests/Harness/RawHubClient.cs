@@ -8,6 +8,9 @@ namespace ClusterActors.SignalR.Tests.Harness;
 /// <summary>A client of SignalR's JSON protocol that reads only when the test says so, and can send any message.</summary>
 public sealed class RawHubClient : IDisposable
 {
+    private const byte Separator = 0x1e;
+
+    private readonly Queue<JsonElement> _unread = new();
     private readonly ClientWebSocket _socket = new();
     private readonly CancellationTokenSource _limit = new(Eventually.Limit);
     private byte[] _buffer = new byte[256 * 1024];
@@ -30,9 +33,11 @@ public sealed class RawHubClient : IDisposable
     /// <summary>Waits until the next message begins to arrive, and leaves it unread.</summary>
     public async Task WaitForMessageAsync() => await _socket.ReceiveAsync(Memory<byte>.Empty, _limit.Token);
 
-    /// <summary>Reads one WebSocket message, which must hold one hub message.</summary>
+    /// <summary>Reads one hub message. Kestrel may put several into one WebSocket message.</summary>
     public async Task<JsonElement> ReceiveAsync()
     {
+        if (_unread.TryDequeue(out var unread))
+            return unread;
         var length = 0;
         ValueWebSocketReceiveResult part;
         do
@@ -42,9 +47,11 @@ public sealed class RawHubClient : IDisposable
             part = await _socket.ReceiveAsync(_buffer.AsMemory(length), _limit.Token);
             length += part.Count;
         }
-        while (!part.EndOfMessage);
+        while (!part.EndOfMessage || (part.MessageType == WebSocketMessageType.Text && _buffer[length - 1] != Separator));
         Assert.Equal(WebSocketMessageType.Text, part.MessageType);
-        return JsonElement.Parse(_buffer.AsSpan(0, length - 1));
+        foreach (var range in _buffer.AsSpan(0, length - 1).Split(Separator))
+            _unread.Enqueue(JsonElement.Parse(_buffer.AsSpan(range)));
+        return _unread.Dequeue();
     }
 
     /// <summary>Reads one WebSocket message, and returns its status if it is a close frame.</summary>

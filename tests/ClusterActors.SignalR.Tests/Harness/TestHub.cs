@@ -7,17 +7,19 @@ using Microsoft.AspNetCore.SignalR;
 namespace ClusterActors.SignalR.Tests.Harness;
 
 /// <summary>An ordinary hub that offers each of SignalR's features to a client.</summary>
-public class TestHub(IBusinessHost host, HubEvents events, CallScope scope, IHubPresence<TestHub> presence) : Hub
+public class TestHub(HubEvents events, CallScope scope, IBusinessHost? host = null, IHubPresence<TestHub>? presence = null) : Hub
 {
     public string Echo(string text) => text;
 
-    public string Node() => host.Node;
+    public string Node() => host?.Node ?? "plain";
 
     public string Id() => Context.ConnectionId;
 
     public string? User() => Context.UserIdentifier;
 
     public string? Query(string name) => Context.GetHttpContext()!.Request.Query[name];
+
+    public string? Route(string name) => Context.GetHttpContext()!.Request.RouteValues[name] as string;
 
     public string Large(int length) => new('x', length);
 
@@ -60,7 +62,7 @@ public class TestHub(IBusinessHost host, HubEvents events, CallScope scope, IHub
 
     public Task Leave(string id, string group) => Groups.RemoveFromGroupAsync(id, group);
 
-    public Task<int> Count(string group) => presence.CountAsync(group);
+    public Task<int> Count(string group) => presence!.CountAsync(group);
 
     /// <summary>Calls the client method <c>on</c> with a text.</summary>
     public Task Send(string form, string[] names, string text) => (form switch
