@@ -1,15 +1,19 @@
+using ClusterActors;
 using ClusterActors.Benchmarks.Hubs;
+using Microsoft.Extensions.DependencyInjection;
 
-// usage: [calls] [memory] [stream] [pairs] [crowds] [join] [stall]      (none named: all)
-if (args is ["worker", .. var settings])
+// usage: [application] [worker] [calls] [memory] [stream] [pairs] [crowds] [join] [stall]      (no mode or no part named: all)
+var server = args switch
 {
-    await Server.RunWorkerAsync(settings);
-    return 0;
-}
-
-if (args is ["kestrel", var port, .. var redis])
+    ["serve-worker", var port, .. var settings] => Server.RunWorkerAsync(port, settings),
+    ["serve-application", var port, .. var settings] => Server.RunKestrelAsync(port, settings, signalR => signalR.AddClusterActors()),
+    ["serve-kestrel", var port, var redis] => Server.RunKestrelAsync(port, [], signalR => signalR.AddStackExchangeRedis($"127.0.0.1:{redis}")),
+    ["serve-kestrel", var port] => Server.RunKestrelAsync(port, [], _ => { }),
+    _ => null,
+};
+if (server is not null)
 {
-    await Server.RunKestrelAsync(port, redis.FirstOrDefault());
+    await server;
     return 0;
 }
 
@@ -23,21 +27,25 @@ if (args is ["kestrel", var port, .. var redis])
     ("join", 2, run => run.JoinAsync()),
     ("stall", 2, run => run.StalledMemberAsync()),
 ];
-if (args.Except(parts.Select(part => part.Name)).FirstOrDefault() is { } unknown)
+string[] names = [.. Mode.All.Select(mode => mode.Name), .. parts.Select(part => part.Name)];
+if (args.Except(names).FirstOrDefault() is { } unknown)
 {
-    Console.Error.WriteLine($"unknown part {unknown}; allowed are {string.Join(' ', parts.Select(part => part.Name))}");
+    Console.Error.WriteLine($"unknown part {unknown}; allowed are {string.Join(' ', names)}");
     return 2;
 }
 
 try
 {
-    foreach (var setUp in parts.Where(part => args.Length == 0 || args.Contains(part.Name)).GroupBy(part => part.Servers))
+    foreach (var mode in Chosen(Mode.All, mode => mode.Name))
     {
-        using var fleet = Servers.Fleet(setUp.Key);
-        using var peer = Servers.Kestrel(setUp.Key);
-        await Task.WhenAll(fleet.ReadyAsync(), peer.ReadyAsync());
-        foreach (var part in setUp)
-            await part.Run(new Scenarios(fleet, peer));
+        foreach (var setUp in Chosen(parts, part => part.Name).GroupBy(part => part.Servers))
+        {
+            using var fleet = Servers.Fleet(mode, setUp.Key);
+            using var peer = Servers.Kestrel(setUp.Key);
+            await Task.WhenAll(fleet.ReadyAsync(), peer.ReadyAsync());
+            foreach (var part in setUp)
+                await part.Run(new Scenarios(mode, fleet, peer));
+        }
     }
 
     return 0;
@@ -48,6 +56,8 @@ catch (Exception failure)
     Console.Error.WriteLine(failure);
     return 2;
 }
+
+T[] Chosen<T>(T[] all, Func<T, string> nameOf) => all.Where(each => args.Contains(nameOf(each))).ToArray() is [_, ..] named ? named : all;
 
 // The depth is the number of messages that a client has in flight.
 static async Task AtEachDepthAsync(Func<int, Task> run)

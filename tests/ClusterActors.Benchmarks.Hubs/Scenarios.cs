@@ -4,7 +4,7 @@ using System.Net.WebSockets;
 namespace ClusterActors.Benchmarks.Hubs;
 
 /// <summary>Measures a fleet beside its peer, and prints each result as <c>measured|result|goal|verdict</c>.</summary>
-internal sealed class Scenarios(Servers fleet, Servers peer)
+internal sealed class Scenarios(Mode mode, Servers fleet, Servers peer)
 {
     private const int Connections = 64;
     private const int LargeBytes = 20_000;
@@ -19,7 +19,7 @@ internal sealed class Scenarios(Servers fleet, Servers peer)
     private string PeerName => peer.Ports.Count == 1 ? "Kestrel" : "Kestrel + Redis";
 
     /// <summary>Each of 64 clients sends <paramref name="depth"/> calls together, and waits for their results.</summary>
-    public Task CallsAsync(int depth) => CompareCpuAsync($"CPU per call, depth {depth}", 0.65, depth, async servers =>
+    public Task CallsAsync(int depth) => CompareCpuAsync($"CPU per call, depth {depth}", mode.Call, depth, async servers =>
     {
         var (clients, call) = (await HubClients.ConnectAsync(servers.Ports, Connections), Repeat(HubClient.Call("Echo", Text), depth));
         return (clients, [.. clients.Select(client => new Func<ValueTask>(async () =>
@@ -31,7 +31,7 @@ internal sealed class Scenarios(Servers fleet, Servers peer)
     });
 
     /// <summary>Each group has half of its members on each server. One of them sends the next messages when all have the last.</summary>
-    public Task GroupsAsync(int size, int groups, int depth) => CompareCpuAsync($"CPU per message to a group of {size}, depth {depth}", 0.5, depth, async servers =>
+    public Task GroupsAsync(int size, int groups, int depth) => CompareCpuAsync($"CPU per message to a group of {size}, depth {depth}", mode.Group(size, depth), depth, async servers =>
     {
         var clients = await HubClients.ConnectAsync(servers.Ports, size * groups);
         await Task.WhenAll(clients.Select((client, index) => client.CallAsync("Join", $"{size} {depth} {index / size}")));
@@ -54,7 +54,7 @@ internal sealed class Scenarios(Servers fleet, Servers peer)
     {
         var count = Setting("IDLE_CLIENTS", 10_000);
         var (ours, theirs) = (await MeasureAsync(fleet), await MeasureAsync(peer));
-        Report($"memory per idle connection, {count} of them, bytes: {ours:0}/{theirs:0} ({PeerName})", $"{ours / theirs:0.00}x", "<= 0.6x", ours / theirs <= 0.6);
+        Report($"memory per idle connection, {count} of them, bytes: {ours:0}/{theirs:0} ({PeerName})", $"{ours / theirs:0.00}x", $"<= {mode.Memory}x", ours / theirs <= mode.Memory);
 
         async Task<double> MeasureAsync(Servers servers)
         {
@@ -144,7 +144,7 @@ internal sealed class Scenarios(Servers fleet, Servers peer)
 
     private static double Median(List<double> values) => values.Order().ElementAt(values.Count / 2);
 
-    private static void Report(string measured, string result, string goal, bool isMet) => Console.WriteLine($"{measured}|{result}|{goal}|{(isMet ? "met" : "missed")}");
+    private void Report(string measured, string result, string goal, bool isMet) => Console.WriteLine($"{mode.Name}: {measured}|{result}|{goal}|{(isMet ? "met" : "missed")}");
 
     /// <returns>The CPU microseconds of the servers, and the operations that the clients have completed.</returns>
     private static async Task<(double Cpu, long Count)> RunSliceAsync(Servers servers, Func<ValueTask>[] loops)

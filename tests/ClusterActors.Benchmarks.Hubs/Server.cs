@@ -13,22 +13,20 @@ namespace ClusterActors.Benchmarks.Hubs;
 /// <summary>Hosts <see cref="BenchHub"/> on a worker or on Kestrel. Both run in this program, so they have the same runtime settings.</summary>
 internal static class Server
 {
-    public static Task RunWorkerAsync(string[] settings)
+    public static Task RunWorkerAsync(string port, string[] settings)
     {
-        var builder = Host.CreateApplicationBuilder(settings);
+        var builder = Host.CreateApplicationBuilder([.. settings, $"--ClusterActors:port={port}"]);
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.Services.AddClusterActorsHubs(builder.Configuration, hubs => hubs.MapHub<BenchHub>("/hub"));
         return builder.Build().RunAsync();
     }
 
-    public static Task RunKestrelAsync(string port, string? redis)
+    public static Task RunKestrelAsync(string port, string[] settings, Action<ISignalRServerBuilder> addBackplane)
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = WebApplication.CreateSlimBuilder(settings);
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
-        var signalR = builder.Services.AddSignalR();
-        if (redis is not null)
-            signalR.AddStackExchangeRedis($"127.0.0.1:{redis}");
+        addBackplane(builder.Services.AddSignalR());
         var app = builder.Build();
         app.MapHub<BenchHub>("/hub");
         return app.RunAsync();

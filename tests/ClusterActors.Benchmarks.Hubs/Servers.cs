@@ -18,7 +18,7 @@ internal sealed class Servers : IDisposable
     public double Cpu => _processes.Sum(process => CpuOf(process.Id));
 
     /// <summary>Starts workers with default settings. The first is the manager too.</summary>
-    public static Servers Fleet(int count)
+    public static Servers Fleet(Mode mode, int count)
     {
         var (servers, manager) = (new Servers(), FreePort());
         for (var index = 0; index < count; index++)
@@ -26,10 +26,10 @@ internal sealed class Servers : IDisposable
             servers.Ports.Add(FreePort());
             string[] settings =
             [
-                $"node=n{index}", $"port={servers.Ports[^1]}", "akkaPort=0", $"dataDirectory={servers._folder}", "worker:maxClientCount=100000",
+                $"node=n{index}", "akkaPort=0", $"dataDirectory={servers._folder}", "worker:maxClientCount=100000",
                 $"clustersPort={(index == 0 ? manager : FreePort())}", $"clustersRole={(index == 0 ? 3 : 1)}", $"clustersServer=[\"127.0.0.1:{manager}\"]",
             ];
-            servers.StartSelf(["worker", .. settings.Select(setting => $"--ClusterActors:{setting}")]);
+            servers.StartSelf([$"serve-{mode.Name}", $"{servers.Ports[^1]}", .. settings.Select(setting => $"--ClusterActors:{setting}")]);
         }
 
         return servers;
@@ -45,7 +45,7 @@ internal sealed class Servers : IDisposable
         for (var index = 0; index < count; index++)
         {
             servers.Ports.Add(FreePort());
-            servers.StartSelf(["kestrel", $"{servers.Ports[^1]}", .. redis]);
+            servers.StartSelf(["serve-kestrel", $"{servers.Ports[^1]}", .. redis]);
         }
 
         return servers;

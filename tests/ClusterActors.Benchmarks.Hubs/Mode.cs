@@ -1,0 +1,23 @@
+namespace ClusterActors.Benchmarks.Hubs;
+
+/// <summary>Who holds the connections of the fleet's hub, with the goals for that case as ratios to the peer.</summary>
+/// <param name="Name">The argument that selects it.</param>
+/// <param name="Call">The goal for the CPU per call.</param>
+/// <param name="Memory">The goal for the memory per idle connection.</param>
+/// <param name="Group">Returns the goal for the CPU per group message, from the group's size and the depth.</param>
+internal sealed record Mode(string Name, double Call, double Memory, Func<int, int, double> Group)
+{
+    /// <summary>The worker's own transport.</summary>
+    public static readonly Mode Worker = new("worker", 0.65, 0.6, (_, _) => 0.5);
+
+    /// <summary>Kestrel, with <c>AddSignalR().AddClusterActors()</c>.</summary>
+    public static readonly Mode Application = new("application", 1.05, 1.1, (size, depth) => (size, depth) switch
+    {
+        (2, 1) => 0.7,
+        (2, _) => 0.3,
+        (_, 1) => 1.0,
+        _ => 0.6,
+    });
+
+    public static readonly Mode[] All = [Application, Worker];
+}
