@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Event;
 using Akka.Hosting;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;

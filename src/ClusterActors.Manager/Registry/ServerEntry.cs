@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Manager.ManagerEvents;
 
 namespace ClusterActors.Actors.Manager;
 

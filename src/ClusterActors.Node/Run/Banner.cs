@@ -1,4 +1,3 @@
-using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using ClusterActors.Protocol.Access;
 
 namespace ClusterActors.Protocol.Handshake;
 

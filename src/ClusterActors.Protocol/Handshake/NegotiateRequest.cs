@@ -3,7 +3,6 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Protocol.Handshake;

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Writes actions 2-5, 7, 8, 10-14, 32, 78 and 91 (PROTOCOL.md section 4.4).</summary>

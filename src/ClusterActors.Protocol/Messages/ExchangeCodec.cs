@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text.Unicode;
-using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Protocol.Messages;
 

@@ -1,8 +1,4 @@
-using System.Buffers;
-using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.Text;
-using System.Text.Unicode;
 
 namespace ClusterActors.Protocol.Messages;
 

@@ -1,5 +1,3 @@
-using System.Text;
-using System.Text.Json;
 using ClusterActors.Protocol.Data;
 
 namespace ClusterActors.Protocol.Messages;

@@ -1,6 +1,3 @@
-using System.Text;
-using System.Text.Unicode;
-
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>The status that a worker sends to every manager once per report interval: action 1 (PROTOCOL.md section 4).</summary>

@@ -1,7 +1,3 @@
-using System.Buffers;
-using System.Runtime.InteropServices;
-using System.Text.Json;
-
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>One server as a manager sees it: an element of <c>nodes</c> in the answer to action 9 (PROTOCOL.md section 4).</summary>

@@ -1,7 +1,5 @@
-using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
-using System.Runtime.CompilerServices;
 using ClusterActors.Transport.Polling;
 
 namespace ClusterActors.Transport.Connections;

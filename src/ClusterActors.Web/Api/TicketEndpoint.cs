@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Builder;

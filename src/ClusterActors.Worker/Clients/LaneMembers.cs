@@ -1,12 +1,5 @@
-using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using Akka.Actor;
-using Akka.Event;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Protocol.Frames;
-using ClusterActors.Protocol.Messages;
-using ClusterActors.Transport.Connections;
-using ClusterActors.Transport.Loops;
 
 namespace ClusterActors.Actors.Gateway.Clients;
 

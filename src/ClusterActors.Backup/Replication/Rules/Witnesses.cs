@@ -12,9 +12,6 @@ internal sealed record Witness(ReplicaId Id, LogTerm Promised, LogPoint Last, lo
 {
     /// <summary>Whether it was compared with another store since its worker started. Otherwise its disk may be older than it was.</summary>
     public bool IsConfirmed => Committed > 0;
-
-    /// <summary>Compares terms first, because a longer log of an older term may hold uncommitted records.</summary>
-    public bool IsAheadOf(LogPoint other) => Last.Term != other.Term ? Last.Term > other.Term : Last.Sequence > other.Sequence;
 }
 
 /// <summary>The primary's store on this worker when a failover begins.</summary>

@@ -1,5 +1,4 @@
 using ClusterActors.Client;
-using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using Spectre.Console;

@@ -1,7 +1,5 @@
 using ClusterActors.Client;
 using ClusterActors.Node.Run;
-using ClusterActors.Protocol.Inventory;
-using ClusterActors.Protocol.Messages;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 

@@ -1,6 +1,5 @@
 using ClusterActors.Client;
 using ClusterActors.Protocol.Data;
-using ClusterActors.Protocol.Partitions;
 
 namespace ClusterActors.Node.Operator.Backups.Files;
 
