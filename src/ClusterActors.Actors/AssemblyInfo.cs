@@ -143,3 +143,8 @@ using System.Runtime.CompilerServices;
 [assembly: TypeForwardedTo(typeof(ClusterActors.Actors.Logs.HostLogger))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Actors.Logs.JsonLogger))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Actors.Logs.LogFormatter))]
+
+// ClusterActors.SignalR 0.7 uses these internal types. A handler that is loaded by path brings its own copy of that assembly.
+[assembly: TypeForwardedTo(typeof(ClusterActors.Actors.Hosting.BusinessHost))]
+[assembly: TypeForwardedTo(typeof(ClusterActors.Actors.Worker.Commands.MoveProgress))]
+[assembly: TypeForwardedTo(typeof(ClusterActors.Actors.Worker.HttpOpening))]

@@ -1,3 +1,4 @@
+using System.Reflection;
 using ClusterActors.Architecture.Tests.Rules;
 using Mono.Cecil;
 
@@ -45,6 +46,18 @@ public class DutyProjectSpecs
     [InlineData("ClusterActors.Actors.Logs.JsonLogger")]
     [InlineData("ClusterActors.Actors.Logs.LogFormatter")]
     public void A_type_that_Akka_settings_name_resolves_in_the_package_assembly(string type) => Assert.NotNull(Type.GetType($"{type}, {Package}"));
+
+    // A handler that is loaded by path brings its own ClusterActors.SignalR, which may be that of version 0.7.
+    [Theory]
+    [InlineData("Hosting.BusinessHost", "Moves")]
+    [InlineData("Worker.ClientRequest", "Http")]
+    [InlineData("Worker.Commands.MoveProgress", "IsPaced")]
+    [InlineData("Worker.HttpOpening", "IsEncrypted")]
+    [InlineData("Worker.HttpOpening", "IsFromUnlistedPage")]
+    [InlineData("Worker.HttpOpening", "NegotiatedPath")]
+    [InlineData("Worker.HttpOpening", "Query")]
+    public void An_internal_property_that_the_released_hub_package_reads_still_resolves(string type, string property) => Assert.NotNull(
+        Type.GetType($"{Package}.{type}, {Package}", throwOnError: true)!.GetProperty(property, BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic));
 
     private static ModuleDefinition ModuleOf(string project) => Assemblies.Product.First(type => type.Module.Assembly.Name.Name == project).Module;
 }
