@@ -27,9 +27,6 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
     private int _gets;
     private bool _runsAlone;
 
-    /// <summary>The keys in which rooms keep their state. Clients can neither see nor change them.</summary>
-    private static ReadOnlySpan<byte> Reserved => "$rooms/"u8;
-
     public void Handle(in ClientMessage message)
     {
         using var request = DataRequest.Read(message.Kind == MessageKind.Binary, message.Payload);
@@ -76,7 +73,7 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
     /// <inheritdoc/>
     public void Changed(byte[] name, StoreResponse change)
     {
-        if (!_watches!.TryGetValue(name, out var kind) || change.Key.Span.StartsWith(Reserved))
+        if (!_watches!.TryGetValue(name, out var kind) || !ReservedPrefixOf(change.Key.Span).IsEmpty)
             return;
         var isText = kind == MessageKind.Text && DataReplyWriter.IsText(change.Value.Span);
         var what = change.Status switch { StoreStatus.WasPut => DataChangeKind.Put, StoreStatus.WasRemoved => DataChangeKind.Remove, _ => DataChangeKind.Expire };
@@ -100,8 +97,15 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
 
     private static DataFailure? ValidateRequest(in DataRequest request) =>
         request.Origin is not null ? new DataFailure(DataCode.BadRequest, "the fleet store has no origins; omit origin, or use a worker with handler data")
-        : request.Key.StartsWith(Reserved) ? new DataFailure(DataCode.BadRequest, "keys that begin with $rooms/ are reserved for rooms; choose another key")
+        : !ReservedPrefixOf(request.Key).IsEmpty ? new DataFailure(DataCode.BadRequest, "keys that begin with $rooms/ or $aspnet/ are reserved; choose another key")
         : null;
+
+    /// <summary>
+    /// Returns the prefix of a key that clients can neither see nor change, and otherwise nothing. These keys hold the state of rooms, and an
+    /// application's cache and Data Protection keys.
+    /// </summary>
+    private static ReadOnlySpan<byte> ReservedPrefixOf(ReadOnlySpan<byte> key) =>
+        key.StartsWith("$rooms/"u8) ? "$rooms/"u8 : key.StartsWith("$aspnet/"u8) ? "$aspnet/"u8 : [];
 
     private void Reply(in DataRequest request, MessageKind kind, DataFailure? failure)
     {
@@ -162,9 +166,9 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
                 request = null;
                 await foreach (var item in listing.ConfigureAwait(false))
                 {
-                    // No key has the byte 0xFF, so the next list starts after all reserved keys.
-                    if (item.Key.Span.StartsWith(Reserved))
-                        request = call.Request with { Value = (byte[])[.. Reserved, byte.MaxValue] };
+                    // No key has the byte 0xFF, so the next list starts after all keys with this prefix.
+                    if (ReservedPrefixOf(item.Key.Span) is { IsEmpty: false } reserved)
+                        request = call.Request with { Value = (byte[])[.. reserved, byte.MaxValue] };
                     else
                         hasMore = keys.Count == call.Request.Number || bytes >= DataLimits.MaxListedBytes;
                     if (request is not null || hasMore)

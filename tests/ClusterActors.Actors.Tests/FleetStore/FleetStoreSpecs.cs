@@ -122,11 +122,12 @@ public class FleetStoreSpecs(SharedFleet shared) : IClassFixture<SharedFleet>
     [Fact]
     public async Task The_handler_refuses_origins_and_hides_reserved_keys()
     {
-        await Task.WhenAll(One.PutAsync("$a", "1"), One.PutAsync("$rooms/secret", "2"), One.PutAsync("$z", "3"));
+        await Task.WhenAll(One.PutAsync("$a", "1"), One.PutAsync("$aspnet/secret", "2"), One.PutAsync("$rooms/secret", "2"), One.PutAsync("$z", "3"));
         await using var client = await shared.Fleet.Workers[1].ConnectAsync();
 
         Assert.StartsWith("ok=0&code=bad-request", await client.AskAsync("op=put&origin=worker-1&key=a&value=1", Eventually.Limit), StringComparison.Ordinal);
         Assert.StartsWith("ok=0&code=bad-request", await client.AskAsync("op=get&key=$rooms/secret", Eventually.Limit), StringComparison.Ordinal);
+        Assert.StartsWith("ok=0&code=bad-request", await client.AskAsync("op=get&key=$aspnet/secret", Eventually.Limit), StringComparison.Ordinal);
         Assert.Equal("ok=1&keys=$a,$z&count=2&more=0", await client.AskAsync("op=list&prefix=$", Eventually.Limit));
     }
 
