@@ -12,6 +12,8 @@ public class BannedCallSpecs
         new("ClusterActors.Node.Operator.PlainText", "Spectre.Console.Text::.ctor", "it is the one way to a terminal"),
         new("ClusterActors.Actors.FleetActors.FleetActor`1", "Akka.Actor.Futures::Ask", "it is how a handler, which is not an actor, waits for the reply of a user's actor"),
         new("ClusterActors.Actors.Gateway.Clients.Dispatch.HandlerCall", "System.Runtime.CompilerServices.ValueTaskAwaiter::GetResult", "it consumes a ValueTask that has completed"),
+        new("ClusterActors.Web.Applications.Blocking", "System.Runtime.CompilerServices.TaskAwaiter::GetResult", "IDistributedCache has synchronous members"),
+        new("ClusterActors.Web.Applications.Blocking", "System.Runtime.CompilerServices.TaskAwaiter`1::GetResult", "IXmlRepository has only synchronous members"),
     ];
 
     [Fact]

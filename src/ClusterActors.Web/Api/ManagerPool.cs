@@ -39,7 +39,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
         var (settings, clusterPort, time) = (node.Settings, node.Startup.ClusterPort, node.Time);
         if (!settings.ClustersSwitch)
         {
-            var server = node.System.ActorOf(StandaloneViewActor.Props(settings, MachineSampler.Create(time)), "http-view");
+            var server = node.System.ActorOf(StandaloneViewActor.Props(settings, MachineSampler.Create(time)));
             return new ManagerPool([], new ClientSettings(), time)
             {
                 StandaloneView = cancellation => StandaloneViewActor.ViewAsync(server, cancellation),

@@ -29,11 +29,12 @@ internal sealed class OpenApiDocument
 
     private readonly JsonObject _schemas = [];
 
-    public static void Map(IEndpointRouteBuilder routes, Sessions sessions) => routes.MapQuery(
+    /// <summary>Maps the document. <paramref name="sessions"/> is <see langword="null"/> in an application, which has its own login.</summary>
+    public static void Map(IEndpointRouteBuilder routes, Sessions? sessions) => routes.MapQuery(
         "/api/v1/openapi.json", new("getDocument", "Returns this document."),
-        context => Task.FromResult<JsonNode?>(new OpenApiDocument().Build(routes, sessions.CookieOf(context))));
+        context => Task.FromResult<JsonNode?>(new OpenApiDocument().Build(routes, sessions?.CookieOf(context))));
 
-    private JsonNode Build(IEndpointRouteBuilder routes, string cookie)
+    private JsonNode Build(IEndpointRouteBuilder routes, string? cookie)
     {
         var document = JsonNode.Parse(Header)!;
         foreach (var route in routes.DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>())
@@ -44,7 +45,17 @@ internal sealed class OpenApiDocument
             path[route.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods[0].ToLowerInvariant()] = Describe(route, operation);
         }
 
-        document["components"]!["securitySchemes"]!["session"]!["name"] = cookie;
+        if (cookie is null)
+        {
+            document.AsObject().Remove("security");
+            document["components"] = new JsonObject();
+            document["servers"] = new JsonArray(new JsonObject { ["url"] = "../.." });
+        }
+        else
+        {
+            document["components"]!["securitySchemes"]!["session"]!["name"] = cookie;
+        }
+
         document["components"]!["schemas"] = _schemas;
         return document;
     }

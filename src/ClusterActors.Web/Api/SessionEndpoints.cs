@@ -14,10 +14,13 @@ internal static class SessionEndpoints
     private const string Path = "/api/v1/session";
     private const int MaxNameLength = 40;
 
+    /// <summary>Maps only the query, for a dashboard whose application signs users in.</summary>
+    public static void MapSession(this IEndpointRouteBuilder routes, WebIdentity identity) => routes.MapQuery(
+        Path, new("getSession", "Returns what the caller may do."), context => Task.FromResult<SessionJson?>(Describe(Guard.UserOf(context), identity)));
+
     public static void MapSession(this IEndpointRouteBuilder routes, WebOptions options, Guard guard, Sessions sessions)
     {
-        routes.MapQuery(Path, new("getSession", "Returns what the caller may do."),
-            context => Task.FromResult<SessionJson?>(Describe(Guard.UserOf(context), options.Identity)));
+        routes.MapSession(options.Identity);
         routes.MapCommand(Path, new("signIn", "Signs in, and sets a cookie that lasts 12 hours."), async (HttpContext context, SignInBody body) =>
         {
             if (await guard.AuthenticateAsync(context, body.Secret.Required(), NameOf(body.Name.Optional() ?? "")) is not { } user)
@@ -51,7 +54,8 @@ internal static class SessionEndpoints
         IsEssential = true,
     };
 
-    private static string NameOf(string given)
+    /// <summary>Returns a name that the audit log accepts.</summary>
+    public static string NameOf(string given)
     {
         var name = given.Length <= MaxNameLength ? given : given[..(char.IsLowSurrogate(given[MaxNameLength]) ? MaxNameLength - 1 : MaxNameLength)];
         return CommandRequest.IsName(name) ? name : "somebody";

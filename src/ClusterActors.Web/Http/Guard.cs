@@ -98,6 +98,28 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         return null;
     }
 
+    /// <summary>Replies with an error and returns true if a page of another site could have made the request.</summary>
+    public static async Task<bool> RefuseCrossSiteAsync(HttpContext context, HostNames names, string proxyRemedy)
+    {
+        var request = context.Request;
+        var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
+        if ((!isRead || request.Path.StartsWithSegments("/api")) && SameOrigin.IsViolated(context, names))
+        {
+            await Problem.WriteAsync(context, StatusCodes.Status403Forbidden, FailureCode.NotAuthorized,
+                $"Pages of other sites may not use this API. If this is the dashboard behind a proxy, {proxyRemedy}.");
+            return true;
+        }
+
+        // Any page may post a form. JSON requires a CORS preflight, which this port does not allow.
+        if (HttpMethods.IsPost(request.Method) && !request.HasJsonContentType())
+        {
+            await Problem.WriteAsync(context, StatusCodes.Status415UnsupportedMediaType, FailureCode.BadRequest, "Send the body as JSON, with Content-Type: application/json.");
+            return true;
+        }
+
+        return false;
+    }
+
     private WebUser SessionUserOf(HttpContext context)
     {
         if (context.Request.Cookies[sessions.CookieOf(context)] is { } id && sessions.Find(id) is { } user)
@@ -112,22 +134,9 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
 
     private async Task<bool> AuthorizeAsync(HttpContext context, WebUser user)
     {
+        if (await RefuseCrossSiteAsync(context, names, "add its name to http.publicNames"))
+            return false;
         var request = context.Request;
-        var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
-        if ((!isRead || request.Path.StartsWithSegments("/api")) && SameOrigin.IsViolated(context, names))
-        {
-            await Problem.WriteAsync(context, StatusCodes.Status403Forbidden, FailureCode.NotAuthorized,
-                "Pages of other sites may not use this API. If this is the dashboard behind a proxy, add its name to http.publicNames.");
-            return false;
-        }
-
-        // Any page may post a form. JSON requires a CORS preflight, which this port does not allow.
-        if (HttpMethods.IsPost(request.Method) && !request.HasJsonContentType())
-        {
-            await Problem.WriteAsync(context, StatusCodes.Status415UnsupportedMediaType, FailureCode.BadRequest, "Send the body as JSON, with Content-Type: application/json.");
-            return false;
-        }
-
         var need = RequiredAccessOf(request.Method, request.Path);
         var (isAllowed, action) = need switch
         {
@@ -147,7 +156,7 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         return false;
     }
 
-    private static void AddHeaders(IHeaderDictionary headers)
+    public static void AddHeaders(IHeaderDictionary headers)
     {
         headers.ContentSecurityPolicy =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; connect-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";

@@ -26,7 +26,7 @@ internal static class NodeWebServer
             Proxies = TrustedProxies.Of(settings.Security),
             Managers = managers,
             History = history,
-            Identity = new WebIdentity(settings.Node, settings.ClustersSwitch ? (int)settings.ClustersRole : 1),
+            Identity = WebIdentity.Of(settings),
             Node = node,
             Time = node.Time,
             Refused = (what, address) => LogThrottle.Of(node.System).Log(log, LogLevel.WarningLevel, what, "Refused {What} over HTTP from {Remote}", what, address ?? IPAddress.None),

@@ -1,4 +1,5 @@
 using System.Net;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Web.Api;
@@ -42,4 +43,6 @@ internal sealed record WebOptions
 internal sealed record WebIdentity(string Node, int Role)
 {
     public static string Version { get; } = typeof(WebIdentity).Assembly.GetName().Version?.ToString(3) ?? "0";
+
+    public static WebIdentity Of(NodeSettings settings) => new(settings.Node, settings.ClustersSwitch ? (int)settings.ClustersRole : 1);
 }

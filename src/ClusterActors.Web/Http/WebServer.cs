@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using ClusterActors.Actors.Gateway.Certificates;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Web.Api;
 using ClusterActors.Web.Health;
 using ClusterActors.Web.Metrics;
@@ -23,7 +24,9 @@ internal static class WebServer
     /// <summary>The maximum number of open connections.</summary>
     public const int MaxConnections = 1000;
 
-    private const int MaxBodyBytes = 64 * 1024;
+    /// <summary>The maximum size of a request body, except in the push API.</summary>
+    public const int MaxBodyBytes = 64 * 1024;
+
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(1);
 
     /// <summary>Serves until <paramref name="stop"/> is canceled. Without <paramref name="tls"/> it serves plain HTTP.</summary>
@@ -61,14 +64,21 @@ internal static class WebServer
     public static void MapApi(IEndpointRouteBuilder routes, WebOptions options, Guard guard, Sessions sessions, FleetStream stream, CancellationToken stop)
     {
         routes.MapSession(options, guard, sessions);
-        new ApiEndpoints(options.Managers, options.Access).Map(routes);
-        new PushEndpoints(options.Managers, options.Node).Map(routes);
-        routes.MapLog(options.Node);
-        options.History.Map(routes);
-        stream.Map(routes, stop);
-        new DataEndpoint(options.Managers).Map(routes, stop);
-        routes.MapRooms(options.Managers, options.Node);
+        MapFleet(routes, options.Managers, options.Access, options.Node, options.History, stream, stop);
         OpenApiDocument.Map(routes, sessions);
+    }
+
+    /// <summary>Maps the routes of the API that do not depend on how the caller signs in.</summary>
+    public static void MapFleet(
+        IEndpointRouteBuilder routes, ManagerPool managers, AccessRules access, NodeContext? node, HistoryRecorder history, FleetStream stream, CancellationToken stop)
+    {
+        new ApiEndpoints(managers, access).Map(routes);
+        new PushEndpoints(managers, node).Map(routes);
+        routes.MapLog(node);
+        history.Map(routes);
+        stream.Map(routes, stop);
+        new DataEndpoint(managers).Map(routes, stop);
+        routes.MapRooms(managers, node);
     }
 
     private static void Configure(KestrelServerOptions kestrel, ClaimedListener listener, ConnectionSlots slots, PortTls? tls)

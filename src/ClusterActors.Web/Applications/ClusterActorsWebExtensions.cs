@@ -1,0 +1,71 @@
+using ClusterActors.Actors;
+using ClusterActors.Web.Applications;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.KeyManagement;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterActors;
+
+/// <summary>Extension methods that connect the features of ASP.NET Core to an application's node.</summary>
+public static class ClusterActorsWebExtensions
+{
+    /// <summary>
+    /// Adds a readiness check. It fails while the node starts, drains or stops, waits for the fleet store, or is not a working part of its
+    /// fleet. Its description has the reasons. This also adds the node.
+    /// </summary>
+    /// <param name="builder">The result of <c>AddHealthChecks</c>.</param>
+    /// <param name="name">The name of the check.</param>
+    /// <param name="failureStatus">The status of a node that is not ready. The default is <see cref="HealthStatus.Unhealthy"/>.</param>
+    /// <param name="tags">Tags by which an endpoint can select the check.</param>
+    public static IHealthChecksBuilder AddClusterActors(
+        this IHealthChecksBuilder builder, string name = "clusteractors", HealthStatus? failureStatus = null, IEnumerable<string>? tags = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddClusterActors();
+        return builder.Add(new HealthCheckRegistration(name, services => new NodeHealthCheck(NodeRegistration.NodeOf(services)), failureStatus, tags));
+    }
+
+    /// <summary>
+    /// Maps the dashboard and its JSON API. Every user that the endpoint's authorization admits can command the fleet, so add a policy
+    /// for operators: <c>.RequireAuthorization("admins")</c>.
+    /// </summary>
+    /// <remarks>Outside the environment Development, the application fails to start if the dashboard has no authorization.</remarks>
+    /// <param name="endpoints">The application, or a route group.</param>
+    /// <param name="prefix">The path of the dashboard, such as <c>/fleet</c>.</param>
+    /// <exception cref="StartupException">The application has no node, or no authorization outside Development.</exception>
+    public static IEndpointConventionBuilder MapClusterActorsDashboard(this IEndpointRouteBuilder endpoints, string prefix)
+    {
+        ArgumentNullException.ThrowIfNull(endpoints);
+        ArgumentException.ThrowIfNullOrWhiteSpace(prefix);
+        return DashboardEndpoints.Map(endpoints, prefix);
+    }
+
+    /// <summary>
+    /// Stores the Data Protection keys in the fleet store, so that cookies and antiforgery tokens are valid on every instance. This also
+    /// adds the node.
+    /// </summary>
+    /// <remarks>The keys are not encrypted unless you also call a method such as <c>ProtectKeysWithCertificate</c>.</remarks>
+    /// <param name="builder">The result of <c>AddDataProtection</c>.</param>
+    public static IDataProtectionBuilder PersistKeysToClusterActors(this IDataProtectionBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        AddStore(builder.Services).AddOptions<KeyManagementOptions>()
+            .Configure<IFleetStore, ILogger<FleetKeyRepository>>((options, store, log) => options.XmlRepository = new FleetKeyRepository(store, log));
+        return builder;
+    }
+
+    /// <summary>Adds an <see cref="IDistributedCache"/> in the fleet store, for values of almost 1 MiB. This also adds the node.</summary>
+    /// <param name="services">The services of the host.</param>
+    public static IServiceCollection AddClusterActorsDistributedCache(this IServiceCollection services)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        return AddStore(services).AddSingleton<IDistributedCache, FleetCache>();
+    }
+
+    private static IServiceCollection AddStore(IServiceCollection services) => services.AddClusterActors().AddHostedService<StoreDemand>();
+}
