@@ -1,0 +1,159 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Net;
+using System.Security.Cryptography;
+using ClusterActors.Node.Tests.Manual;
+using ClusterActors.Node.Tests.Processes;
+using ClusterActors.TestSupport;
+
+namespace ClusterActors.Node.Tests.Deployment;
+
+/// <summary>The sample WebShop three times behind nginx, with the settings and the nginx configuration of the manual.</summary>
+/// <remarks>
+/// Machine 10.0.0.N serves HTTP at 127.0.0.N. A node on loopback opens its cluster ports at 127.0.0.1 only, so those differ by port.
+/// </remarks>
+internal sealed class ThreeMachines : IAsyncDisposable
+{
+    public const string AdminPassword = "a-password-for-this-test";
+
+    private const string Name = "shop.example.com";
+
+    private readonly TemporaryFiles _files = new();
+    private readonly ECDsa _siteKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Eventually.Limit };
+    private readonly ConcurrentQueue<string> _output = new();
+    private readonly Dictionary<int, Process> _instances = [];
+    private readonly Dictionary<int, (int Cluster, int Akka)> _ports = All.ToDictionary(machine => machine, _ => (FreePort.Next(), FreePort.Next()));
+    private readonly int _httpPort = FreePort.Next();
+    private readonly int _sitePort = FreePort.Next();
+    private Process? _nginx;
+
+    public static int[] All => [1, 2, 3];
+
+    public string Site => $"https://{Name}:{_sitePort}";
+
+    public string Output => string.Join('\n', _output);
+
+    private static ManualPage Page => ManualPage.At("docs/operate/three-machines.md");
+
+    private string Application => Path.Combine(_files.Root, "webshop");
+
+    public static string NodeOf(int machine) => $"127.0.0.{machine}";
+
+    public async Task StartAsync()
+    {
+        var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
+        var (exitCode, output) = await Tools.RunAsync("dotnet", NodeProcess.Root, "publish", "samples/WebShop", "--no-build", "-c", configuration, "-o", Application);
+        Assert.True(exitCode == 0, output);
+        _files.Write("fleet.secret", RandomNumberGenerator.GetHexString(64));
+        _nginx = Run("nginx", "nginx", _files.Root, "-p", _files.Root, "-e", "stderr", "-c", _files.Write("nginx.conf", Nginx()));
+        await Task.WhenAll(All.Select(StartAsync));
+    }
+
+    /// <summary>Starts an instance as the unit would, and waits for its health check.</summary>
+    public async Task StartAsync(int machine)
+    {
+        var unit = Page.Examples("ini").Single().Code.Split('\n').Select(line => line.Split('=', 2)).ToLookup(line => line[0], line => line[^1]);
+        string[] call =
+        [
+            .. unit["Environment"].Select(variable => OnLoopback(variable.Replace("%i", NodeOf(machine), StringComparison.Ordinal))),
+            $"STATE_DIRECTORY={_files.Root}/{machine}/{unit["StateDirectory"].Single()}",
+            "ClusterActors__host=127.0.0.1", $"ClusterActors__clustersPort={_ports[machine].Cluster}", $"ClusterActors__akkaPort={_ports[machine].Akka}",
+            $"AdminPassword={AdminPassword}",
+            .. OnLoopback(unit["ExecStart"].Single()).Split(' '),
+        ];
+        var instance = _instances[machine] = Run(NodeOf(machine), "env", OnLoopback(unit["WorkingDirectory"].Single()), call);
+        await Fleet.HoldsAsync(async () => instance.HasExited || await IsHealthyAsync(machine), () => $"machine {machine} is healthy");
+        Assert.False(instance.HasExited, $"Machine {machine} has exited.");
+    }
+
+    /// <summary>Ends an instance, and returns its exit code.</summary>
+    public async Task<int> StopAsync(int machine, Signal signal)
+    {
+        var instance = _instances[machine];
+        await Tools.RunAsync("sh", _files.Root, "-c", $"kill -{(int)signal} {instance.Id}");
+        await instance.WaitForExitAsync().WaitAsync(Eventually.Limit);
+        using (instance)
+        {
+            _instances.Remove(machine);
+            return instance.ExitCode;
+        }
+    }
+
+    public async Task<bool> IsHealthyAsync(int machine)
+    {
+        try
+        {
+            using var reply = await _http.GetAsync(new Uri($"http://{NodeOf(machine)}:{_httpPort}/health"));
+            return reply.StatusCode == HttpStatusCode.OK;
+        }
+        catch (HttpRequestException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Starts a browser that finds the site and trusts its certificate.</summary>
+    public Browser StartBrowser() => Browser.Start(
+        "--no-proxy-server",
+        "--disable-background-timer-throttling",
+        $"--host-resolver-rules=MAP {Name} 127.0.0.1",
+        $"--ignore-certificate-errors-spki-list={Convert.ToBase64String(SHA256.HashData(_siteKey.ExportSubjectPublicKeyInfo()))}");
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var process in _instances.Values.Append(_nginx).OfType<Process>())
+        {
+            process.Kill(entireProcessTree: true);
+            await process.WaitForExitAsync().WaitAsync(Eventually.Limit);
+            process.Dispose();
+        }
+
+        _http.Dispose();
+        _siteKey.Dispose();
+        _files.Dispose();
+    }
+
+    private Process Run(string label, string program, string folder, params string[] arguments)
+    {
+        var process = Tools.Start(program, folder, arguments);
+        process.OutputDataReceived += (_, line) => _output.Enqueue($"{label}: {line.Data}");
+        process.ErrorDataReceived += (_, line) => _output.Enqueue($"{label}: {line.Data}");
+        process.BeginOutputReadLine();
+        process.BeginErrorReadLine();
+        return process;
+    }
+
+    /// <summary>Replaces the manual's addresses, ports and paths.</summary>
+    private string OnLoopback(string text)
+    {
+        (string Documented, string Actual)[] replacements =
+        [
+            .. All.Select(machine => ($"10.0.0.{machine}:9292", $"127.0.0.1:{_ports[machine].Cluster}")),
+            ("10.0.0.", "127.0.0."), (":5000", $":{_httpPort}"), ("listen 443", $"listen 127.0.0.1:{_sitePort}"),
+            ("/usr/bin/dotnet", "dotnet"), ("/opt/webshop", Application), ("/etc/webshop", _files.Root), ("/etc/nginx", _files.Root),
+        ];
+        return replacements.Aggregate(text, (result, each) => result.Replace(each.Documented, each.Actual, StringComparison.Ordinal));
+    }
+
+    private string Nginx()
+    {
+        using var authority = new TestAuthority();
+        using var certificate = authority.Issue(key: _siteKey);
+        _files.Write("shop.pem", certificate.ExportCertificatePem());
+        _files.Write("shop.key", TestAuthority.KeyOf(certificate));
+        return $$"""
+            daemon off;
+            master_process off;
+            pid nginx.pid;
+            error_log stderr;
+            events {}
+            http {
+              access_log off;
+              client_body_temp_path body;
+              proxy_temp_path proxy;
+              {{OnLoopback(Page.Examples("nginx").Single().Code)}}
+            }
+            """;
+    }
+}
