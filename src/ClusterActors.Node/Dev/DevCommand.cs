@@ -8,16 +8,15 @@ using ClusterActors.Node.Run;
 
 namespace ClusterActors.Node.Dev;
 
-/// <summary><c>dev [--workers N] [--handler NAME] [--set key=value]...</c>: runs a fleet on this machine.</summary>
+/// <summary><c>dev [--workers N] [--handler NAME | --project PATH] [--set key=value]...</c>: runs a fleet on this machine.</summary>
 internal static class DevCommand
 {
     public static Command Create(OperatorConsole console)
     {
-        var workers = new Option<int>("--workers", "-w")
+        var workers = new Option<int?>("--workers", "-w")
         {
-            Description = $"Number of workers, 1 to {DevLayout.MaxWorkers}.",
+            Description = $"Number of workers, 1 to {DevLayout.MaxWorkers}. The default is 2, or 3 instances with --project.",
             HelpName = "N",
-            DefaultValueFactory = _ => 2,
             CustomParser = result =>
             {
                 var text = result.Tokens[0].Value;
@@ -36,14 +35,41 @@ internal static class DevCommand
         set.Description = "A setting for all nodes, as in worker.threads=4. You can repeat this option.";
         var randomPorts = new Option<bool>("--random-ports") { Description = "Use random ports even if the usual ones are free." };
         var verbose = new Option<bool>("--verbose") { Description = "Show the whole log of every node, not only errors." };
+        var project = new Option<string>("--project")
+        {
+            Description = "Build your web project, and run instances of it behind one address. Give its file or directory.",
+            HelpName = "PATH",
+        };
+        var noBuild = new Option<bool>("--no-build") { Description = "With --project: run the result of the last build." };
+        var port = new Option<int?>("--port", "-p")
+        {
+            Description = $"With --project: the port of that address. The default is {DevFront.UsualPort}, or a free port if it is in use.",
+            HelpName = "N",
+            CustomParser = result => DashboardCommand.ParsePort(result),
+        };
         var command = new Command("dev", "Run a fleet on this machine with temporary data, until Ctrl-C.")
         {
-            workers, handler, set, randomPorts, verbose, CreateChild(console),
+            workers, handler, project, noBuild, port, set, randomPorts, verbose, CreateChild(console),
         };
+        command.Validators.Add(result =>
+        {
+            bool Has(Option option) => result.GetResult(option) is { Implicit: false };
+            if (Has(project) && Has(handler))
+                result.AddError("--project and --handler exclude each other.");
+            if (!Has(project) && (Has(noBuild) || Has(port)))
+                result.AddError("--no-build and --port need --project.");
+        });
         command.SetAction((parsed, cancellation) =>
         {
-            string[] sets = [$"worker.handler={parsed.GetValue(handler)}", .. parsed.GetValue(set) ?? []];
-            var options = new DevOptions(parsed.GetValue(workers), sets, parsed.GetValue(randomPorts), parsed.GetValue(verbose));
+            var (path, sets) = (parsed.GetValue(project), parsed.GetValue(set) ?? []);
+            if (path is null)
+                sets = [$"worker.handler={parsed.GetValue(handler)}", .. sets];
+            var options = new DevOptions(parsed.GetValue(workers) ?? (path is null ? 2 : 3), sets, parsed.GetValue(randomPorts), parsed.GetValue(verbose))
+            {
+                Project = path,
+                Builds = !parsed.GetValue(noBuild),
+                Port = parsed.GetValue(port),
+            };
             return RunAsync(options, console, cancellation);
         });
         return command;
@@ -63,7 +89,21 @@ internal static class DevCommand
         try
         {
             data = Directory.CreateTempSubdirectory("clusteractors-dev-").FullName;
-            return await new DevFleet(DevLayout.Create(options, data), console, options.Verbose).RunAsync(stop.Token);
+            if (options.Project is null)
+                return await new DevFleet(DevLayout.Create(options, data), console, options.Verbose).RunAsync(stop.Token);
+            var layout = DevLayout.Create(options, data, await DevProject.BuildAsync(options.Project, options.Builds, data, console, stop.Token));
+            await using var front = new DevFront(layout, options, console);
+            await front.StartAsync(stop.Token);
+            return await new DevFleet(layout, console, options.Verbose, front).RunAsync(stop.Token);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            return ExitCodes.Success;
+        }
+        catch (DevException failure)
+        {
+            console.WriteError(failure.Message);
+            return failure.ExitCode;
         }
         catch (ConfigurationException invalid)
         {
@@ -113,6 +153,20 @@ internal static class DevCommand
         return command;
     }
 
+    /// <summary>Deletes the files in the temporary directory that match a pattern.</summary>
+    public static void DeleteTemporary(string pattern, OperatorConsole console)
+    {
+        try
+        {
+            foreach (var file in Directory.GetFiles(Path.GetTempPath(), pattern))
+                File.Delete(file);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            console.WriteError($"Cannot delete {pattern} in {Path.GetTempPath()}: {failure.Message}");
+        }
+    }
+
     private static void Delete(string directory, OperatorConsole console)
     {
         try
@@ -128,4 +182,19 @@ internal static class DevCommand
 }
 
 /// <summary>The options of <c>dev</c>.</summary>
-internal sealed record DevOptions(int Workers, IReadOnlyList<string> Sets, bool RandomPorts, bool Verbose);
+internal sealed record DevOptions(int Workers, IReadOnlyList<string> Sets, bool RandomPorts, bool Verbose)
+{
+    /// <summary>The path of the user's project; null to run a handler.</summary>
+    public string? Project { get; init; }
+
+    public bool Builds { get; init; } = true;
+
+    /// <summary>The port of the balancer, if the user chose one.</summary>
+    public int? Port { get; init; }
+}
+
+/// <summary><c>dev</c> cannot start. The message is for the user.</summary>
+internal sealed class DevException(int exitCode, string message) : Exception(message)
+{
+    public int ExitCode => exitCode;
+}

@@ -1,3 +1,4 @@
+using ClusterActors.Actors;
 using ClusterActors.Client;
 using ClusterActors.Node.Operator;
 using ClusterActors.Node.Run;
@@ -7,7 +8,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Node.Dev;
 
 /// <summary>Starts the nodes, executes typed commands and reports what changes. One loop owns all state.</summary>
-internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool verbose)
+internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool verbose, DevFront? front = null)
 {
     private const string Commands = "Commands: kill NODE, stop NODE, start NODE, restart NODE, quit (or Ctrl-C).";
 
@@ -95,6 +96,16 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
         foreach (var node in _starting.Where(node => node.Ready.IsCompleted).ToList())
         {
             _starting.Remove(node);
+
+            // An application starts its node, which creates this folder, before it opens its HTTP port.
+            if (front is not null && !NodeFolder.Exists(layout.DataDirectory, node.Name))
+            {
+                console.WriteError(
+                    $"The application runs, but did not start the node {node.Name}. Call builder.Services.AddSignalR().AddClusterActors() or "
+                    + "builder.Services.AddClusterActors(), and do not set Node or DataDirectory in code.");
+                return ExitCodes.Configuration;
+            }
+
             console.WriteLine($"{node.Name} is running (process {node.ProcessId}).");
         }
 
@@ -124,16 +135,17 @@ internal sealed class DevFleet(DevLayout layout, OperatorConsole console, bool v
         if (leader != _leader)
             console.WriteLine($"{leader} is the leader.");
         _leader = leader;
-        if (_isReady || _starting.Count > 0 || view.Nodes.Count(node => node.State == ServerState.Up) < layout.Nodes.Count - 1)
+        if (_isReady || _starting.Count > 0 || view.Nodes.Count(node => node.State == ServerState.Up) < layout.Nodes.Count(node => node.Settings.RunsWorker))
             return;
         _isReady = true;
-        foreach (var line in layout.Describe(console.Program))
+        foreach (var line in front?.Describe(console.Program) ?? layout.Describe(console.Program))
             console.WriteLine(line);
         if (layout.Managers.Count > 1)
-            console.WriteLine("To watch a failover, type \"kill worker-1\" here.");
+            console.WriteLine($"To watch a failover, type \"kill {layout.Nodes[1].Settings.Node}\" here.");
         console.WriteLine(Commands);
         console.WriteLine("");
-        console.WriteLine($"ready: {layout.Nodes.Count} nodes, handler {layout.Nodes[1].Settings.Worker.Handler}, manager {layout.Managers[0]}");
+        var serves = front is null ? $"handler {layout.Nodes[1].Settings.Worker.Handler}" : $"application {front.Address}";
+        console.WriteLine($"ready: {layout.Nodes.Count} nodes, {serves}, manager {layout.Managers[0]}");
     }
 
     /// <returns>Whether to keep running.</returns>

@@ -4,11 +4,15 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Client;
+using Microsoft.Extensions.Configuration;
 
 namespace ClusterActors.Node.Dev;
 
 /// <summary>The configuration of one node: its <c>--set</c> values and the settings that result from them.</summary>
-internal sealed record DevNodeOptions(IReadOnlyList<string> Sets, NodeSettings Settings);
+/// <param name="Sets">The values, each as <c>key=value</c>.</param>
+/// <param name="Settings">The resulting settings.</param>
+/// <param name="Instance">The user's application; null if this program runs the node.</param>
+internal sealed record DevNodeOptions(IReadOnlyList<string> Sets, NodeSettings Settings, DevInstance? Instance = null);
 
 /// <summary>
 /// The nodes of a development fleet, the manager first. Roles and ports follow <c>hocon/fleet-*.hocon</c>: worker-1 is
@@ -19,7 +23,7 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
     /// <summary>The usual ports of a worker end in its number.</summary>
     public const int MaxWorkers = 9;
 
-    private const string Host = "127.0.0.1";
+    public const string Host = "127.0.0.1";
 
     public IReadOnlyList<ServerAddress> Managers =>
         [.. Nodes.Where(node => node.Settings.RunsManager).Select(node => new ServerAddress(Host, node.Settings.ClustersPort))];
@@ -29,14 +33,12 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
     public static DevLayout Create(DevOptions options, string dataDirectory)
     {
         var (workers, sets, randomPorts, _) = options;
-
-        // Below the range that the system uses for outgoing connections, which could take the port of a stopped node.
-        var spare = Random.Shared.Next(20_000, 30_000);
+        var spare = SparePorts();
         int[] Ports(int manager, int firstWorker, bool allOrNone = false)
         {
             int[] usual = [manager, .. Enumerable.Range(firstWorker, workers)];
             var avoid = randomPorts || (allOrNone && !usual.All(IsFree));
-            return [.. usual.Select(port => !avoid && IsFree(port) ? port : spare = Enumerable.Range(spare + 1, 2000).First(IsFree))];
+            return [.. usual.Select(port => !avoid && IsFree(port) ? port : spare())];
         }
 
         // A node that has one of the usual cluster ports would dial the others and join this fleet.
@@ -65,6 +67,32 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
         return new DevLayout(nodes, dataDirectory);
     }
 
+    /// <summary>Lays out identical instances of an application. The first three elect the leader, or the first alone if there are fewer.</summary>
+    /// <exception cref="ConfigurationException">A setting is invalid.</exception>
+    public static DevLayout Create(DevOptions options, string dataDirectory, DevProject project)
+    {
+        var spare = SparePorts();
+        int[] cluster = [.. Enumerable.Range(0, options.Workers).Select(_ => spare())];
+        var managers = cluster[..(cluster.Length < 3 ? 1 : 3)];
+        return new DevLayout([.. cluster.Select(Instance)], dataDirectory);
+
+        DevNodeOptions Instance(int port, int index)
+        {
+            // The empty values override what the application's own settings say about its real fleet.
+            string[] own =
+            [
+                $"node=app-{index + 1}", $"host={Host}", "clustersHost=", $"dataDirectory={dataDirectory}", $"clustersPort={port}", $"akkaPort={spare()}",
+                "clustersSwitch=1", $"clustersRole={(managers.Contains(port) ? 3 : 1)}", "clustersWitness=[]",
+                $"clustersServer={string.Join(',', managers.Select(manager => $"{Host}:{manager}"))}", "security.secretFile=",
+            ];
+            RejectOverrides(options.Sets, own);
+            string[] all = [.. options.Sets, .. own];
+            var configuration = new ConfigurationBuilder().AddInMemoryCollection(DevInstance.Configuration(all, ":")).Build();
+            var settings = ApplicationSettings.Load(configuration, new Dictionary<string, string>(), _ => null).Settings;
+            return new DevNodeOptions(all, settings, new DevInstance(project, spare()));
+        }
+    }
+
     /// <summary>The addresses of the nodes, and commands to try.</summary>
     /// <param name="program">How this program is called in a shell.</param>
     public IEnumerable<string> Describe(string program)
@@ -72,7 +100,7 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
         var worker = Nodes[1].Settings.Worker;
         yield return "";
         yield return $"  {"node",-10}{"dashboard",-26}{(worker.Handler == "chat" && worker.Page ? "chat page" : "clients")}";
-        foreach (var (_, node) in Nodes)
+        foreach (var (_, node, _) in Nodes)
         {
             var dashboard = node.Http.Enabled ? $"{(node.Http.Tls is null ? "http" : "https")}://{Host}:{node.Http.Port}/" : "-";
             var clients = WorkerPage.AddressOf(node, new OpenPorts(null, [.. node.Ports]))
@@ -111,7 +139,15 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
         }
     }
 
-    private static bool IsFree(int port)
+    /// <summary>Returns a source of distinct free ports.</summary>
+    private static Func<int> SparePorts()
+    {
+        // Below the range that the system uses for outgoing connections, which could take the port of a stopped node.
+        var last = Random.Shared.Next(20_000, 30_000);
+        return () => last = Enumerable.Range(last + 1, 2000).First(IsFree);
+    }
+
+    public static bool IsFree(int port)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try

@@ -13,28 +13,25 @@ internal sealed class DevNode : IDisposable
     private readonly Process _process;
     private readonly OperatorConsole _console;
     private readonly bool _verbose;
+    private readonly DevInstance? _instance;
     private bool _showsEntry;
 
     public DevNode(DevNodeOptions options, string dataDirectory, OperatorConsole console, bool verbose)
     {
-        (Name, _console, _verbose) = (options.Settings.Node, console, verbose);
-        var program = Environment.ProcessPath!;
-        string[] assembly = Path.GetFileNameWithoutExtension(program) == "dotnet" ? [Environment.GetCommandLineArgs()[0]] : [];
-        _process = Process.Start(new ProcessStartInfo(program, [.. assembly, "dev", "node", .. options.Sets.SelectMany(set => new[] { "--set", set })])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            Environment = { [DataVariable] = dataDirectory },
-        })!;
+        (Name, _console, _verbose, _instance) = (options.Settings.Node, console, verbose, options.Instance);
+        var start = _instance?.StartInfo(options.Sets) ?? StartInfo(options.Sets, dataDirectory);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        _process = Process.Start(start)!;
         Exited = WatchAsync();
+        if (_instance is not null)
+            _ = WaitForPortAsync(_instance);
     }
 
     public string Name { get; }
 
     public int ProcessId => _process.Id;
 
-    /// <summary>Completes when the node has logged its <c>ready:</c> line.</summary>
+    /// <summary>Completes when the node has logged its <c>ready:</c> line, or the application has opened its HTTP port.</summary>
     public Task Ready => _ready.Task;
 
     /// <summary>Completes with the exit code, after the last output.</summary>
@@ -43,6 +40,8 @@ internal sealed class DevNode : IDisposable
     /// <summary>Asks the node to stop, and kills it after <paramref name="timeout"/>.</summary>
     public async Task StopAsync(TimeSpan timeout)
     {
+        if (_instance is not null && !DevInstance.CanStop)
+            timeout = TimeSpan.Zero;
         try
         {
             await _process.StandardInput.BaseStream.WriteAsync("\n"u8.ToArray());
@@ -63,10 +62,36 @@ internal sealed class DevNode : IDisposable
 
     public void Dispose() => _process.Dispose();
 
+    private static ProcessStartInfo StartInfo(IEnumerable<string> sets, string dataDirectory)
+    {
+        var program = Environment.ProcessPath!;
+        string[] assembly = Path.GetFileNameWithoutExtension(program) == "dotnet" ? [Environment.GetCommandLineArgs()[0]] : [];
+        return new ProcessStartInfo(program, [.. assembly, "dev", "node", .. sets.SelectMany(set => new[] { "--set", set })])
+        {
+            Environment = { [DataVariable] = dataDirectory },
+        };
+    }
+
+    // An application chooses its own log format and levels, so its log cannot tell.
+    private async Task WaitForPortAsync(DevInstance instance)
+    {
+        while (!Exited.IsCompleted && !Ready.IsCompleted)
+        {
+            if (await instance.IsListeningAsync())
+                _ready.TrySetResult();
+            else
+                await Task.Delay(TimeSpan.FromMilliseconds(100), _console.Time);
+        }
+    }
+
     private async Task<int> WatchAsync()
     {
         var output = Task.WhenAll(ReadAsync(_process.StandardOutput, OnLog), ReadAsync(_process.StandardError, Show));
         await _process.WaitForExitAsync();
+
+        // The runtime of a killed process leaves its debugger pipes and diagnostic socket behind.
+        foreach (var prefix in (string[])["clr-debug-pipe", "dotnet-diagnostic"])
+            DevCommand.DeleteTemporary($"{prefix}-{_process.Id}-*", _console);
 
         // A process that the handler has started may keep the pipes open.
         await Task.WhenAny(output, Task.Delay(TimeSpan.FromSeconds(2), _console.Time));
@@ -86,12 +111,14 @@ internal sealed class DevNode : IDisposable
         if (line is not ([] or [' ', ..]))
         {
             var isRoutine = line.StartsWith("[INFO]", StringComparison.Ordinal) || line.StartsWith("[WARNING]", StringComparison.Ordinal);
-            _showsEntry = line.StartsWith("[ERROR]", StringComparison.Ordinal) || (Ready.IsCompleted && !isRoutine);
+            _showsEntry = _instance is not null
+                ? !DevInstance.RoutineEntry().IsMatch(line)
+                : line.StartsWith("[ERROR]", StringComparison.Ordinal) || (Ready.IsCompleted && !isRoutine);
         }
 
         if (_verbose || _showsEntry)
             Show(line);
-        if (line.Contains("ready: node ", StringComparison.Ordinal))
+        if (_instance is null && line.Contains("ready: node ", StringComparison.Ordinal))
             _ready.TrySetResult();
     }
 

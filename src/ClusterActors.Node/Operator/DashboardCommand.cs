@@ -11,7 +11,7 @@ namespace ClusterActors.Node.Operator;
 /// <summary><c>dashboard [--port N]</c>: serves the dashboard and the HTTP API locally for a remote fleet.</summary>
 internal static class DashboardCommand
 {
-    private const int DefaultPort = 9280;
+    public const int DefaultPort = 9280;
 
     public static Command Create(OperatorConsole console)
     {
@@ -40,7 +40,7 @@ internal static class DashboardCommand
         return command;
     }
 
-    private static int ParsePort(ArgumentResult result)
+    public static int ParsePort(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
         if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port > IPEndPoint.MaxPort)

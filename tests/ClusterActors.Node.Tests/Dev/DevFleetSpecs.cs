@@ -95,17 +95,17 @@ public sealed class DevFleetSpecs : IDisposable
     private NodeProcess Start(string input, params string[] options) => NodeProcess.StartWithin(
         ["env", "--default-signal=HUP", $"TMPDIR={_folder.Path}", "sh", "-c", $"exec \"$@\" {input}", "sh"], ["dev", "--random-ports", .. options]);
 
-    private static async Task SeesAsync(NodeProcess dev, string text, int from = 0)
+    internal static async Task SeesAsync(NodeProcess dev, string text, int from = 0)
     {
         bool Seen() => dev.Output.IndexOf(text, from, StringComparison.Ordinal) >= 0;
         await Eventually.HoldsAsync(() => Seen() || !IsRunning(dev.Id), text);
         Assert.True(Seen(), $"dev exited without printing '{text}':\n{dev.Output}");
     }
 
-    private static Task NothingIsLeftAsync(NodeProcess dev) =>
+    internal static Task NothingIsLeftAsync(NodeProcess dev) =>
         Eventually.HoldsAsync(() => !Children(dev).Any(IsRunning) && !Directory.Exists(DataOf(dev)), "the nodes and their data are gone");
 
-    private static List<string> Find(NodeProcess dev, string pattern) => [.. Regex.Matches(dev.Output, pattern).Select(match => match.Groups[1].Value)];
+    internal static List<string> Find(NodeProcess dev, string pattern) => [.. Regex.Matches(dev.Output, pattern).Select(match => match.Groups[1].Value)];
 
     private static string DataOf(NodeProcess dev) => Find(dev, "temporary data in (.*)").Single();
 

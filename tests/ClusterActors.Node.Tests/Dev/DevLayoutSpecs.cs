@@ -57,6 +57,8 @@ public sealed class DevLayoutSpecs
     [InlineData("--workers", "10", "--workers '10' must be")]
     [InlineData("--workers", "many", "--workers 'many' must be")]
     [InlineData("--handler", "caht", "worker.handler = caht")]
+    [InlineData("--project", "no/such", "--project 'no/such' is not a project.")]
+    [InlineData("--port", "5000", "--no-build and --port need --project.")]
     [InlineData("--set", "worker.threads=-1", "worker.threads = -1")]
     [InlineData("--set", "dataDirectory=data", "--set dataDirectory=data: dev chooses this setting itself.")]
     [InlineData("--set", "clusterActors.port+=80", "dev chooses this setting itself.")]

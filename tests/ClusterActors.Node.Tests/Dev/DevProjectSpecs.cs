@@ -1,0 +1,135 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using ClusterActors.Node.Dev;
+using ClusterActors.Node.Tests.Processes;
+using ClusterActors.TestSupport;
+using Microsoft.AspNetCore.Http.Connections;
+using Microsoft.AspNetCore.SignalR.Client;
+
+namespace ClusterActors.Node.Tests.Dev;
+
+/// <summary>The command <c>dev --project</c> with real processes.</summary>
+[Trait("Category", "Slow")]
+public sealed class DevProjectSpecs : IDisposable
+{
+    private readonly ScratchFolder _folder = new();
+    private readonly CancellationTokenSource _limit = new(Eventually.Limit);
+    private readonly string _temporary;
+
+    public DevProjectSpecs() => _temporary = Directory.CreateDirectory(Path.Combine(_folder.Path, "tmp")).FullName;
+
+    public void Dispose()
+    {
+        _limit.Dispose();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task Clients_of_three_instances_talk_through_one_address_while_one_instance_is_killed_and_started()
+    {
+        Requires.Linux("named pipes");
+        var commands = Path.Combine(_folder.Path, "commands");
+        Assert.Equal(0, (await Tools.RunAsync("mkfifo", _folder.Path, commands)).ExitCode);
+        await using var dev = Start($"<> '{commands}'", Path.Combine(NodeProcess.Root, "samples", "Chat"), "--no-build");
+        async Task TypeAsync(string command, string expected)
+        {
+            var before = dev.Output.Length;
+            await Tools.RunAsync("sh", _folder.Path, "-c", $"echo {command} > commands");
+            await DevFleetSpecs.SeesAsync(dev, expected, before);
+        }
+
+        await DevFleetSpecs.SeesAsync(dev, "\nready: 3 nodes, application http");
+        var address = new Uri(DevFleetSpecs.Find(dev, @"application +(\S+/)")[0]);
+        using var http = new HttpClient(new HttpClientHandler { UseProxy = false, CheckCertificateRevocationList = true });
+        using var page = await http.GetAsync(address, _limit.Token);
+        Assert.Contains("<title>Chat", await page.Content.ReadAsStringAsync(_limit.Token), StringComparison.Ordinal);
+        Assert.Equal(["app-1"], page.Headers.GetValues(DevBalancer.InstanceHeader));
+        Assert.Contains("<title>", await http.GetStringAsync(new Uri(DevFleetSpecs.Find(dev, @"dashboard +(\S+)").Single()), _limit.Token), StringComparison.Ordinal);
+
+        await using ChatClient first = new(address, HttpTransportType.WebSockets), second = new(address, HttpTransportType.ServerSentEvents), third = new(address, HttpTransportType.LongPolling);
+        ChatClient[] clients = [first, second, third];
+        async Task TalkAsync(string text)
+        {
+            foreach (var client in clients)
+                await client.Connection.InvokeAsync<int>("Say", text, _limit.Token);
+            await Eventually.HoldsAsync(() => clients.All(client => client.Lines.Count(line => line == text) == 3), $"all clients receive '{text}' from all");
+        }
+
+        foreach (var (index, client) in clients.Index())
+            Assert.Equal(($"app-{index + 1}", 0), await client.JoinAsync(_limit.Token));
+        await TalkAsync("before");
+
+        await TypeAsync("kill app-3", "app-3 was killed.");
+        await Eventually.EqualsAsync(HubConnectionState.Disconnected, () => third.Connection.State, "the client of the killed instance");
+        foreach (var expected in (string[])["app-1", "app-2", "app-1"])
+        {
+            await third.Connection.StopAsync(_limit.Token);
+            Assert.Equal((expected, 3), await third.JoinAsync(_limit.Token));
+        }
+
+        await TalkAsync("after");
+
+        await TypeAsync("start app-3", "app-3 is running");
+        while ((await third.RejoinAsync(_limit.Token)).Instance != "app-3")
+            _limit.Token.ThrowIfCancellationRequested();
+        await TalkAsync("again");
+
+        dev.Send(Signal.Interrupt);
+        Assert.Equal(0, await dev.EndAsync());
+        await DevFleetSpecs.NothingIsLeftAsync(dev);
+        Assert.Empty(Directory.GetFileSystemEntries(_temporary));
+    }
+
+    [Theory]
+    [InlineData("Microsoft.NET.Sdk.Web", "WebApplication.Create().Run();", 2, @"did not start the node app-1\. Call .*AddClusterActors\(\)")]
+    [InlineData("Microsoft.NET.Sdk.Web", "Missing.Run();", 1, @"error CS0103(.|\n)*The build of Shop\.csproj failed")]
+    [InlineData("Microsoft.NET.Sdk", "class Library;", 2, @"Shop\.csproj cannot be run")]
+    public async Task A_project_that_cannot_form_a_fleet_is_reported(string sdk, string program, int exitCode, string error)
+    {
+        var shop = Directory.CreateDirectory(Path.Combine(_folder.Path, "Shop")).FullName;
+        const string Properties = "<PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>";
+        await File.WriteAllTextAsync(Path.Combine(shop, "Shop.csproj"), $"<Project Sdk=\"{sdk}\">{Properties}</Project>");
+        await File.WriteAllTextAsync(Path.Combine(shop, "Program.cs"), program);
+        await using var dev = Start("< /dev/null", shop, "--workers", "1");
+
+        Assert.Equal(exitCode, await dev.EndAsync());
+        Assert.Matches(new Regex(error), dev.Output);
+        Assert.Empty(Directory.GetDirectories(_temporary, "clusteractors-*"));
+    }
+
+    // MSBuild reads the configuration from the environment. The sample was built in that of this assembly.
+    private NodeProcess Start(string input, string project, params string[] options) => NodeProcess.StartWithin(
+        ["env", $"TMPDIR={_temporary}", $"Configuration={new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name}", "sh", "-c", $"exec \"$@\" {input}", "sh"],
+        ["dev", "--random-ports", "--project", project, .. options]);
+}
+
+/// <summary>A client of the sample Chat.</summary>
+internal sealed class ChatClient : IAsyncDisposable
+{
+    public ChatClient(Uri application, HttpTransportType transport)
+    {
+        Connection = new HubConnectionBuilder().WithUrl(new Uri(application, "chat"), transport).WithStatefulReconnect().Build();
+        Connection.On<JsonElement, string>("chat", (line, _) => Lines.Enqueue(line.GetProperty("text").ToString()));
+    }
+
+    public HubConnection Connection { get; }
+
+    /// <summary>The lines that the room has published to this client.</summary>
+    public ConcurrentQueue<string> Lines { get; } = new();
+
+    /// <summary>Connects and subscribes. Returns the instance, and the number of stored lines.</summary>
+    public async Task<(string Instance, int Stored)> JoinAsync(CancellationToken limit)
+    {
+        await Connection.StartAsync(limit);
+        return (await Connection.InvokeAsync<string>("Instance", limit), (await Connection.InvokeAsync<JsonElement>("Join", limit)).GetArrayLength());
+    }
+
+    public async Task<(string Instance, int Stored)> RejoinAsync(CancellationToken limit)
+    {
+        await Connection.StopAsync(limit);
+        return await JoinAsync(limit);
+    }
+
+    public async ValueTask DisposeAsync() => await Connection.DisposeAsync().AsTask().WaitAsync(Eventually.Limit);
+}
