@@ -1,6 +1,7 @@
 using Akka.Hosting;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Store.Files;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -44,6 +45,8 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
             log.LogInformation("ClusterActors runs as a single instance, with its data in {Directory}. To form a fleet, set clustersServer", settings.DataDirectory);
         else if (settings.Node != ApplicationSettings.SingleNode && NodeFolder.Exists(settings.DataDirectory, ApplicationSettings.SingleNode))
             log.LogWarning("The fleet does not use the data that this application stored as a single instance, in {Directory}", Path.Combine(settings.DataDirectory, ApplicationSettings.SingleNode));
+        if (Path.GetFileName(settings.DataDirectory) == DefaultFolder)
+            HideFromGit(settings.DataDirectory);
         akka.AddToHost(loaded, services.GetService<ApplicationHandler>()?.Source(services) ?? HandlerServices.OfHost<NoClients>(services));
     }
 
@@ -59,6 +62,22 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         }
 
         _temporary = null;
+    }
+
+    private void HideFromGit(string directory)
+    {
+        var file = Path.Combine(directory, ".gitignore");
+        try
+        {
+            OwnerFiles.CreateDirectory(directory);
+            if (!File.Exists(file))
+                File.WriteAllText(file, "*\n");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // An application that stores nothing can run in a read-only directory.
+            log.LogDebug("{File} could not be created: {Problem}", file, failure.Message);
+        }
     }
 
     /// <summary>Returns null if the user must choose the directory.</summary>
