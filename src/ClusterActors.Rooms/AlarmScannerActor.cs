@@ -55,7 +55,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
     public static async Task WakeAsync(RoomRuntime runtime, AlarmEntry entry)
     {
         await runtime.WakeAsync(entry.Room, entry.Token).ConfigureAwait(false);
-        using var timeout = new CancellationTokenSource(runtime.Options.CallTimeout);
+        using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
         await runtime.Node.Store.RemoveAlarmAsync(entry, timeout.Token).ConfigureAwait(false);
     }
 
@@ -165,7 +165,7 @@ internal sealed class AlarmScannerActor(RoomRuntime runtime, IRoomParent parent)
 
     private async Task<IReadOnlyList<AlarmEntry>> ListAsync((long Due, long Token) after, long until)
     {
-        using var timeout = new CancellationTokenSource(runtime.Options.CallTimeout);
+        using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
         return await runtime.Node.Store.ListAlarmsAsync(_shard, after, until, PageSize, timeout.Token).ConfigureAwait(false);
     }
 }

@@ -52,7 +52,7 @@ internal static class LostMessages
     {
         try
         {
-            using var timeout = new CancellationTokenSource(runtime.Options.CallTimeout);
+            using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
             return await runtime.Node.Store.ReadAsync(room, timeout.Token).ConfigureAwait(false) is { } stored && RoomRecordJson.Read(stored.Json, out _).PublishedAt != 0;
         }
         catch (Exception)

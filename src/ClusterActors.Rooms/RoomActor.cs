@@ -204,7 +204,7 @@ internal sealed class RoomActor(RoomRuntime runtime, IRoomParent parent) : Untyp
     {
         try
         {
-            using var timeout = new CancellationTokenSource(runtime.Options.CallTimeout);
+            using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
             var room = await RoomStorage.LoadAsync(runtime.Node.Store, key, type.State, MayFence, timeout.Token).ConfigureAwait(false);
             if (room is { Problem: null, Record.PublishedAt: not 0 })
                 await LostMessages.ReportAsync(runtime, key, room.Record.PublishedAt).ConfigureAwait(false);

@@ -172,7 +172,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
             _record = _record.Reindexed(runtime.Node.Now, _recheckAt);
             if (batch.Publications.Count > 0)
                 _record = _record with { PublishedAt = RoomRuntime.RealNow };
-            Receipts.Trim(RoomRuntime.RealNow - (long)runtime.Options.CallTimeout.TotalMilliseconds - ReceiptMargin);
+            Receipts.Trim(RoomRuntime.RealNow - (long)runtime.Options.CurrentCallTimeout.TotalMilliseconds - ReceiptMargin);
             var started = Stopwatch.GetTimestamp();
             var isWritten = await TryWriteAsync(batch, _record, RoomRecordJson.Write(_record, Receipts), before).ConfigureAwait(false);
             if (batch.Traces is { } calls)
@@ -232,7 +232,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
 
     private async Task<bool> TryWriteAsync(RoomBatch batch, RoomRecord record, ReadOnlyMemory<byte> json, IndexPosition? before)
     {
-        using var timeout = new CancellationTokenSource(runtime.Options.CallTimeout);
+        using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
         var outcome = BatchOutcome.Rejected;
         string problem;
         try
@@ -264,7 +264,7 @@ internal sealed class RoomInstance(RoomRuntime runtime, RoomType type, RoomKey k
     {
         try
         {
-            using var timeout = new CancellationTokenSource(runtime.Options.CallTimeout);
+            using var timeout = new CancellationTokenSource(runtime.Options.CurrentCallTimeout);
             await runtime.Node.Store.RemoveAlarmAsync(AlarmIndex.EntryOf(key, position), timeout.Token).ConfigureAwait(false);
         }
         catch (Exception failure)

@@ -149,7 +149,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     }
 
     /// <summary>Returns the deadline of work that begins at a time, both in Unix milliseconds.</summary>
-    public long DeadlineAfter(long start) => start + (long)Options.CallTimeout.TotalMilliseconds;
+    public long DeadlineAfter(long start) => start + (long)Options.CurrentCallTimeout.TotalMilliseconds;
 
     public bool IsLive(RoomKey room) => FindLive(room) is not null;
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 
 namespace ClusterActors.Rooms;
@@ -5,7 +6,10 @@ namespace ClusterActors.Rooms;
 /// <summary>The options of all rooms. Set them with <c>services.Configure&lt;RoomOptions&gt;(...)</c>, the same on every worker.</summary>
 public sealed class RoomOptions
 {
+    private static readonly TimeSpan DebuggerCallTimeout = TimeSpan.FromMinutes(30);
+
     /// <summary>How long a call may take, including the wait for a failover; 100 ms to 10 minutes. The default is 30 seconds.</summary>
+    /// <remarks>A call that starts while a debugger is attached may take 30 minutes instead, so that it survives a breakpoint.</remarks>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a room stays in memory after its last call or alarm; 100 ms to 30 days. The default is 2 minutes.</summary>
@@ -23,6 +27,9 @@ public sealed class RoomOptions
     /// <summary>Serializes state, calls, replies and published values. The default is a copy of <see cref="JsonSerializerOptions.Web"/>.</summary>
     /// <remarks>For state, calls and replies, rooms add fields, private setters, get-only properties and derived types to these options.</remarks>
     public JsonSerializerOptions Json { get; set; } = new(JsonSerializerOptions.Web);
+
+    /// <summary>The limit for what starts now. A debugger can attach at any time.</summary>
+    internal TimeSpan CurrentCallTimeout => Debugger.IsAttached ? DebuggerCallTimeout : CallTimeout;
 
     /// <summary>Returns one sentence for each invalid option.</summary>
     internal IEnumerable<string> Problems() => new[]
