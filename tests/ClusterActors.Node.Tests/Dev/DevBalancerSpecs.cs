@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace ClusterActors.Node.Tests.Dev;
 
-public sealed class DevBalancerSpecs : IAsyncLifetime
+public sealed class DevBalancerSpecs : IAsyncLifetime, IDisposable
 {
     private static readonly string[] Names = ["a", "b", "c"];
 
@@ -35,9 +35,10 @@ public sealed class DevBalancerSpecs : IAsyncLifetime
         _http = new HttpClient(new DevBalancer([.. Names.Zip(_instances.Select(instance => new Uri(instance.Urls.Single()).Port))])) { Timeout = Eventually.Limit };
     }
 
+    public void Dispose() => _http.Dispose();
+
     public async Task DisposeAsync()
     {
-        _http.Dispose();
         foreach (var instance in _instances)
             await instance.DisposeAsync();
     }
