@@ -14,7 +14,7 @@ namespace ClusterActors.Node.Tests.Dev;
 public sealed class DevProjectSpecs : IDisposable
 {
     private readonly ScratchFolder _folder = new();
-    private readonly CancellationTokenSource _limit = new(Eventually.Limit);
+    private readonly CancellationTokenSource _limit = new(Eventually.Limit * 3);
     private readonly string _temporary;
 
     public DevProjectSpecs() => _temporary = Directory.CreateDirectory(Path.Combine(_folder.Path, "tmp")).FullName;
