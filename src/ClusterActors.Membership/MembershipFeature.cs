@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using ClusterActors.Actors.FleetActors;
 using ClusterActors.Actors.Gateway;
@@ -8,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.Actors.Hosting;
 
 /// <summary>Makes a node a member of the fleet's Akka.Cluster, and answers other servers' queries for that cluster.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The termination of the node's actor system disposes of it.")]
 internal sealed class MembershipFeature : INodeFeature
 {
     private readonly LivingCluster _cluster = new();

@@ -101,8 +101,7 @@ internal abstract class HostedClient(HostedClients clients, string connectionId)
         // As on the worker's own connections, one large message does not count.
         if (Volatile.Read(ref _pendingBytes) <= clients.OutputLimit + (long)Volatile.Read(ref _largest))
         {
-            if (Write(message) is { IsCompletedSuccessfully: false } write)
-                _ = CountPendingAsync(write, message.Payload.Length);
+            _ = CountPendingAsync(Write(message), message.Payload.Length);
         }
         else if (TryBeginClose(ClientCount.ClosedSlow))
         {
@@ -143,6 +142,9 @@ internal abstract class HostedClient(HostedClients clients, string connectionId)
 
     private async Task CountPendingAsync(ValueTask write, int bytes)
     {
+        if (write.IsCompletedSuccessfully)
+            return;
+
         // A waiting write costs memory of its own, which matters for small messages.
         const int Overhead = 256;
         if (bytes > _largest)
