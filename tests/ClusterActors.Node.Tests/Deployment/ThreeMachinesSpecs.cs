@@ -92,14 +92,18 @@ public sealed class ThreeMachinesSpecs(ITestOutputHelper output)
     /// <summary>Sends announcements through the controller, and buys on the Blazor page. The home page must receive both.</summary>
     private async Task UseAsync(BrowserTab home, BrowserTab blazor, string step, int without = 0)
     {
-        await home.HoldsAsync(
-            $"hub.state === 'Connected' && !hub.connectionId.startsWith('{ThreeMachines.NodeOf(without)}') && document.querySelector('#state').textContent === 'live'");
-
         // nginx sends these requests to each instance in turn, and each must accept the cookie.
         foreach (var text in ThreeMachines.All.Select(number => $"{step}, number {number}"))
         {
-            await home.RunAsync($"(form => (form.elements.text.value = '{text}', form.requestSubmit()))(document.forms[0])");
-            await home.HoldsAsync($"document.querySelector('#announcements').textContent.includes('ann: {text}')");
+            // If the killed instance had the room, a gap can close the new connection once more.
+            var isShown = $"document.querySelector('#announcements').textContent.includes('ann: {text}')";
+            while (await home.RunAsync(isShown) != "true")
+            {
+                await home.HoldsAsync(
+                    $"hub.state === 'Connected' && !(window.used = hub.connectionId).startsWith('{ThreeMachines.NodeOf(without)}') && document.querySelector('#state').textContent === 'live'");
+                await home.RunAsync($"(form => (form.elements.text.value = '{text}', form.requestSubmit()))(document.forms[0])");
+                await home.HoldsAsync($"{isShown} || hub.connectionId !== window.used");
+            }
         }
 
         // Blazor reloads a page whose circuit is lost.

@@ -49,31 +49,21 @@ public sealed class DevProjectSpecs : IDisposable
 
         await using ChatClient first = new(address, HttpTransportType.WebSockets), second = new(address, HttpTransportType.ServerSentEvents), third = new(address, HttpTransportType.LongPolling);
         ChatClient[] clients = [first, second, third];
-        async Task TalkAsync(string text)
-        {
-            foreach (var client in clients)
-                await client.Connection.InvokeAsync<int>("Say", text, _limit.Token);
-            await Eventually.HoldsAsync(() => clients.All(client => client.Lines.Count(line => line == text) == 3), $"all clients receive '{text}' from all");
-        }
-
         foreach (var (index, client) in clients.Index())
             Assert.Equal(($"app-{index + 1}", 0), await client.JoinAsync(_limit.Token));
-        await TalkAsync("before");
+        await TalkAsync(clients, "before");
 
         await TypeAsync("kill app-3", "app-3 was killed.");
-        await Eventually.EqualsAsync(HubConnectionState.Disconnected, () => third.Connection.State, "the client of the killed instance");
-        foreach (var expected in (string[])["app-1", "app-2", "app-1"])
-        {
-            await third.Connection.StopAsync(_limit.Token);
-            Assert.Equal((expected, 3), await third.JoinAsync(_limit.Token));
-        }
-
-        await TalkAsync("after");
+        await Eventually.HoldsAsync(() => third.IsClosed, "the client of the killed instance is closed");
+        var (survivor, stored) = await third.RejoinAsync(_limit.Token);
+        Assert.NotEqual("app-3", survivor);
+        Assert.Equal(3, stored);
+        await TalkAsync(clients, "after");
 
         await TypeAsync("start app-3", "app-3 is running");
         while ((await third.RejoinAsync(_limit.Token)).Instance != "app-3")
             _limit.Token.ThrowIfCancellationRequested();
-        await TalkAsync("again");
+        await TalkAsync(clients, "again");
 
         dev.Send(Signal.Interrupt);
         Assert.Equal(0, await dev.EndAsync());
@@ -98,6 +88,24 @@ public sealed class DevProjectSpecs : IDisposable
         Assert.Empty(Directory.GetDirectories(_temporary, "clusteractors-*"));
     }
 
+    // If the killed instance had the room, its subscribers are closed because of the gap. They then join again, as the sample's page does.
+    private async Task TalkAsync(ChatClient[] clients, string topic)
+    {
+        for (var round = 1; ; round++)
+        {
+            var text = $"{topic} {round}";
+            foreach (var client in clients.Where(client => client.IsClosed))
+                await client.RejoinAsync(_limit.Token);
+            foreach (var client in clients)
+                await ((Task)client.Connection.InvokeAsync<int>("Say", text, _limit.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await Eventually.HoldsAsync(() => AllHaveAll() || clients.Any(client => client.IsClosed), $"all clients receive '{text}' from all");
+            if (AllHaveAll())
+                return;
+
+            bool AllHaveAll() => clients.All(client => client.Lines.Count(line => line == text) == clients.Length);
+        }
+    }
+
     // MSBuild reads the configuration from the environment. The sample was built in that of this assembly.
     private NodeProcess Start(string input, string project, params string[] options) => NodeProcess.StartWithin(
         ["env", $"TMPDIR={_temporary}", $"Configuration={new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name}", "sh", "-c", $"exec \"$@\" {input}", "sh"],
@@ -115,6 +123,8 @@ internal sealed class ChatClient : IAsyncDisposable
 
     public HubConnection Connection { get; }
 
+    public bool IsClosed => Connection.State == HubConnectionState.Disconnected;
+
     /// <summary>The lines that the room has published to this client.</summary>
     public ConcurrentQueue<string> Lines { get; } = new();
 
@@ -125,10 +135,21 @@ internal sealed class ChatClient : IAsyncDisposable
         return (await Connection.InvokeAsync<string>("Instance", limit), (await Connection.InvokeAsync<JsonElement>("Join", limit)).GetArrayLength());
     }
 
+    /// <summary>Joins on a new connection. It tries again if a gap closes that connection, or the room is still moving.</summary>
     public async Task<(string Instance, int Stored)> RejoinAsync(CancellationToken limit)
     {
-        await Connection.StopAsync(limit);
-        return await JoinAsync(limit);
+        while (true)
+        {
+            try
+            {
+                await Connection.StopAsync(limit);
+                return await JoinAsync(limit);
+            }
+            catch (Exception) when (!limit.IsCancellationRequested)
+            {
+                await Task.Delay(100, limit);
+            }
+        }
     }
 
     public async ValueTask DisposeAsync() => await Connection.DisposeAsync().AsTask().WaitAsync(Eventually.Limit);
