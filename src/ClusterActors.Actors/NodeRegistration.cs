@@ -70,12 +70,20 @@ public static class NodeRegistration
         where THandler : class, IBusinessHandler
     {
         ArgumentNullException.ThrowIfNull(services);
-        var loaded = ConfigurationLoader.Load(configuration);
+        var loaded = Load(NodeAddition.In(services));
 
         // A handler named in the settings gets a TimeProvider too.
         services.TryAddSingleton(TimeProvider.System);
-        HostedNode.Register(services, (akka, provider) => akka.AddToHost(loaded, HandlerServices.OfHost<THandler>(provider)));
+        HostedNode.Register(services, (akka, provider) =>
+        {
+            var addition = provider.GetService<NodeAddition>();
+            akka.AddToHost(addition is null ? loaded : Load(addition), HandlerServices.OfHost<THandler>(provider));
+            addition?.AddFeatures(akka);
+        });
         return services.AddClusterActorsServices();
+
+        LoadedConfiguration Load(NodeAddition? addition) => ConfigurationLoader.Load(configuration, (written, reference, _) =>
+            addition is null ? written : written.Under(ApplicationSettings.SectionOf(addition.Settings, "the application's code", reference)));
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 
@@ -21,12 +22,12 @@ internal sealed class RoomTables(string schema)
         """;
 
     // IF NOT EXISTS alone fails when two sessions create a table concurrently. The number is "ClActRms" in ASCII.
-    private const string Lock = "SELECT pg_advisory_xact_lock(4858329993435049331)";
+    public const string Lock = "SELECT pg_advisory_xact_lock(4858329993435049331)";
 
     private const string IsCurrent = "(expires_at IS NULL OR expires_at > now())";
 
     /// <summary>The script that creates the tables in the current schema.</summary>
-    public static string Script { get; } = ReadScript();
+    public static string Script { get; } = ReadScript(typeof(RoomTables).Assembly);
 
     public string Read { get; } = $"SELECT record, version FROM {schema}.clusteractors_rooms WHERE type = $1 AND id = $2 AND {IsCurrent}";
 
@@ -88,9 +89,10 @@ internal sealed class RoomTables(string schema)
         return new RoomTables(first.Name);
     }
 
-    private static string ReadScript()
+    /// <summary>Reads the <c>schema.sql</c> of a package.</summary>
+    public static string ReadScript(Assembly package)
     {
-        using var reader = new StreamReader(typeof(RoomTables).Assembly.GetManifestResourceStream("ClusterActors.schema.sql")!);
+        using var reader = new StreamReader(package.GetManifestResourceStream("ClusterActors.schema.sql")!);
         return reader.ReadToEnd();
     }
 

@@ -39,7 +39,11 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
     /// <exception cref="ConfigurationException">The settings are invalid.</exception>
     public void AddTo(AkkaConfigurationBuilder akka)
     {
-        var loaded = ApplicationSettings.Load(services.GetRequiredService<IConfiguration>(), options.Value.ToSettings(), DefaultDirectory);
+        var (addition, inCode) = (services.GetService<NodeAddition>(), options.Value.ToSettings());
+        foreach (var (key, value) in addition?.Settings.AsEnumerable() ?? [])
+            inCode[key] = value;
+        addition?.AddFeatures(akka);
+        var loaded = ApplicationSettings.Load(services.GetRequiredService<IConfiguration>(), inCode, DefaultDirectory);
         var settings = loaded.Settings;
         if (!settings.ClustersSwitch)
             log.LogInformation("ClusterActors runs as a single instance, with its data in {Directory}. To form a fleet, set clustersServer", settings.DataDirectory);

@@ -65,7 +65,8 @@ internal static class ApplicationSettings
     private static HoconNode? Find(HoconSection section, string key) =>
         key.Split('.').Aggregate((HoconNode?)section, static (node, name) => (node as HoconSection)?.Members.GetValueOrDefault(name));
 
-    private static HoconSection SectionOf(IReadOnlyDictionary<string, string> settings, string source, HoconSection reference)
+    /// <summary>Converts settings by key to a section.</summary>
+    public static HoconSection SectionOf(IReadOnlyDictionary<string, string> settings, string source, HoconSection reference)
     {
         var values = new ConfigurationBuilder()
             .AddInMemoryCollection(settings.Select(setting => KeyValuePair.Create($"{KnownKeys.Root}:{setting.Key.Replace('.', ':')}", (string?)setting.Value)))

@@ -85,6 +85,13 @@ public sealed record NodeSettings
         init;
     }
 
+    /// <summary>Section <c>postgreSql</c>.</summary>
+    internal PostgreSqlSettings PostgreSql
+    {
+        get => field ?? PostgreSqlSettings.Default;
+        init;
+    }
+
     /// <summary>Section <c>allocation</c>.</summary>
     public required AllocationSettings Allocation { get; init; }
 

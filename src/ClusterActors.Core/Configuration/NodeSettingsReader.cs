@@ -45,6 +45,7 @@ internal static class NodeSettingsReader
             Store = StoreSettings.Read(reader.Section("store")),
             Backup = BackupSettings.Read(reader.Section("backup")),
             FleetStore = FleetStoreSettings.Read(reader.Section("fleetStore")),
+            PostgreSql = PostgreSqlSettings.Read(reader.Section("postgreSql")),
             Allocation = AllocationSettings.Read(reader.Section("allocation")),
             Authority = AuthorityLeaseSettings.Read(reader.Section("authority")),
             Manager = ManagerSettings.Read(reader.Section("manager")),

@@ -91,7 +91,10 @@ internal sealed record ReloadPlan(LoadedConfiguration Next, ImmutableArray<Setti
     {
         var known = before.Changed.Concat(after.Changed);
         return Differences(ValuesOf(before), ValuesOf(after), key => known.FirstOrDefault(setting => setting.Key == key)?.Default ?? Unset)
-            .Select(change => change.Key == "tokens.keys" ? change with { Before = KeyLocation.Display(change.Before), After = KeyLocation.Display(change.After) } : change);
+            .Select(change => change.Key == "tokens.keys" ? change with { Before = KeyLocation.Display(change.Before), After = KeyLocation.Display(change.After) } : change)
+            .Concat(before.PostgreSql.IsOn && after.PostgreSql.IsOn && before.PostgreSql.ConnectionString != after.PostgreSql.ConnectionString
+                ? [new SettingChange("postgreSql.connectionString", "(old value)", "(new value)")]
+                : []);
 
         static Dictionary<string, string> ValuesOf(NodeSettings settings) => settings.Changed
             .Select(setting => (setting.Key, setting.Value))

@@ -11,9 +11,9 @@ internal static class SetOption
     /// <summary>Applies the option to <paramref name="written"/>. An invalid option is recorded in the journal.</summary>
     public static HoconSection Apply(string option, HoconSection written, SettingsJournal journal)
     {
-        var origin = new HoconOrigin($"--set {SettingText.Short(option)}", 0);
         var equals = option.IndexOf('=', StringComparison.Ordinal);
         var key = equals < 0 ? string.Empty : option[..equals].Trim();
+        var origin = new HoconOrigin($"--set {SettingText.Short(PostgreSqlSettings.IsSecret(key) ? key : option)}", 0);
         var isAppended = key.EndsWith('+');
         var path = HoconParser.SplitPath(isAppended ? key[..^1] : key);
         if (path.Any(string.IsNullOrWhiteSpace))

@@ -145,7 +145,7 @@ internal sealed class SettingsReader(
         ? string.Concat(others
             .Select(other => (Name: other, Node: Written(other)))
             .Where(other => other.Node != Default(other.Name))
-            .Select(other => $" (with {other.Name} = {other.Node.Display} from {other.Node.Origin})"))
+            .Select(other => $" (with {other.Name} = {SettingsJournal.Display(Key(other.Name), other.Node)} from {other.Node.Origin})"))
         : string.Empty;
 
     // A port inherits the default in place of a rejected value.
@@ -220,7 +220,7 @@ internal sealed class SettingsJournal
         _errors.Add(new ConfigurationError(
             written?.Origin.ToString() ?? "configuration",
             SettingText.Short(key),
-            written is HoconSection or null ? null : SettingText.Short(written.Display),
+            written is HoconSection or null ? null : SettingText.Short(Display(key, written)),
             SettingText.Short(problem),
             allowed));
     }
@@ -228,7 +228,7 @@ internal sealed class SettingsJournal
     /// <summary>Records a changed setting. <paramref name="meaning"/> explains an ambiguous value.</summary>
     public void Change(string key, HoconNode written, HoconNode reference, string? meaning = null) =>
         _changed.Add(new ChangedSetting(
-            key, meaning is null ? written.Display : $"{written.Display} ({meaning})", reference.Display, written.Origin.ToString()));
+            key, meaning is null ? Display(key, written) : $"{written.Display} ({meaning})", reference.Display, written.Origin.ToString()));
 
     public void LeaveUnused(string name, HoconNode written) => _unused.Add($"{SettingText.Short(name)} ({written.Origin})");
 
@@ -242,4 +242,8 @@ internal sealed class SettingsJournal
             throw new ConfigurationException(_errors.ToImmutable());
         }
     }
+
+    /// <summary>Returns a value as it was written, unless it is a secret.</summary>
+    public static string Display(string key, HoconNode written) =>
+        PostgreSqlSettings.IsSecret(key.Length > 0 ? key : written.Origin.ToString()) ? PostgreSqlSettings.Hidden : written.Display;
 }

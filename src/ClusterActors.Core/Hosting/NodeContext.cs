@@ -17,6 +17,9 @@ internal interface INodeFeature
     void Start(StartStage stage, NodeContext node);
 }
 
+/// <summary>Marks the feature that a node needs if <c>postgreSql.connectionString</c> is set.</summary>
+internal interface IDatabaseFeature : INodeFeature;
+
 /// <summary>Describes the node of an actor system. It is available as soon as the system exists.</summary>
 internal sealed class NodeSetup : Setup
 {
@@ -49,6 +52,13 @@ internal sealed class NodeContext
         Live = new LiveSettings(Settings);
         Loops = new LoopGroup(ToTransport(Settings.Connection, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
         _features = [.. setup.Features];
+        if (Settings.PostgreSql.IsOn && !_features.OfType<IDatabaseFeature>().Any())
+        {
+            throw new StartupException(
+                "postgreSql.connectionString is set, but this application cannot use it. "
+                + "Install the package ClusterActors.PostgreSql, and call builder.Services.AddClusterActorsPostgreSql(connectionString).");
+        }
+
         Run(StartStage.Create);
     }
 

@@ -10,6 +10,7 @@ using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Node.Operator;
+using ClusterActors.PostgreSql;
 using ClusterActors.Web.Http;
 using ClusterActors.Web.Metrics;
 using Microsoft.Extensions.DependencyInjection;
@@ -90,6 +91,7 @@ internal static class NodeLifecycle
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.Services.AddAkka(NodeRegistration.SystemName, akka => akka
             .AddClusterActors(configuration.Settings, startup, akka: configuration.Akka)
+            .AddPostgreSqlFeatures()
             .AddClusterActorsHttp()
             .AddOtlpExport());
         return builder.Build();

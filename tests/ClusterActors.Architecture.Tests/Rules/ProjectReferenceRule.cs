@@ -26,10 +26,11 @@ internal static class ProjectReferenceRule
         ["ClusterActors.Rooms"] = Names("Membership"),
         ["ClusterActors.Actors"] = [.. Names("Protocol Store Transport"), .. Duties],
         ["ClusterActors.Rooms.PostgreSql"] = Names("Actors"),
+        ["ClusterActors.PostgreSql"] = Names("Actors Rooms.PostgreSql"),
         ["ClusterActors.SignalR"] = Names("Actors"),
         ["ClusterActors.Testing"] = Names("Actors"),
         ["ClusterActors.Web"] = Names("Actors Client"),
-        ["ClusterActors.Node"] = Names("Actors Client Web"),
+        ["ClusterActors.Node"] = Names("Actors Client PostgreSql Web"),
     };
 
     public static IReadOnlyList<string> Violations(IEnumerable<Project> projects) => [.. projects.SelectMany(Violations)];
