@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/operate/monitor.md lists what to do for each alert.
+# Alert rules for Prometheus. docs/reference/alerts.md lists what to do for each alert.
 # The severity "page" needs immediate attention. The severity "ticket" can wait for working hours.
 
 groups:

@@ -1,4 +1,4 @@
-# Scrapes the three nodes of hocon/fleet-*.hocon on one machine. See docs/operate/monitor.md.
+# Scrapes the three nodes of hocon/fleet-*.hocon on one machine. See docs/reference/alerts.md.
 
 global:
   scrape_interval: 15s

@@ -29,7 +29,7 @@ public class SettingsPageSpecs
         Write durations as `500ms`, `1s`, `10m`, `1h` or `1d`, and sizes as `1024`, `64KiB` or `1MiB`. `64MB` is 64,000,000 bytes.
         A node does not start if its configuration has an unknown key. Run `clusteractors check-config` to validate it.
 
-        A running node can [reload](../operate/reload.md) the settings that are marked as reloadable. The others need a restart.
+        A running node can [reload](../operate/configure.md#reload-settings) the settings that are marked as reloadable. The others need a restart.
         """;
 
     private static readonly string Reference = File.ReadAllText(Repository.PathOf(Source)).ReplaceLineEndings("\n");

@@ -16,7 +16,7 @@ public sealed partial class LinkSpecs
     }
 
     [Theory]
-    [InlineData("start/handler-tutorial.md#3-make-a-test-token", false)]
+    [InlineData("reference/tokens.md#make-a-test-token", false)]
     [InlineData("#the-data-handler", false)]
     [InlineData("../src", false)]
     [InlineData("https://example.com/missing.md", false)]
@@ -29,9 +29,9 @@ public sealed partial class LinkSpecs
         Assert.Equal(isBroken, BrokenLinks(new ManualPage("docs/page.md", $"# The `data` handler\n\n[text]({link})")).Any());
 
     [Fact]
-    public void Every_test_that_the_delivery_guarantees_name_exists()
+    public void Every_test_that_is_named_for_a_guarantee_exists()
     {
-        var named = ManualPage.At("docs/concepts/delivery-guarantees.md").CodeSpans
+        var named = ManualPage.At("docs/contribute/guarantee-tests.md").CodeSpans
             .Select(span => TestName().Match(span)).Where(match => match.Success).ToList();
 
         // The tests are in several projects, so this reads their source.

@@ -49,7 +49,7 @@ public sealed partial class MonitoringFilesSpecs
     [Fact]
     public async Task Every_alert_is_documented()
     {
-        var manual = await ReadAsync("docs/operate/monitor.md");
+        var manual = await ReadAsync("docs/reference/alerts.md");
         var alerts = Alerts().Matches(await ReadAsync("monitoring/alerts.yml"));
 
         Assert.NotEmpty(alerts);
