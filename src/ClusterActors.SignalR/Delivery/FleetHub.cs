@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
@@ -51,6 +52,9 @@ internal sealed class FleetHub
     public bool WaitsForMembers { get; set; }
 
     public IGroups Groups => _host.Groups;
+
+    /// <summary>The groups with the operations that handlers do not have. The worker must have started.</summary>
+    public GroupService GroupService => ((BusinessHost)_host).GroupService!;
 
     // An application's endpoints are known only when its server starts, and its hosted services can send before that.
     private Address Bound => _address ?? Bind();
@@ -168,7 +172,7 @@ internal sealed class FleetHub
     {
         (var group, envelope) = (recipients.NameIn(Names), HubEnvelope.WithHub(envelope, Path));
         return CheckSentAsync(
-            WaitsForMembers ? ((BusinessHost)_host).GroupService!.DeliverAsync(group, except, MessageKind.Binary, envelope, cancellation)
+            WaitsForMembers ? GroupService.DeliverAsync(group, except, MessageKind.Binary, envelope, cancellation)
             : except is { Count: > 0 } ? _host.SendToGroupExceptAsync(group, except, MessageKind.Binary, envelope, cancellation)
             : _host.SendToGroupAsync(group, MessageKind.Binary, envelope, cancellation: cancellation));
     }

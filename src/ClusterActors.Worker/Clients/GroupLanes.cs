@@ -13,8 +13,11 @@ namespace ClusterActors.Actors.Gateway.Clients;
 /// <summary>Adds, removes and sends to group members on their own lanes. Only the groups actor calls it.</summary>
 internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster, HostedClients hosted)
 {
-    /// <summary>A client has left a group, or could not be added.</summary>
-    public sealed record MemberRemoved(LaneMembers Members) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    /// <summary>A client has become a member of a group.</summary>
+    public sealed record MemberAdded(LaneMembers Members, IClient Client) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>A client has left a group. Without a client, one could not be added.</summary>
+    public sealed record MemberRemoved(LaneMembers Members, IClient? Client) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     // Per worker, so that a list of members fits into one message.
     private const int MaxListed = 1000;

@@ -78,7 +78,7 @@ internal sealed class HostedClients(LoopGroup loops, ConnectionLimit slots, Conn
             {
                 members.Limit?.FreeAll(client);
                 members.Hosted!.Remove(client);
-                members.Leave();
+                members.Leave(client);
             }
 
             client.Memberships = null;
@@ -93,10 +93,14 @@ internal sealed class HostedClients(LoopGroup loops, ConnectionLimit slots, Conn
     {
         if (client.Memberships is null)
             members.Limit?.FreeAll(client);
-        if (client.Memberships is { } memberships && members.Hosted!.Add(client))
-            memberships.Add(members);
-        else
+        if (client.Memberships is not { } memberships || !members.Hosted!.Add(client))
+        {
             members.Leave();
+            return;
+        }
+
+        memberships.Add(members);
+        members.Enter(client);
     }
 
     /// <summary>Ends a membership, if there is one.</summary>
@@ -105,7 +109,7 @@ internal sealed class HostedClients(LoopGroup loops, ConnectionLimit slots, Conn
         if (!members.Hosted!.Remove(client))
             return;
         client.Memberships!.Remove(members);
-        members.Leave();
+        members.Leave(client);
     }
 
     /// <summary>Sends messages to one client: the history of a group, or one for its connection id.</summary>

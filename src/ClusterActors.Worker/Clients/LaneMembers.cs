@@ -34,7 +34,9 @@ internal sealed class LaneMembers(int lane, object group, IActorRef owner, Membe
     {
         if (client.Present is null)
             limit?.FreeAll(client);
-        if (client.Present?.Memberships.Add(this) != true)
+        if (client.Present?.Memberships.Add(this) == true)
+            Enter(client);
+        else
             Leave();
     }
 
@@ -58,8 +60,11 @@ internal sealed class LaneMembers(int lane, object group, IActorRef owner, Membe
         return slot == _count ? null : last;
     }
 
-    /// <summary>Reports that a client has left, or could not be added.</summary>
-    public void Leave() => owner.Tell(new GroupLanes.MemberRemoved(this), ActorRefs.NoSender);
+    /// <summary>Reports that a client has become a member.</summary>
+    public void Enter(IClient member) => owner.Tell(new GroupLanes.MemberAdded(this, member), ActorRefs.NoSender);
+
+    /// <summary>Reports that a member has left or, without one, that a client could not be added.</summary>
+    public void Leave(IClient? member = null) => owner.Tell(new GroupLanes.MemberRemoved(this, member), ActorRefs.NoSender);
 }
 
 /// <summary>A client's groups and its index in each. On the client's event loop only.</summary>
@@ -107,7 +112,7 @@ internal sealed class ClientMemberships(ClientActor client)
         _all[index] = _all[^1];
         _all.RemoveAt(_all.Count - 1);
         members.Free(slot)?.Memberships.Move(members, slot);
-        members.Leave();
+        members.Leave(client.Client);
     }
 
     private void Move(LaneMembers members, int slot) => _all[Find(members)] = (members, slot);

@@ -1,4 +1,6 @@
+using System.Threading.Channels;
 using Akka.Actor;
+using Akka.Event;
 using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
@@ -58,6 +60,12 @@ internal static class GroupCommands
         /// <summary>Whether to leave out the users and connections.</summary>
         public bool IsCountOnly { get; init; }
     }
+
+    /// <summary>Write the members of a group to a watcher, and then each change.</summary>
+    public sealed record Watch(string Group, ChannelWriter<MemberChange> Watcher) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>End a <see cref="Watch"/>.</summary>
+    public sealed record Unwatch(string Group, ChannelWriter<MemberChange> Watcher) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>Add a connection of another worker to a group, or remove it.</summary>
     /// <param name="Message">The operation.</param>

@@ -64,6 +64,9 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender)
     public bool Wants(ulong group, TimeSpan now) =>
         KnowsGroups == false || now - _lastReceivedAt > InterestLifetime || _interest.Wants(group) || _pinned.ContainsKey(group);
 
+    /// <summary>Whether it has named a group. Unlike <see cref="Wants"/>, this is false while its list is unknown.</summary>
+    public bool HasAskedFor(ulong group) => _interest.Contains(group);
+
     /// <summary>Sends it the messages of a group until <see cref="Unpin"/>, whether or not it has asked for them.</summary>
     public void Pin(ulong group) => _pinned[group] = _pinned.GetValueOrDefault(group) + 1;
 

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using System.Text;
+using System.Threading.Channels;
 using Akka.Actor;
 using ClusterActors.Actors.Exchange;
 using ClusterActors.Actors.Gateway.Clients;
@@ -67,6 +69,25 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
         var answer = new TaskCompletionSource<GroupMembers>(TaskCreationOptions.RunContinuationsAsynchronously);
         groups.Tell(new GroupCommands.Count(name, effectiveTimeout, answer.SetResult) { IsCountOnly = isCountOnly }, ActorRefs.NoSender);
         return answer.Task;
+    }
+
+    /// <summary>Returns the members of a group and then each change, until the node stops.</summary>
+    /// <exception cref="InvalidOperationException">A limit of <see cref="MemberWatches"/> is exceeded.</exception>
+    public async IAsyncEnumerable<MemberChange> WatchAsync(string group, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var changes = Channel.CreateBounded<MemberChange>(MemberWatches.MaxUnread);
+        groups.Tell(new GroupCommands.Watch(GroupName.OfGroup(group), changes.Writer), ActorRefs.NoSender);
+        try
+        {
+            if (!await ResultAsync(changes.Reader.WaitToReadAsync(CancellationToken.None).AsTask(), cancellation).ConfigureAwait(false))
+                yield break;
+            await foreach (var change in changes.Reader.ReadAllAsync(cancellation).ConfigureAwait(false))
+                yield return change;
+        }
+        finally
+        {
+            groups.Tell(new GroupCommands.Unwatch(group, changes.Writer), ActorRefs.NoSender);
+        }
     }
 
     /// <summary>Adds an authenticated client to its user's group.</summary>
@@ -212,6 +233,7 @@ internal static class GroupName
 
     private const char UserMark = '\u0001';
     private const char ConnectionMark = '\u0002';
+    private const char ChangesMark = '\u0003';
 
     /// <summary>Returns the internal name of an ordinary group.</summary>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
@@ -227,6 +249,9 @@ internal static class GroupName
 
     /// <summary>Returns the name that stands for a connection in a gap notice.</summary>
     public static string OfConnection(string connectionId) => ConnectionMark + connectionId;
+
+    /// <summary>Returns the name under which the joins and leaves of a group are announced.</summary>
+    public static string OfChanges(string name) => ChangesMark + name;
 
     /// <summary>Whether this is the name of a user's group.</summary>
     public static bool IsUserGroup(string name) => name is [UserMark, ..];

@@ -33,6 +33,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     private InterestPublisher _publisher = null!;
     private HistorySync _history = null!;
     private RemoteChanges _changes = null!;
+    private MemberWatches _watches = null!;
 
     public GroupsActor(GroupsSettings settings)
     {
@@ -66,6 +67,8 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         _changes = new RemoteChanges(_fleet);
         _history = new HistorySync(_settings, _messageHistory, _fleet, options.Now);
         _publisher = new InterestPublisher(_settings, options, _fleet, roster.Discovery, Timers);
+        _watches = new MemberWatches(_interest, _fleet, _publisher, options.Now, Self);
+        _links.Disconnected += _ => _watches.Check(hasLostLink: true);
         _publisher.GapFound += HandleGap;
         _publisher.PeerSilent += _messageHistory.InvalidateAll;
         _links.Disconnected += _ => _messageHistory.InvalidateAll();
@@ -77,6 +80,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         _settings.Budget.Close();
+        _watches.Stop();
         _publisher.Stop();
         _links.Stop();
     }
@@ -110,8 +114,17 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
             case GroupCommands.Confirm confirm:
                 _fleet.Confirm(confirm.Message, confirm.Completed);
                 break;
+            case GroupLanes.MemberAdded joined:
+                _watches.Announce(((LocalGroup)joined.Members.Group).Name, joined.Client, hasJoined: true);
+                break;
             case GroupLanes.MemberRemoved left:
-                Leave((LocalGroup)left.Members.Group, left.Members);
+                Leave((LocalGroup)left.Members.Group, left.Members, left.Client);
+                break;
+            case GroupCommands.Watch watch:
+                _watches.Add(watch.Group, watch.Watcher);
+                break;
+            case GroupCommands.Unwatch unwatch:
+                _watches.Remove(unwatch.Group, unwatch.Watcher);
                 break;
             case GroupCommands.Count count:
                 _publisher.TurnOn();
@@ -137,6 +150,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
                 _publisher.Tick();
                 _history.Tick();
                 _changes.Tick();
+                _watches.Check(hasLostLink: false);
                 break;
             case GatewayEvents.WorkersAnswered:
                 _links.Handle(message);
@@ -272,8 +286,10 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         return group.Join(client.Lane, lane => new LaneMembers(lane, group, Self, places));
     }
 
-    private void Leave(LocalGroup group, LaneMembers members)
+    private void Leave(LocalGroup group, LaneMembers members, IClient? member)
     {
+        if (member is not null)
+            _watches.Announce(group.Name, member, hasJoined: false);
         group.Leave(members);
         if (!group.IsEmpty)
             return;
@@ -408,6 +424,7 @@ internal sealed class GroupsActor : UntypedActor, IWithTimers
         {
             if (message.Operation is GroupOperation.Send or GroupOperation.Close)
             {
+                _watches.Receive(message);
                 Send(new GroupCommands.Send(message, done) { Origin = received.From });
                 continue;
             }

@@ -144,6 +144,9 @@ internal sealed class PeerInterest
     /// <summary>Whether the worker wants a group's messages. True for all groups until its list is complete.</summary>
     public bool Wants(ulong group) => !_isComplete || _wanted.Contains(group);
 
+    /// <summary>Whether the list, as far as it is known, has a group.</summary>
+    public bool Contains(ulong group) => _wanted.Contains(group);
+
     /// <summary>Discards the outdated list.</summary>
     /// <returns>False.</returns>
     public bool Forget()

@@ -64,6 +64,8 @@ public class TestHub(HubEvents events, CallScope scope, IBusinessHost? host = nu
 
     public Task<int> Count(string group) => presence!.CountAsync(group);
 
+    public IAsyncEnumerable<PresenceChange> Watch(string group, CancellationToken cancellation) => presence!.WatchAsync(group, cancellation);
+
     /// <summary>Calls the client method <c>on</c> with a text.</summary>
     public Task Send(string form, string[] names, string text) => (form switch
     {
