@@ -293,8 +293,17 @@ public sealed class ManagerClient : IAsyncDisposable
     }
 
     /// <summary>Asks any manager about the fleet's rooms.</summary>
-    internal Task<Protocol.Rooms.RoomsView> RoomsAsync(Protocol.Rooms.RoomsRequest request, CancellationToken cancellation) =>
-        AskAsync(new ManagerCall(request, _settings.CommandTimeout), Replies.ReadRooms, cancellation);
+    internal async Task<Protocol.Rooms.RoomsView> RoomsAsync(Protocol.Rooms.RoomsRequest request, CancellationToken cancellation)
+    {
+        var view = await AskAsync(new ManagerCall(request, _settings.CommandTimeout), Replies.ReadRooms, cancellation).ConfigureAwait(false);
+
+        // The coordinator reads the store, unless it cannot.
+        return request.Node is null && (request.Id ?? request.Prefix) is not null
+            && view.Workers.Any(worker => worker.Node == view.Coordinator && worker.Problem is not null)
+            && view.Workers.FirstOrDefault(worker => worker.Problem is null) is { } other
+            ? await RoomsAsync(request with { Node = other.Node }, cancellation).ConfigureAwait(false)
+            : view;
+    }
 
     /// <summary>Makes the first server in the list read its configuration again.</summary>
     internal Task<Protocol.Reloading.ReloadResult> ReloadAsync(Protocol.Reloading.ReloadRequest request, CancellationToken cancellation) => AskAsync(

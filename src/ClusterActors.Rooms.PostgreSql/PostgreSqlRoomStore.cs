@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using NpgsqlTypes;
@@ -10,6 +11,9 @@ internal sealed class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSour
 {
     // In milliseconds.
     private const long Minute = 60_000;
+
+    // A record can have 1 MiB.
+    private const int RowsPerList = 64;
 
     private static readonly TimeSpan FirstLockRetry = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LastLockRetry = TimeSpan.FromSeconds(1);
@@ -28,10 +32,7 @@ internal sealed class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSour
     public async Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation)
     {
         var tables = await OpenAsync(cancellation).ConfigureAwait(false);
-        var read = new Statement(
-            tables.Read,
-            () => [Value(room.Type), Value(room.Id)],
-            row => new StoredRoom(row.GetFieldValue<byte[]>(0), row.GetInt64(1).ToString(CultureInfo.InvariantCulture)));
+        var read = new Statement(tables.Read, () => [Value(room.Type), Value(room.Id)], RoomIn);
         return (StoredRoom?)(await RunAsync(_reads, read, room, cancellation).ConfigureAwait(false)).FirstOrDefault();
     }
 
@@ -56,11 +57,22 @@ internal sealed class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSour
         ];
     }
 
-    public async Task<IReadOnlyList<string>> ListRoomsAsync(string type, string? after, int limit, CancellationToken cancellation)
+    public async IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(string type, string prefix, string? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var tables = await OpenAsync(cancellation).ConfigureAwait(false);
-        var list = new Statement(tables.List, () => [Value(type), Value(after ?? ""), Value(limit)], row => row.GetString(0));
-        return [.. (await RunAsync(_reads, list, null, cancellation).ConfigureAwait(false)).Cast<string>()];
+        List<object> rows;
+        do
+        {
+            var list = new Statement(
+                tables.List, () => [Value(type), Value(prefix), Value(after ?? ""), Value(RowsPerList)], row => KeyValuePair.Create(row.GetString(2), RoomIn(row)));
+            rows = await RunAsync(_reads, list, null, cancellation).ConfigureAwait(false);
+            foreach (var room in rows.Cast<KeyValuePair<string, StoredRoom>>())
+            {
+                after = room.Key;
+                yield return room;
+            }
+        }
+        while (rows.Count == RowsPerList);
     }
 
     public async Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation)
@@ -97,6 +109,8 @@ internal sealed class PostgreSqlRoomStore(NpgsqlDataSource source, bool ownsSour
     }
 
     private static NpgsqlParameter<T> Value<T>(T value) => new() { TypedValue = value };
+
+    private static StoredRoom RoomIn(NpgsqlDataReader row) => new(row.GetFieldValue<byte[]>(0), row.GetInt64(1).ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Returns true once a minute.</summary>
     private static bool IsDue(ref long next)

@@ -31,7 +31,12 @@ internal sealed class RoomTables(string schema)
 
     public string Read { get; } = $"SELECT record, version FROM {schema}.clusteractors_rooms WHERE type = $1 AND id = $2 AND {IsCurrent}";
 
-    public string List { get; } = $"SELECT id FROM {schema}.clusteractors_rooms WHERE type = $1 AND id > $2 AND {IsCurrent} ORDER BY id LIMIT $3";
+    // The prefix is tested outside, so that the scan of the index ends after one page on every version of PostgreSQL.
+    public string List { get; } = $"""
+        SELECT record, version, id FROM
+            (SELECT record, version, id FROM {schema}.clusteractors_rooms WHERE type = $1 AND id >= $2 AND id > $3 AND {IsCurrent} ORDER BY id LIMIT $4) AS page
+        WHERE starts_with(id, $2) ORDER BY id
+        """;
 
     public string Insert { get; } = $"""
         INSERT INTO {schema}.clusteractors_rooms AS room (type, id, version, record, expires_at) VALUES ($1, $2, $3, $4, now() + $5)

@@ -46,5 +46,7 @@ internal sealed record StopRoom : INoSerializationVerificationNeeded, IDeadLette
 /// <param name="reason">Why, and what to do.</param>
 internal sealed class RefusingRouter(string reason) : IRoomRouter
 {
+    public string Reason => reason;
+
     public void Send(RoomRequest request) => request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.Refused, reason));
 }

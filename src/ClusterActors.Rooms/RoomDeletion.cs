@@ -18,7 +18,9 @@ internal static class RoomDeletion
         var (type, count) = (request.Type!, 0);
         try
         {
-            var ids = request.Id is { } id ? [id] : await runtime.Node.Store.ListRoomsAsync(type, request.After, PageSize, timeout.Token).ConfigureAwait(false);
+            var ids = request.Id is { } id
+                ? [id]
+                : await runtime.Node.Store.ListRoomsAsync(type, "", request.After, timeout.Token).Take(PageSize).Select(room => room.Key).ToListAsync(timeout.Token).ConfigureAwait(false);
             await Task.WhenAll(ids.Select(DeleteAsync)).ConfigureAwait(false);
             return new DeletedRooms(count, request.Id is null && ids.Count == PageSize ? ids[^1] : null);
         }

@@ -2,7 +2,6 @@ using System.Collections.Frozen;
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Logs;
@@ -40,6 +39,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     private readonly int[] _overdue = new int[AlarmIndex.Shards];
     private volatile IRoomRouter? _router;
     private volatile RoomNode? _node;
+    private volatile bool _isStopped;
 
     /// <exception cref="InvalidOperationException">An option is invalid, or a room's constructor or types cannot be used.</exception>
     public RoomRuntime(IServiceProvider services, IEnumerable<RoomClass> classes, IOptions<RoomOptions> options)
@@ -77,6 +77,9 @@ internal sealed class RoomRuntime : IRooms, IDisposable
 
     /// <summary>Set together with <see cref="Node"/>.</summary>
     public RoomMonitor? Monitor { get; private set; }
+
+    /// <summary>Why this node will never be able to use rooms; <see langword="null"/> if it can, or has not started yet.</summary>
+    public string? WhyUnavailable => _isStopped ? "This node has stopped." : (_router as RefusingRouter)?.Reason;
 
     public IEnumerable<RoomType> Types => _byName.Values;
 
@@ -161,27 +164,24 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     /// <returns><see langword="null"/> if the room has neither state nor alarms.</returns>
     public async Task<RoomSnapshot?> InspectAsync(RoomKey room, CancellationToken cancellation)
     {
-        if (await Node.Store.ReadAsync(room, cancellation).ConfigureAwait(false) is not { } stored)
+        if (await Node.Store.ReadAsync(room, cancellation).ConfigureAwait(false) is not { } stored
+            || InspectedRoom.Of(room.Id, stored, FindType(room.Type)) is not { IsEmpty: false, Record: var record, Problem: var problem })
+        {
             return null;
-        var record = RoomRecord.Empty;
-        string? problem = null;
-        try
-        {
-            record = RoomRecordJson.Read(stored.Json, out _);
-            FindType(room.Type)?.State!.Read(record);
-        }
-        catch (Exception failure)
-        {
-            problem = failure is JsonException ? failure.Message : $"{failure.GetType().Name}: {failure.Message}";
         }
 
         var alarms = record.Alarms.ToDictionary(alarm => alarm.Key, alarm => DateTimeOffset.FromUnixTimeMilliseconds(alarm.Value.Due), StringComparer.Ordinal);
-        return record.IsEmpty && problem is null ? null : new RoomSnapshot(record.State is null ? null : Encoding.UTF8.GetString(record.State), alarms, problem);
+        return new RoomSnapshot(record.State is null ? null : Encoding.UTF8.GetString(record.State), alarms, problem);
     }
+
+    public Task<RoomPage<TState>> ListAsync<TRoom, TState>(string prefix = "", string? after = null, int limit = 100, CancellationToken cancellation = default)
+        where TRoom : Room<TState>
+        where TState : notnull => RoomListing.ListAsync<TState>(this, TypeOf(typeof(TRoom)), prefix, after, limit, cancellation);
 
     /// <summary>Fails the calls in flight and all later ones.</summary>
     public void Dispose()
     {
+        _isStopped = true;
         Caller.Dispose();
         Monitor?.Dispose();
     }

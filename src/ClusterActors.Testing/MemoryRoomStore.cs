@@ -30,13 +30,12 @@ internal sealed class MemoryRoomStore : IRoomStore
         return Task.FromResult(isWritten ? version : null);
     }
 
-    public Task<IReadOnlyList<string>> ListRoomsAsync(string type, string? after, int limit, CancellationToken cancellation) => Task.FromResult<IReadOnlyList<string>>(
-    [
-        .. _rooms.Where(room => room.Key.Type == type && room.Value.Current is not null && string.CompareOrdinal(room.Key.Id, after) > 0)
-            .Select(room => room.Key.Id)
-            .Order(StringComparer.Ordinal)
-            .Take(limit),
-    ]);
+    public IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(string type, string prefix, string? after, CancellationToken cancellation) => _rooms
+        .Where(room => room.Key.Type == type && room.Value.Current is not null)
+        .Select(room => KeyValuePair.Create(room.Key.Id, room.Value.Room))
+        .Where(room => room.Key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(room.Key, after) > 0)
+        .OrderBy(room => room.Key, StringComparer.Ordinal)
+        .ToAsyncEnumerable();
 
     public Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation) => Task.FromResult(_alarms.TryAdd(entry, true));
 

@@ -31,6 +31,7 @@ public class RoomFleetSpecs
                 Assert.Equal(3010, (await Assert.ThrowsAsync<ClientClosedException>(() => watcher.ReceiveAsync(Eventually.Limit))).Code);
         }
 
+        Assert.Equal(120m, Assert.Single((await survivors[1].Rooms.ListAsync<AuctionRoom, Auction>("lot-")).Rooms).State.Best);
         await using var returned = await survivors[0].ConnectAsync();
         Assert.False(await auction.CallAsync(new Bid("bo", 100m)));
         await returned.AskAsync("watch");

@@ -55,8 +55,8 @@ internal sealed class FaultyStore(IRoomStore inner) : IRoomStore
         return written;
     }
 
-    public Task<IReadOnlyList<string>> ListRoomsAsync(string type, string? after, int limit, CancellationToken cancellation) =>
-        Reachable.ListRoomsAsync(type, after, limit, cancellation);
+    public IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(string type, string prefix, string? after, CancellationToken cancellation) =>
+        Reachable.ListRoomsAsync(type, prefix, after, cancellation);
 
     public async Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation)
     {

@@ -66,10 +66,45 @@ public abstract class RoomStoreContract
         await Task.WhenAll(ids.Select(id => new RoomKey("a", id)).Append(new RoomKey("ab", "other")).Select(key => WriteAsync(store, key, "{}", expected: null)));
 
         var listed = new List<string>();
-        while (await store.ListRoomsAsync("a", listed.LastOrDefault(), 2, default) is { Count: > 0 and <= 2 } page)
-            listed.AddRange(page);
+        while (await store.ListRoomsAsync("a", "", listed.LastOrDefault(), default).Take(2).ToListAsync() is { Count: > 0 } page)
+            listed.AddRange(page.Select(room => room.Key));
 
         Assert.Equal(ids.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
+        foreach (var prefix in new[] { "a", "a/", "A", "{", "{a}", "%", "%7B", "_", "é", "😀", "zz" })
+        {
+            Assert.Equal(
+                ids.Where(id => id.StartsWith(prefix, StringComparison.Ordinal)),
+                await store.ListRoomsAsync("a", prefix, null, default).Select(room => room.Key).ToListAsync());
+        }
+
+        Assert.Equal("é", (await store.ListRoomsAsync("a", "é", after: "a", default).SingleAsync()).Key);
+        Assert.Empty(await store.ListRoomsAsync("a", "a", after: "b", default).ToListAsync());
+    }
+
+    [Fact]
+    public async Task Code_lists_the_saved_rooms_with_a_prefix_in_pages_without_starting_them()
+    {
+        var store = await CreateAsync();
+        var ids = Enumerable.Range(100, 70).Select(number => $"eu/{number}").ToList();
+        await using (var writer = new RoomHarness(store))
+        {
+            await Task.WhenAll(ids.Concat(["asia/1", "eu/100-deleted", "us/1"]).Select(id => writer[id].CallAsync(new Increment())));
+            await writer["eu/100-deleted"].DeleteAsync();
+            await writer["eu/unsaved"].CallAsync(new Count());
+            await writer["eu/waiting"].CallAsync(writer.Script.Step(room => room.Alarms.Set("open", TimeSpan.FromDays(1))));
+        }
+
+        await WriteAsync(store, new RoomKey("script", "eu/101-damaged"), """{"format":1,"state":[]}""", expected: null);
+        await using var reader = new RoomHarness(store);
+
+        var first = await reader.Runtime.ListAsync<ScriptRoom, Tally>("eu/", limit: 3);
+        var last = await reader.Runtime.ListAsync<ScriptRoom, Tally>("eu/", first.Next, limit: 68);
+
+        Assert.Equal(ids.Select(id => (id, 1)), first.Rooms.Concat(last.Rooms).Select(room => (room.Id, room.State.Count)));
+        Assert.Equal("eu/101-damaged", Assert.Single(first.Unreadable).Key);
+        Assert.Equal(["read"], reader.Failures);
+        Assert.Null(last.Next);
+        Assert.Equal((0, 0), (reader.Script.CountOf("start"), reader.Store.Writes));
     }
 
     [Fact]
@@ -97,6 +132,7 @@ public abstract class RoomStoreContract
             await Task.Delay(50, limit.Token);
 
         Assert.NotNull(await store.ReadAsync(kept, default));
+        Assert.Equal(kept.Id, (await store.ListRoomsAsync(Key.Type, "", null, default).SingleAsync()).Key);
         Assert.Null(await WriteAsync(store, Key, "{}", expired));
         Assert.NotEqual(expired, await WriteAsync(store, Key, "{}", expected: null) ?? expired);
     }

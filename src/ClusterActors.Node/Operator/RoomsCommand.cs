@@ -71,14 +71,6 @@ internal static class RoomsCommand
             try
             {
                 var view = await client.RoomsAsync(request, cancellation);
-
-                // The coordinator reads the state, unless it cannot.
-                if (request.Id is not null && view.Workers.Any(worker => worker.Node == view.Coordinator && worker.Problem is not null)
-                    && view.Workers.FirstOrDefault(worker => worker.Problem is null) is { } other)
-                {
-                    view = await client.RoomsAsync(request with { Node = other.Node }, cancellation);
-                }
-
                 if (view.Silent.Count > 0)
                     console.WriteError($"No reply from {string.Join(", ", view.Silent)}. The rooms there are not included.");
                 return print(console, request, view, parsed.GetValue(options.Json));

@@ -28,6 +28,12 @@ public sealed record RoomsRequest : Message
     /// <summary>Parameter <c>count</c>: how many running rooms to list.</summary>
     public int Count { get; init; }
 
+    /// <summary>
+    /// Parameter <c>prefix</c>, which may be empty: lists only the running rooms whose id begins with it, and also a page of such stored
+    /// rooms. Requires <see cref="Type"/>. Version 0.7 ignores it.
+    /// </summary>
+    public string? Prefix { get; init; }
+
     /// <summary>Parameter <c>node</c>: the worker that reads or deletes in the store. The default for reading is the oldest.</summary>
     public string? Node { get; init; }
 
@@ -37,14 +43,14 @@ public sealed record RoomsRequest : Message
     /// </summary>
     public bool Deletes { get; init; }
 
-    /// <summary>Parameter <c>after</c>: the <see cref="DeletedRooms.Next"/> of the previous page.</summary>
+    /// <summary>Parameter <c>after</c>: the <see cref="DeletedRooms.Next"/> or <see cref="SavedRooms.Next"/> of the previous page.</summary>
     public string? After { get; init; }
 
     /// <summary>Parameter <c>by</c>: the caller's name for the audit log.</summary>
     public string? By { get; init; }
 
     /// <summary>Whether the request deletes rooms or its reply contains ids or state, which is for operators only.</summary>
-    public bool RevealsRooms => Id is not null || Count > 0 || Deletes;
+    public bool RevealsRooms => Id is not null || Prefix is not null || Count > 0 || Deletes;
 
     /// <summary>Returns why the request is invalid, or null.</summary>
     public string? WhyNot() => this switch
@@ -52,6 +58,8 @@ public sealed record RoomsRequest : Message
         { Type: { } type } when !IsName(type, MaxTypeBytes) => $"a room type must have 1 to {MaxTypeBytes} bytes and no control characters",
         { Id: { } id } when !IsName(id, MaxIdBytes) => $"a room id must have 1 to {MaxIdBytes} bytes and no control characters",
         { Id: not null, Type: null } => "a room id needs a room type",
+        { Prefix: { Length: > 0 } prefix } when !IsName(prefix, MaxIdBytes) => $"a prefix must have at most {MaxIdBytes} bytes and no control characters",
+        { Prefix: not null } when Type is null || Id is not null || Deletes => "a prefix needs a room type, and excludes id and delete",
         { After: { } after } when !IsName(after, MaxIdBytes) => $"after must be a room id of 1 to {MaxIdBytes} bytes without control characters",
         { Node: { } node } when !CommandRequest.IsName(node) => $"node must have 1 to {CommandRequest.MaxNameBytes} bytes and no control characters",
         { By: { } by } when !CommandRequest.IsName(by) => $"by must have 1 to {CommandRequest.MaxNameBytes} bytes and no control characters",
@@ -72,6 +80,8 @@ public sealed record RoomsRequest : Message
                 request = request with { Type = PercentCoding.DecodeText(value) ?? "" };
             else if (name.SequenceEqual("id"u8))
                 request = request with { Id = PercentCoding.DecodeText(value) ?? "" };
+            else if (name.SequenceEqual("prefix"u8))
+                request = request with { Prefix = PercentCoding.DecodeText(value) ?? "\0" };
             else if (name.SequenceEqual("count"u8))
                 request = request with { Count = int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : -1 };
             else if (name.SequenceEqual("node"u8))
@@ -96,6 +106,8 @@ public sealed record RoomsRequest : Message
             parameters.Add("type"u8, Type);
         if (Id is not null)
             parameters.Add("id"u8, Id);
+        if (Prefix is not null)
+            parameters.Add("prefix"u8, Prefix);
         if (Count > 0)
             parameters.Add("count"u8, Count);
         if (Node is not null)

@@ -23,6 +23,9 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
     /// <summary>The outcome of a deletion; null if none was requested, or no worker has executed it.</summary>
     public DeletedRooms? Deleted { get; init; }
 
+    /// <summary>The stored rooms with the requested prefix; null if none was requested, or no worker has listed them.</summary>
+    public SavedRooms? Saved { get; init; }
+
     /// <summary>Combines the views of several workers.</summary>
     /// <param name="views">The views.</param>
     /// <param name="silent">The workers that sent none.</param>
@@ -38,6 +41,7 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
             views.Select(view => view.Stored).FirstOrDefault(stored => stored is not null))
         {
             Deleted = views.Select(view => view.Deleted).FirstOrDefault(deleted => deleted is not null),
+            Saved = views.Select(view => view.Saved).FirstOrDefault(saved => saved is not null),
         };
     }
 
@@ -86,6 +90,23 @@ public sealed record RoomWorker(string Node, bool HasLease, long OverdueAlarms, 
 /// <param name="Problem">Why not all rooms of the page were deleted.</param>
 [EditorBrowsable(Never)]
 public sealed record DeletedRooms(int Count, string? Next = null, string? Problem = null);
+
+/// <summary>One page of the rooms that have state or alarms.</summary>
+[EditorBrowsable(Never)]
+public sealed class SavedRooms
+{
+    /// <summary>The ids of the rooms, in the order of the store.</summary>
+    public required IReadOnlyList<string> Ids { get; init; }
+
+    /// <summary>Those of them that cannot be read.</summary>
+    public required IReadOnlyList<string> Unreadable { get; init; }
+
+    /// <summary>Where the next page begins; null after the last.</summary>
+    public string? Next { get; init; }
+
+    /// <summary>Why the store cannot be listed.</summary>
+    public string? Problem { get; init; }
+}
 
 /// <summary>The figures of one room type on one worker. All but <paramref name="Live"/> count from the worker's start.</summary>
 /// <param name="Type">The room type.</param>

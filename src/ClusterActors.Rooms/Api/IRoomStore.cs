@@ -45,13 +45,16 @@ public interface IRoomStore
     /// <returns>The new version; <see langword="null"/> if the condition did not hold.</returns>
     Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation);
 
-    /// <summary>Lists the ids of the records of one type, in an order of the store's choice. <c>rooms delete --all</c> needs it.</summary>
+    /// <summary>
+    /// Lists the unexpired records of one type with their ids, ordered by id in a collation of the store's choice. It reads further
+    /// pages as you enumerate. <see cref="IRooms.ListAsync"/>, the dashboard and <c>rooms delete --all</c> need it.
+    /// </summary>
     /// <param name="type">The room type.</param>
-    /// <param name="after">The last id of the previous page; <see langword="null"/> for the first page.</param>
-    /// <param name="limit">The number of ids. Only the last page has fewer.</param>
-    /// <param name="cancellation">Stops waiting.</param>
-    Task<IReadOnlyList<string>> ListRoomsAsync(string type, string? after, int limit, CancellationToken cancellation) =>
-        throw new NotSupportedException($"{GetType().Name} cannot list rooms. Implement IRoomStore.ListRoomsAsync, or delete the rooms by id.");
+    /// <param name="prefix">The beginning of the ids; empty for all.</param>
+    /// <param name="after">Lists only the ids after this one; <see langword="null"/> to start with the first.</param>
+    /// <param name="cancellation">Ends the enumeration.</param>
+    IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(string type, string prefix, string? after, CancellationToken cancellation) =>
+        throw new NotSupportedException($"{GetType().Name} cannot list rooms. Implement IRoomStore.ListRoomsAsync, or address the rooms by id.");
 
     /// <summary>Adds an entry to the alarm index. Adding it again has no effect.</summary>
     Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation);

@@ -10,4 +10,21 @@ public interface IRooms
     /// <exception cref="RoomException">The class was not registered with <c>AddRoom</c>.</exception>
     IRoomRef Get<TRoom>(string id)
         where TRoom : Room;
+
+    /// <summary>Lists the rooms of one type that have a saved state, in the order of their ids. This starts no room.</summary>
+    /// <remarks>
+    /// The list is not a snapshot. A page ends early after 4 MiB of state or 10,000 records, which include those of recently deleted
+    /// rooms. Continue until <see cref="RoomPage{TState}.Next"/> is <see langword="null"/>.
+    /// </remarks>
+    /// <typeparam name="TRoom">The rooms' class.</typeparam>
+    /// <typeparam name="TState">Its state, which is migrated as it is when a room starts.</typeparam>
+    /// <param name="prefix">Lists only the rooms whose id begins with this text. It is case-sensitive.</param>
+    /// <param name="after">The <see cref="RoomPage{TState}.Next"/> of the previous page; <see langword="null"/> for the first page.</param>
+    /// <param name="limit">The maximum number of rooms, 1 to 1,000.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <exception cref="ArgumentException">The prefix, <paramref name="after"/> or the limit is invalid.</exception>
+    /// <exception cref="RoomException">The class is not registered, or the store cannot be read within <see cref="RoomOptions.CallTimeout"/>.</exception>
+    Task<RoomPage<TState>> ListAsync<TRoom, TState>(string prefix = "", string? after = null, int limit = 100, CancellationToken cancellation = default)
+        where TRoom : Room<TState>
+        where TState : notnull => throw new NotSupportedException($"{GetType().Name} does not implement IRooms.ListAsync.");
 }

@@ -67,6 +67,8 @@ internal sealed class RoomReportActor : UntypedActor
 /// <summary>Describes the rooms of this worker for operators.</summary>
 internal static class RoomReports
 {
+    private const int PageSize = 50;
+
     // Less than the time for which a survey waits.
     private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(2);
 
@@ -75,7 +77,7 @@ internal static class RoomReports
     /// <param name="node">The worker's node id.</param>
     /// <param name="hasLease">Whether it may run rooms now.</param>
     /// <param name="request">What to report.</param>
-    /// <param name="readsStore">Whether this worker is the one that reads the requested room's state, or deletes.</param>
+    /// <param name="readsStore">Whether this worker is the one that reads, lists or deletes in the store.</param>
     public static async Task<RoomsView> OfAsync(RoomRuntime runtime, string node, bool hasLease, RoomsRequest request, bool readsStore)
     {
         var types = runtime.Counts()
@@ -92,11 +94,14 @@ internal static class RoomReports
         }
 
         var running = (request.Count == 0 ? [] : runtime.LiveRooms)
-            .Where(room => request.Type is null || room.Type == request.Type)
+            .Where(room => (request.Type is null || room.Type == request.Type) && room.Id.StartsWith(request.Prefix ?? "", StringComparison.Ordinal))
             .OrderBy(room => room.Type, StringComparer.Ordinal)
             .ThenBy(room => room.Id, StringComparer.Ordinal)
             .Take(request.Count);
-        return new RoomsView([worker], [], [.. running.Select(room => new RunningRoom(room.Type, room.Id, node))]);
+        return new RoomsView([worker], [], [.. running.Select(room => new RunningRoom(room.Type, room.Id, node))])
+        {
+            Saved = readsStore && request.Prefix is { } prefix ? await ListAsync(runtime, new(request.Type!, prefix, request.After, PageSize)).ConfigureAwait(false) : null,
+        };
     }
 
     private static async Task<DeletedRooms> DeleteAsync(RoomRuntime runtime, RoomsRequest request) => runtime.Hosting.State.WhyNotReady is { } problem
@@ -116,9 +121,26 @@ internal static class RoomReports
         }
         catch (Exception failure)
         {
-            return Unreadable(timeout.IsCancellationRequested ? $"no reply within {StoreTimeout.TotalSeconds} s" : failure.Message);
+            return Unreadable(ReasonOf(failure, timeout));
         }
 
         static SavedRoom Unreadable(string reason) => new(default, new Dictionary<string, DateTimeOffset>(), $"The room store cannot be read: {reason}");
     }
+
+    private static async Task<SavedRooms> ListAsync(RoomRuntime runtime, RoomListing listing)
+    {
+        using var timeout = new CancellationTokenSource(StoreTimeout);
+        try
+        {
+            var (rooms, next) = await listing.ReadAsync(runtime, room => !room.IsEmpty, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+            return new() { Ids = [.. rooms.Select(room => room.Id)], Unreadable = [.. rooms.Where(room => room.Problem is not null).Select(room => room.Id)], Next = next };
+        }
+        catch (Exception failure)
+        {
+            return new() { Ids = [], Unreadable = [], Problem = $"The room store cannot be listed: {ReasonOf(failure, timeout)}" };
+        }
+    }
+
+    private static string ReasonOf(Exception failure, CancellationTokenSource timeout) =>
+        timeout.IsCancellationRequested ? $"no reply within {StoreTimeout.TotalSeconds} s" : failure.Message;
 }

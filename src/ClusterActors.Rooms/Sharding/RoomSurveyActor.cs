@@ -69,7 +69,8 @@ internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         _silent.AddRange(_pending.Values.Select(worker => worker.Node));
-        var isStateUnknown = _request is { Id: not null, Deletes: false } && _silent.Count > 0 && (_storeReader is null || _pending.ContainsKey(_storeReader));
+        var isStateUnknown = !_request.Deletes && (_request.Id ?? _request.Prefix) is not null && _silent.Count > 0
+            && (_storeReader is null || _pending.ContainsKey(_storeReader));
         _replyTo.Tell(
             isStateUnknown
                 ? Reply.Failed(FailureCode.Unreachable, $"the room's state cannot be read, because {string.Join(", ", _silent)} did not reply; try again")

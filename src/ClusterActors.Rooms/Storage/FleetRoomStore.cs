@@ -26,14 +26,11 @@ internal sealed class FleetRoomStore(IFleetStore store) : IRoomStore
     public async Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation) =>
         (await store.TryPutAsync(KeyOf(room), json, expected is null ? null : Parse(expected), lifetime, cancellation).ConfigureAwait(false))?.ToString();
 
-    public async Task<IReadOnlyList<string>> ListRoomsAsync(string type, string? after, int limit, CancellationToken cancellation)
+    public IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListRoomsAsync(string type, string prefix, string? after, CancellationToken cancellation)
     {
-        var prefix = KeyOf(new RoomKey(type, ""));
-        return await store.ListAsync(prefix, after is null ? "" : KeyOf(new RoomKey(type, after)), cancellation)
-            .Take(limit)
-            .Select(entry => Uri.UnescapeDataString(entry.Key[prefix.Length..]))
-            .ToListAsync(cancellation)
-            .ConfigureAwait(false);
+        var idStart = KeyOf(new RoomKey(type, "")).Length;
+        return store.ListAsync(KeyOf(new RoomKey(type, prefix)), after is null ? "" : KeyOf(new RoomKey(type, after)), cancellation)
+            .Select(entry => KeyValuePair.Create(Uri.UnescapeDataString(entry.Key[idStart..]), new StoredRoom(entry.Value.Value, entry.Value.Version.ToString())));
     }
 
     public Task AddAlarmAsync(AlarmEntry entry, CancellationToken cancellation) =>

@@ -28,7 +28,7 @@ internal static class ApiJson
 [JsonSerializable(typeof(HandoverBody)), JsonSerializable(typeof(LogLevelBody)), JsonSerializable(typeof(SignInBody))]
 [JsonSerializable(typeof(SessionJson)), JsonSerializable(typeof(HistoryJson)), JsonSerializable(typeof(LostJson))]
 [JsonSerializable(typeof(Problem)), JsonSerializable(typeof(JsonNode)), JsonSerializable(typeof(DataJson)), JsonSerializable(typeof(RoomsJson))]
-[JsonSerializable(typeof(RebalanceBody)), JsonSerializable(typeof(RebalanceJson))]
+[JsonSerializable(typeof(RoomListJson)), JsonSerializable(typeof(RoomJson)), JsonSerializable(typeof(RebalanceBody)), JsonSerializable(typeof(RebalanceJson))]
 [JsonSerializable(typeof(Dictionary<string, string>)), JsonSerializable(typeof(WireArrays))]
 [JsonSerializable(typeof(PushBody)), JsonSerializable(typeof(PushDisconnectBody)), JsonSerializable(typeof(PushResult)), JsonSerializable(typeof(Presence))]
 internal sealed partial class ApiJsonContext : JsonSerializerContext;

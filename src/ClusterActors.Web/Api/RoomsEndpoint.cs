@@ -1,33 +1,58 @@
 using System.ComponentModel;
+using System.Text;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Rooms.Sharding;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>Serves the counts of rooms. Ids and state are left to the command line, because viewers may use this route.</summary>
+/// <summary>Serves the counts of rooms to viewers, and their ids and states to operators. It starts no room.</summary>
 internal static class RoomsEndpoint
 {
-    public static void MapRooms(this IEndpointRouteBuilder routes, ManagerPool managers, NodeContext? node) => routes.MapQuery<RoomsJson>(
-        "/api/v1/rooms",
-        new("getRooms", "Counts the rooms and their calls by worker and type."),
-        async context => RoomsJson.Of(await AskAsync(managers, node, context.RequestAborted)));
+    private static readonly QueryParameter
+        Type = new("type", "The room type. Required."),
+        Id = new("id", "The room's id. Required."),
+        Prefix = new("prefix", "Selects the rooms whose id begins with this text."),
+        After = new("after", "For the next page: the value of next in the previous page.");
 
-    private static async Task<RoomsView> AskAsync(ManagerPool managers, NodeContext? node, CancellationToken cancellation)
+    public static void MapRooms(this IEndpointRouteBuilder routes, ManagerPool managers, NodeContext? node)
     {
+        routes.MapQuery<RoomsJson>(
+            "/api/v1/rooms",
+            new("getRooms", "Counts the rooms and their calls by worker and type."),
+            async context => RoomsJson.Of(await AskAsync(managers, node, new RoomsRequest(), context.RequestAborted)));
+        routes.MapQuery<RoomListJson>(
+            "/api/v1/rooms/list",
+            new("listRooms", "Lists the saved and the running rooms of a type. Requires operator access.", Type, Prefix, After),
+            async context => RoomListJson.Of(await AskForTypeAsync(
+                context, new RoomsRequest { Prefix = Prefix.TextIn(context) ?? "", After = After.TextIn(context), Count = RoomsRequest.MaxCount })));
+        routes.MapQuery<RoomJson>(
+            "/api/v1/rooms/show",
+            new("showRoom", "Returns where a room runs, its saved state and its alarms. Requires operator access.", Type, Id),
+            async context => RoomJson.Of(await AskForTypeAsync(context, new RoomsRequest { Id = Id.TextIn(context) ?? throw Input.Invalid(Id.Name, "a room's id") })));
+
+        Task<RoomsView> AskForTypeAsync(HttpContext context, RoomsRequest request) =>
+            AskAsync(managers, node, request with { Type = Type.TextIn(context) ?? throw Input.Invalid(Type.Name, "a room type") }, context.RequestAborted);
+    }
+
+    private static async Task<RoomsView> AskAsync(ManagerPool managers, NodeContext? node, RoomsRequest request, CancellationToken cancellation)
+    {
+        if (request.WhyNot() is { } wrong)
+            throw new ArgumentException($"The request is invalid: {wrong}.");
         if (node is { Settings.JoinsAkkaCluster: false })
         {
             return RoomsFeature.Find(node) is { } rooms
-                ? await RoomReports.OfAsync(rooms, node.Settings.Node, hasLease: true, new RoomsRequest(), readsStore: false)
+                ? await RoomReports.OfAsync(rooms, node.Settings.Node, hasLease: true, request, readsStore: true)
                 : RoomsView.Empty;
         }
 
         try
         {
-            return await managers.AskAsync(client => client.RoomsAsync(new RoomsRequest(), cancellation), cancellation);
+            return await managers.AskAsync(client => client.RoomsAsync(request, cancellation), cancellation);
         }
         catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
         {
@@ -62,3 +87,35 @@ internal sealed record RoomTypeJson(
     [Description("Calls since the worker started.")] long Calls,
     [Description("Failed calls since the worker started.")] long Failures,
     [Description("Total duration of the calls in milliseconds.")] double DurationMs);
+
+internal sealed record RoomListJson(
+    [Description("The ids of up to 50 rooms that have state or alarms.")] string[] Saved,
+    [Description("Those of them that cannot be read.")] string[] Unreadable,
+    [Description("The value of after for the next page; missing on the last.")] string? Next,
+    [Description("The worker of each of the first 500 running rooms, by id. It is the same on every page.")] Dictionary<string, string> Running,
+    [Description("Node ids of the workers that did not reply. Their running rooms are missing.")] string[] Silent,
+    [Description("Why the saved rooms cannot be listed.")] string? Problem)
+{
+    public static RoomListJson Of(RoomsView view) => new(
+        [.. view.Saved?.Ids ?? []],
+        [.. view.Saved?.Unreadable ?? []],
+        view.Saved?.Next,
+        view.Running.DistinctBy(room => room.Id).ToDictionary(room => room.Id, room => room.Node),
+        [.. view.Silent],
+        view.Saved is { } saved ? saved.Problem : "No worker has listed the saved rooms. That needs a worker with rooms, and version 0.8 on all nodes.");
+}
+
+internal sealed record RoomJson(
+    [Description("Node id of the worker that runs the room; missing if it is not running.")] string? Node,
+    [Description("The saved state as JSON text; missing if there is none.")] string? State,
+    [Description("When each alarm is due, as Unix time in milliseconds.")] Dictionary<string, long> Alarms,
+    [Description("Node ids of the workers that did not reply. The room may run on one of them.")] string[] Silent,
+    [Description("Why the record or the state cannot be read.")] string? Problem)
+{
+    public static RoomJson Of(RoomsView view) => new(
+        view.Running is [var running, ..] ? running.Node : null,
+        view.Stored is { State: { IsEmpty: false } state } ? Encoding.UTF8.GetString(state.Span) : null,
+        view.Stored?.Alarms.ToDictionary(alarm => alarm.Key, alarm => alarm.Value.ToUnixTimeMilliseconds()) ?? [],
+        [.. view.Silent],
+        view.Stored?.Problem);
+}

@@ -89,7 +89,7 @@ public class PageSpecs
 
     [SkippableFact]
     [Trait("Category", "Slow")]
-    public async Task Rooms_are_counted_by_type()
+    public async Task Rooms_are_counted_by_type_and_a_room_is_found_with_its_state()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
         var http = FreePort.Next();
@@ -103,6 +103,15 @@ public class PageSpecs
             async () => await client.AskAsync("1 a 0") == "1 ok 0" && await page.RunAsync("document.querySelector('.rooms tbody tr')?.innerText ?? ''") is var row
                 && row.Split('\t') is ["counter", _, "1", not ("–" or "0"), ..],
             () => "the page shows one counter and its call rate");
+
+        Assert.Equal("2 ok 7", await client.AskAsync("2 <b>x&y</b> 7"));
+        await PressAsync(page, ".rooms .name", "counter");
+        await page.HoldsAsync("document.querySelector('.browser input') !== null");
+        await page.RunAsync("Object.assign(document.querySelector('.browser input'), { value: '<b>x&' }).dispatchEvent(new Event('input'))");
+        await page.HoldsAsync("document.querySelectorAll('.browser form li').length === 1");
+        await PressAsync(page, ".browser li button", "<b>x&y</b>");
+        await page.HoldsAsync("document.querySelector('.room pre')?.textContent.includes('\"value\": 7')");
+        Assert.Equal("counter/<b>x&y</b>", await page.RunAsync("document.querySelector('.room h2').textContent"));
     }
 
     private static async Task RebalanceAndFindAsync(BrowserTab page, NodeProcess manager)

@@ -107,7 +107,7 @@ public sealed class ApiSpecs
     }
 
     [Fact]
-    public async Task Rooms_and_their_calls_are_counted_by_worker_and_type()
+    public async Task Rooms_are_counted_by_worker_and_type_and_can_be_listed_and_shown()
     {
         await using var node = await WebNode.StartWithRoomsAsync();
         using var client = new ClientWebSocket();
@@ -119,6 +119,10 @@ public sealed class ApiSpecs
 
         var type = Assert.Single(host.GetProperty("types").EnumerateArray());
         Assert.Equal(("node-1", "counter", 1), (host.GetProperty("node").GetString(), type.GetProperty("type").GetString(), type.GetProperty("calls").GetInt32()));
+        Assert.Equal("""["a"]""", (await GetAsync(node, "/api/v1/rooms/list?type=counter")).GetProperty("saved").GetRawText());
+        Assert.Equal("""{"saved":[],"unreadable":[],"running":{},"silent":[]}""", (await GetAsync(node, "/api/v1/rooms/list?type=counter&prefix=b")).GetRawText());
+        Assert.Equal("[]", (await GetAsync(node, "/api/v1/rooms/list?type=counter&after=a")).GetProperty("saved").GetRawText());
+        Assert.StartsWith("""{"value":1,""", (await GetAsync(node, "/api/v1/rooms/show?type=counter&id=a")).GetProperty("state").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -60,6 +60,9 @@ public class AccessRulesSpecs
     [InlineData("POST", "/api/v1/authority", 2)]
     [InlineData("GET", "/api/v1/servers/worker-1/clients", 2)] // it tells of people
     [InlineData("GET", "/api/v1/servers/worker-1/Clients/", 2)]
+    [InlineData("GET", "/api/v1/rooms/", 1)]
+    [InlineData("GET", "/api/v1/rooms/list", 2)]
+    [InlineData("HEAD", "/API/v1/Rooms/show/", 2)]
     [InlineData("POST", "/api/v1/push/messages", 3)]
     [InlineData("GET", "/API/v1/Push/presence", 3)]
     [InlineData("POST", "/api/v1/pushy", 2)]

@@ -79,7 +79,7 @@ function Page() {
       <${Plot} title="Handler errors per second" what="errors" unit="/s" ...${plot}/>
     </div>
     <${Data} ...${stored} isStandalone=${isStandalone(fleet)}/>
-    <${Rooms} ...${rooms}/>
+    <${Rooms} ...${rooms} isOperator=${session.maySteer}/>
     <${Events} events=${events} isHidden=${fleet.eventsHidden}/>
     ${action && html`<${ActionDialog} key=${action.id} ...${action} rows=${rows} onEnd=${() => setAction()}/>`}`;
 }

@@ -1,4 +1,4 @@
-// Turns two successive replies of /api/v1/rooms into the rows and warnings of the rooms panel. It uses no DOM.
+// Turns the replies of /api/v1/rooms into the rows and warnings of the rooms panel. It uses no DOM.
 import { compareNames, count, Level } from "./fleet.js";
 
 const sum = (rows, field) => rows.reduce((total, row) => total + (row[field] ?? 0), 0);
@@ -37,4 +37,21 @@ export function roomTroubles(view) {
     ...view.silent.map(node => ({ level: Level.warning, text: `The rooms on ${node} are not responding` })),
     ...overdue > 0 ? [{ level: Level.warning, text: `${count(overdue, "alarm of a room is", "alarms of rooms are")} overdue` }] : [],
   ];
+}
+
+/** Merges pages of rooms/list into rows. Running rooms that have saved nothing follow the last page. */
+export function roomRows(pages) {
+  const last = pages.at(-1);
+  const [saved, unreadable] = ["saved", "unreadable"].map(field => new Set(pages.flatMap(page => page[field])));
+  const running = new Map(Object.entries(last?.running ?? {}));
+  const ids = new Set([...saved, ...last?.next ? [] : running.keys()]);
+  return [...ids].map(id => ({ id, isUnreadable: unreadable.has(id), note: unreadable.has(id) ? "unreadable" : running.has(id) ? `on ${running.get(id)}` : "" }));
+}
+
+/** Indents JSON. Numbers keep their digits, even those that JavaScript would round. */
+export function indent(json) {
+  const numbers = [];
+  const token = /"(?:[^"\\]|\\.)*"|(-?\d[\d.e+-]*)/gi;
+  const numbered = json.replace(token, (text, number) => number ? numbers.push(number) - 1 : text);
+  return JSON.stringify(JSON.parse(numbered), null, 2).replace(token, (text, index) => index ? numbers[index] : text);
 }

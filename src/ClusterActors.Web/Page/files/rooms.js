@@ -2,6 +2,7 @@
 import { html, useEffect, useState } from "./lib/preact.js";
 import { get } from "./api.js";
 import { count, number } from "./fleet.js";
+import { RoomBrowser } from "./roombrowser.js";
 import { overdueAlarms, roomTypes, total } from "./roomfigures.js";
 
 const pollMs = 2000;
@@ -40,8 +41,9 @@ export function useRooms(isAllowed) {
   return known;
 }
 
-export function Rooms({ view, types, why }) {
+export function Rooms({ view, types, why, isOperator }) {
   const [open, setOpen] = useState();
+  const [browsed, setBrowsed] = useState();
   if (!view || !hasRooms(view)) return null;
   const all = total(types);
   return html`<section class="card data rooms ${why ? "stale" : ""}">
@@ -61,11 +63,14 @@ export function Rooms({ view, types, why }) {
       </tr></thead>
       <tbody>${types.map(row => html`
         <tr key=${row.type} class="server">
-          <td>${row.type}</td>
+          <td><button class="plain name" aria-expanded=${browsed === row.type} onClick=${() => setBrowsed(browsed === row.type ? undefined : row.type)}>${row.type}</button></td>
           <td><button aria-expanded=${open === row.type} onClick=${() => setOpen(open === row.type ? undefined : row.type)}>${count(row.workers.length, "worker")}</button></td>
           <${Figures} ...${row}/>
         </tr>
-        ${open === row.type && row.workers.map(worker => html`<tr key=${`${row.type} ${worker.node}`} class="server quiet"><td></td><td>${worker.node}</td><${Figures} ...${worker}/></tr>`)}`)}
+        ${open === row.type && row.workers.map(worker => html`<tr key=${`${row.type} ${worker.node}`} class="server quiet"><td></td><td>${worker.node}</td><${Figures} ...${worker}/></tr>`)}
+        ${browsed === row.type && html`<tr key=${`${row.type}/`} class="details"><td colspan="6">
+          ${isOperator ? html`<${RoomBrowser} type=${row.type}/>` : html`<p class="quiet">Sign in as an operator to see the rooms and their state.</p>`}
+        </td></tr>`}`)}
       </tbody>
     </table>
   </section>`;

@@ -42,6 +42,8 @@ public sealed class RoomOperatorSpecs
         var shown = JsonElement.Parse((await RunAsync(0, "show", "counter", "room-7", "--json")).Output);
         Assert.Equal(load.Acknowledged()[7].Count(), shown.GetProperty("state").GetProperty("value").GetInt32());
         Assert.Equal(JsonValueKind.Null, shown.GetProperty("node").ValueKind);
+        var list = new RoomsRequest { Type = "counter", Prefix = "", After = "room-5" };
+        await Fleet.HoldsAsync(async () => await fleet.AskAsync(list) is { Saved: { Ids: ["room-6", "room-7"], Next: null } }, () => $"the saved rooms are listed\n{fleet.Output}");
 
         Assert.Contains("use --yes", (await RunAsync(1, "delete", "counter", "room-7")).Errors, StringComparison.Ordinal);
         Assert.Contains("Name either one room", (await RunAsync(2, "delete", "counter", "--yes")).Errors, StringComparison.Ordinal);
