@@ -60,7 +60,7 @@ internal sealed record FleetContact(bool IsWorker)
 
     /// <summary>Whether only the <see cref="Neighbours"/> can tell if this worker is cut off.</summary>
     public bool NeedsNeighbours(LeadershipState state, TimeSpan now) =>
-        HasJoined && LastListing == Listing.NoReply && !Neighbours.IsEmpty && !SurvivesLossOfVoter(state) && IsOverdue(state, now);
+        HasJoined && LastListing == Listing.NoReply && !Neighbours.IsEmpty && !ExpectsLeader(state, now) && IsOverdue(state, now);
 
     /// <summary>Records the leader's list of workers. Another node with the same id does not count as this one.</summary>
     public FleetContact Answered(GatewayEvents.WorkersAnswered answer, LeadershipSnapshot newest, TimeSpan now)
@@ -84,7 +84,10 @@ internal sealed record FleetContact(bool IsWorker)
 
     private static HostAndPort? AddressOf(string text) => HostAndPort.TryParse(text, out var address) ? address : null;
 
-    private static bool SurvivesLossOfVoter(LeadershipState state) => state.Voters.Voters.Length > state.Voters.Majority;
+    /// <summary>Whether a missing leader points to a fault of this node, and not to that of a single voter or of the database.</summary>
+    private static bool ExpectsLeader(LeadershipState state, TimeSpan now) => state.Database is { } database
+        ? now - database.ReachableSince > state.Settings.Lease * GraceLeases
+        : state.Voters.Voters.Length > state.Voters.Majority;
 
     private static bool IsLinked(LeadershipSnapshot newest, string address) =>
         address == newest.State.Self.Node || newest.Servers.GetValueOrDefault(address) is { IsLinked: true };
@@ -93,6 +96,8 @@ internal sealed record FleetContact(bool IsWorker)
 
     private static string? WhyNoMajority(LeadershipSnapshot newest)
     {
+        if (newest.State.Database is { } database)
+            return database.Problem;
         var voters = newest.State.Voters;
         var missing = voters.Voters.Where(voter => !IsLinked(newest, voter)).Select(newest.NodeOf).ToList();
         return voters.Voters.Length - missing.Count >= voters.Majority ? null : $"this server cannot reach a majority of the voters; it has no link to {string.Join(", ", missing)}";
@@ -110,7 +115,7 @@ internal sealed record FleetContact(bool IsWorker)
         Listing.Listed => HasJoined ? null : WhyNoVote(newest, now),
         _ when HasJoined && !IsOverdue(newest.State, now) => null,
         Listing.Missing => "the leader does not list this worker; see 'status', and check that no other node has the same id",
-        _ when !HasJoined || SurvivesLossOfVoter(newest.State) => WhyNoMajority(newest) ?? "this worker has no contact with a leader",
+        _ when !HasJoined || ExpectsLeader(newest.State, now) => WhyNoMajority(newest) ?? newest.State.Database?.LoopbackHint ?? "this worker has no contact with a leader",
         _ => IsIsolated ? "this worker can reach neither a leader nor other workers" : null,
     };
 }

@@ -3,6 +3,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Gateway.Links;
 using ClusterActors.Actors.Leadership;
+using ClusterActors.Actors.Leadership.Database;
 using ClusterActors.Actors.Leadership.Files;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Worker;
@@ -50,7 +51,7 @@ internal sealed class ManagerFeature : INodeFeature
     {
         var readiness = Readiness.Of(node.System);
         readiness.FleetProblem = FleetContact.NotJoined;
-        var options = ToLeadership(node.Settings, manager, node.FindActor<WorkerContracts.ICommands>(), gate);
+        var options = ToLeadership(node.Settings, manager, node.FindActor<WorkerContracts.ICommands>(), gate) with { Database = node.Find<ILeaseDatabase>() };
         var leadership = node.StartActor<LeadershipActor>(LeadershipActor.Props(options), "authority");
         ManagerInstruments.RegisterManager(node.Metrics.Meter, ManagerStatistics.Of(node.System));
         ManagerInstruments.RegisterLeadership(node.Metrics.Meter, gate, readiness);

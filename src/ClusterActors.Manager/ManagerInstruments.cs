@@ -35,8 +35,11 @@ internal static class ManagerInstruments
         meter.CreateObservableGauge("clusteractors.authority.held", () => gate.Epoch is null ? 0 : 1, unit: null, "1 while this node is the leader.");
         meter.CreateObservableGauge("clusteractors.authority.epoch", () => Math.Max(gate.Leader?.Epoch ?? 0, gate.FenceEpoch), unit: null, "Newest leadership epoch known to this node.");
         meter.CreateObservableGauge<long>("clusteractors.authority.can_vote", () => IfAny(CanVote(gate)), unit: null, "1 while this voter can vote. Other nodes report nothing.");
+        meter.CreateObservableGauge<long>("clusteractors.database.reachable", () => IfAny(ReachesDatabase(gate)), unit: null, "1 while this node's heartbeats reach PostgreSQL. Nodes with voters report nothing.");
         meter.CreateObservableGauge("clusteractors.node.in_fleet", () => readiness.FleetProblem is null ? 1 : 0, unit: null, "1 while this node passes the fleet checks of /readyz.");
     }
+
+    private static long? ReachesDatabase(LeadershipGate gate) => gate.Newest?.State.Database is { } database ? database.ReachableSince is null ? 0 : 1 : null;
 
     private static long? CanVote(LeadershipGate gate)
     {

@@ -144,7 +144,7 @@ internal sealed class MembershipActor : UntypedActor, IWithTimers
         return _state with
         {
             IsLeader = leader.Epoch is not null,
-            IsFirstLeader = leader.Epoch == 1,
+            IsFirstLeader = leader.IsFirst,
             Leader = leader.Address,
             HasGrant = _lease.IsGranted,
             HasHosts = _cluster.SelfRoles.Contains(MemberRoles.Host) || _cluster.State.Members.Any(member => member.HasRole(MemberRoles.Host)),

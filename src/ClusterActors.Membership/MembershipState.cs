@@ -31,7 +31,7 @@ internal sealed record MembershipState(Address Self, string SelfKey)
     /// <summary>The source of the leader's reports, if a leader is known.</summary>
     public string? Leader { get; init; }
 
-    /// <summary>Whether this node leads at the first epoch, so that no earlier leader can have formed a cluster.</summary>
+    /// <summary>Whether no cluster of an earlier leader can be running.</summary>
     public bool IsFirstLeader { get; init; }
 
     /// <summary>Whether this node has left or is leaving its cluster. It then joins no other.</summary>

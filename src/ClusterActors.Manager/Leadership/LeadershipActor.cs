@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Leadership.Database;
 using ClusterActors.Actors.Leadership.Files;
 using ClusterActors.Actors.Leadership.Registers;
 using ClusterActors.Actors.Leadership.Rules;
 using ClusterActors.Actors.Logs;
-using ClusterActors.Store.Files;
+using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Leadership;
 
@@ -22,6 +22,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
     private const string TickKey = "tick";
     private static readonly TimeSpan StatusInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(1);
+    private static readonly Reply NoVoters = Reply.Failed(FailureCode.BadRequest, "this fleet has no voters, because its leader holds a lease in PostgreSQL");
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly LeadershipOptions _options;
@@ -66,6 +67,8 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
 
     protected override void PreStart()
     {
+        if (_options.Database is not null)
+            return;
         _store = Context.ActorOf(LeadershipStoreActor.Props(_options.Ballots, _options.Fences), "store");
         _registers = Context.ActorOf(RegistersActor.Props(_options), "registers");
         _voterChanges = Context.ActorOf(VoterChangeActor.Props(_options.Gate), "voters");
@@ -98,6 +101,12 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         {
             case LeadershipInput input:
                 Submit(input);
+                break;
+            case LeadershipQueries.Register register when _state.Database is not null:
+                Sender.Tell(new LeadershipQueries.RegisterAnswer(NoVoters with { Seq = register.Request.Seq }, Epoch: null));
+                break;
+            case LeadershipQueries.ChangeVoters or LeadershipQueries.Force or LeadershipQueries.Readmit when _state.Database is not null:
+                Sender.Tell(new LeadershipQueries.Answer(NoVoters));
                 break;
             case LeadershipEvents.MessageReceived { Message: RegisterReplicaRequest or RegisterReplicaReply } incoming:
                 _registers.Tell(incoming.Message);
@@ -155,17 +164,11 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
 
     private void HandleOpen(LeadershipCommands.Open open)
     {
-        var step = LeadershipDecisions.Start(LeadershipLoader.Of(_options, open, _log), Now);
+        var step = LeadershipLoader.Start(_options, open, _log, Now);
         _state = step.State;
         Publish();
         foreach (var effect in step.Effects)
             Execute(effect);
-        if (_options.Manager.Current is not null && open.Rank is null && !_state.Voters.IsFromChange)
-        {
-            _log.Warning("{Name} is not in clustersServer ({Voters}): this manager does not vote and becomes leader only by a handover. Add it with 'voters add', or check whether its clustersHost or host is spelled differently there",
-                open.Name, string.Join(", ", open.Voters));
-        }
-
         Timers.StartPeriodicTimer(nameof(StatusDue), new StatusDue(), StatusInterval);
         _announcements.DialVoters();
         Submit(LeadershipInput.Tick.Instance);
@@ -191,6 +194,8 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
 
         if (before.Leader?.Epoch != _state.Leader?.Epoch)
             _announcements.AnnounceLeader(_state.Leader!);
+        if (_state.Database?.View is { } view && !ReferenceEquals(view, before.Database!.View))
+            _announcements.FollowList(before.Database.View, view);
         if (before.Voters.Id != _state.Voters.Id)
             _announcements.AnnounceVoters(before.Voters);
         if (before.Voter?.Pending is not null && _state is { Voters.IsFromChange: true, Voter.Pending: null })
@@ -242,6 +247,14 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
             case LeadershipEffect.WriteBallot write:
                 _store.Tell(new StoreCommands.WriteBallot(write.Ticket, write.Ballot));
                 break;
+            case LeadershipEffect.AskDatabase ask:
+                AskDatabaseAsync(_options.Database!, ask.Request, _options.Lease).PipeTo(Self);
+                break;
+
+            // A node without a disk starts with the database's epoch instead (D6).
+            case LeadershipEffect.WriteFence write when _state.Database is not null:
+                _inputs.Enqueue(new LeadershipInput.FenceWritten(write.Ticket));
+                break;
             case LeadershipEffect.WriteFence write:
                 _store.Tell(new StoreCommands.WriteFence(write.Ticket, write.Fence));
                 break;
@@ -263,11 +276,23 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
         }
     }
 
+    private static async Task<LeadershipInput> AskDatabaseAsync(ILeaseDatabase database, DatabaseRequest request, TimeSpan limit)
+    {
+        using var timeout = new CancellationTokenSource(limit);
+        try
+        {
+            return new LeadershipInput.DatabaseReplied(await database.ExchangeAsync(request, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false));
+        }
+        catch (Exception failure)
+        {
+            return new LeadershipInput.DatabaseFailed(
+                timeout.IsCancellationRequested ? FormattableString.Invariant($"it did not reply within {limit.TotalSeconds:0.#} s") : failure.Message.TrimEnd('.'));
+        }
+    }
+
     private void ScheduleTick()
     {
-        var (own, request) = (LeadershipDecisions.DueAt(_state), _requests.DueAt);
-        var due = own is null || request < own ? request : own;
-        if (due is not { } at)
+        if (LeadershipDecisions.Earliest(LeadershipDecisions.DueAt(_state), _requests.DueAt) is not { } at)
             return;
         var wait = at - Now;
         Timers.StartSingleTimer(TickKey, LeadershipInput.Tick.Instance, wait > MinWait ? wait : MinWait);
@@ -334,7 +359,7 @@ internal sealed class LeadershipActor : UntypedActor, IWithTimers, IWithUnbounde
     private void AnswerOperators()
     {
         _requests.AnswerSettled(Snapshot, Now);
-        if (!_leaveRequester.IsNobody() && _state.Release is null)
+        if (!_leaveRequester.IsNobody() && _state is { Release: null, Database: null or { HasLeft: true } or { Failure: not null } })
         {
             _leaveRequester.Tell(new LeadershipEvents.LeaveCompleted());
             _leaveRequester = ActorRefs.Nobody;
@@ -370,6 +395,9 @@ internal sealed record LeadershipOptions
     /// <summary>Receives the newest state.</summary>
     public required LeadershipGate Gate { get; init; }
 
+    /// <summary>Holds the lease in a fleet without voters. The files are then not used.</summary>
+    public ILeaseDatabase? Database { get; init; }
+
     public required BallotFile Ballots { get; init; }
 
     public required FenceFile Fences { get; init; }
@@ -378,59 +406,4 @@ internal sealed record LeadershipOptions
 
     /// <summary>Generates run ids and delays. Must be thread-safe.</summary>
     public required Random Random { get; init; }
-}
-
-/// <summary>Builds a node's <see cref="LeadershipStart"/> from its files and new random ids.</summary>
-internal static class LeadershipLoader
-{
-    /// <summary>
-    /// Reads the files. A damaged file is logged, and its content is never guessed. A damaged ballot is set aside.
-    /// </summary>
-    public static LeadershipStart Of(LeadershipOptions options, LeadershipCommands.Open open, ILoggingAdapter log)
-    {
-        var ballot = options.Ballots.Load();
-        if (ballot is Stored<Ballot>.Damaged damagedBallot)
-        {
-            log.Error("The ballot {File} cannot be used: {Reason}. This server does not vote until you run 'readmit {Node}' (or force-authority, if there are fewer than two other voters). The damaged file is kept in the same directory.",
-                options.Ballots.FilePath, damagedBallot.Reason, options.Node);
-            if (!damagedBallot.IsUnreadable)
-                SetAside(options.Ballots, log);
-        }
-
-        var fence = options.IsWorker ? options.Fences.Load() : null;
-        if (fence is Stored<Fence>.Damaged damagedFence)
-        {
-            log.Error("The fence {File} cannot be used: {Reason}. This worker rejects commands until a majority of the voters has reported the newest epoch.",
-                options.Fences.FilePath, damagedFence.Reason);
-        }
-
-        return new LeadershipStart
-        {
-            Self = new ManagerRun(open.Name, NewId(options.Random)),
-            Voters = VoterSet.Create(open.Voters, options.Lease),
-
-            // A manager that is not configured as a voter may be added later.
-            Rank = open.Rank ?? (options.Manager.Current is not null && !open.Voters.Contains(open.Name) ? open.Voters.Length : null),
-            IsWorker = options.IsWorker,
-            Ballot = (ballot as Stored<Ballot>.Found)?.Value,
-            BallotDamaged = ballot is Stored<Ballot>.Damaged,
-            Fence = (fence as Stored<Fence>.Found)?.Value,
-            FreshIncarnation = NewId(options.Random),
-            Random = new RandomStream((ulong)options.Random.NextInt64()),
-        };
-    }
-
-    private static void SetAside(BallotFile ballots, ILoggingAdapter log)
-    {
-        try
-        {
-            log.Info("The damaged ballot is kept as {File}", ballots.SetAside());
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            log.Warning("The damaged ballot {File} cannot be moved and will be overwritten: {Reason}", ballots.FilePath, failure.Message);
-        }
-    }
-
-    private static string NewId(Random random) => random.NextInt64().ToString("x16", CultureInfo.InvariantCulture);
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Leadership.Database;
 using ClusterActors.Actors.Leadership.Rules;
 
 namespace ClusterActors.Actors.Leadership;
@@ -10,6 +11,9 @@ namespace ClusterActors.Actors.Leadership;
 /// </summary>
 internal sealed class LeadershipAnnouncements(LeadershipOptions options, LeadershipRoutes routes, ILoggingAdapter log)
 {
+    // The managers that were dialed in a fleet without voters, where any of them may go for good.
+    private readonly HashSet<string> _dialed = [];
+
     /// <summary>Dials other servers.</summary>
     public IActorRef Gateway { get; set; } = ActorRefs.Nobody;
 
@@ -35,7 +39,34 @@ internal sealed class LeadershipAnnouncements(LeadershipOptions options, Leaders
     }
 
     /// <summary>Connects and reports to a manager that was not known before.</summary>
-    public void Dial(string manager) => Gateway.Tell(new GatewayCommands.DialManager(manager, Reports: true));
+    public void Dial(string manager)
+    {
+        if (State.Database is not null && manager != State.Self.Node)
+            _dialed.Add(manager);
+        Gateway.Tell(new GatewayCommands.DialManager(manager, Reports: true));
+    }
+
+    /// <summary>
+    /// Links to the managers that the database lists, and to the leader. A manager that is no longer listed is given up only if
+    /// it has no link either, because after an outage of the database the list is incomplete.
+    /// </summary>
+    public void FollowList(DatabaseView? before, DatabaseView view)
+    {
+        var wanted = view.Others.Where(other => other.IsManager).Select(other => other.Run.Node).ToHashSet();
+        if (view.Lease?.Holder is { } leader && leader.Node != State.Self.Node)
+            wanted.Add(leader.Node);
+        foreach (var gone in _dialed.Where(name => !wanted.Contains(name) && routes.Find(name) is null).ToList())
+        {
+            _dialed.Remove(gone);
+            Gateway.Tell(new GatewayCommands.HangUp(gone));
+        }
+
+        // A new process may have the address of one that was killed.
+        if (before is not null && view.Others.Except(before.Others).Any(other => _dialed.Contains(other.Run.Node)))
+            Gateway.Tell(new GatewayCommands.RedialManagers());
+        foreach (var manager in wanted.Except(_dialed).ToList())
+            Dial(manager);
+    }
 
     /// <summary>
     /// Announces a handover target that was not a manager, so that all servers connect to it before it takes over.

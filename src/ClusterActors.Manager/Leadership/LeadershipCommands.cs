@@ -189,15 +189,20 @@ internal sealed record PeerStatus(string Address, string Run, VoterSetId Set, st
 }
 
 /// <summary>
-/// Chooses the successor of a leader that shuts down: the first connected, voting manager with a recent status.
+/// Chooses the successor of a leader that shuts down: the first connected manager with a recent status that votes, or
+/// that the database lists.
 /// </summary>
 internal static class Successor
 {
     private static readonly TimeSpan MaxStatusAge = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns the successor's cluster address, or null if there is none.</summary>
-    public static string? Of(LeadershipSnapshot newest, TimeSpan now) => newest.State.Voters.Voters
-        .Where(name => newest.Servers.GetValueOrDefault(name) is
-        { IsLinked: true, IsManager: true, Status.Voter.Admitted: true } server && now - server.At < MaxStatusAge)
-        .FirstOrDefault();
+    public static string? Of(LeadershipSnapshot newest, TimeSpan now)
+    {
+        var listed = newest.State.Database?.View?.Others.Select(other => other.Run.Node);
+        return (listed ?? newest.State.Voters.Voters).FirstOrDefault(name =>
+            newest.Servers.GetValueOrDefault(name) is { IsLinked: true, IsManager: true } server
+            && (listed is not null || server.Status.Voter is { Admitted: true })
+            && now - server.At < MaxStatusAge);
+    }
 }

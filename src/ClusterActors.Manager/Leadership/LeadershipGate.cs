@@ -79,6 +79,8 @@ internal static class NoLeader
     public static string Why(LeadershipSnapshot newest, TimeSpan now)
     {
         var state = newest.State;
+        if (state.Database is { } database)
+            return database.WhyNoLeader(now);
         var voters = state.Voters;
         var reached = voters.Voters.Where(name => IsReached(newest, name)).ToArray();
         if (reached.Length < voters.Majority)

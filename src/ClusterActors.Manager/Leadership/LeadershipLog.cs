@@ -29,7 +29,8 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                 log.Info("{Node} is the leader: it holds management authority at epoch {Epoch}", node, holds.Epoch);
                 break;
             case LeadershipNotice.Expired lapsed:
-                log.Warning("{Node} is no longer the leader: it lost management authority at epoch {Epoch} because no majority of the voters acknowledged it in time", node, lapsed.Epoch);
+                log.Warning("{Node} is no longer the leader: it lost management authority at epoch {Epoch} because {Reason}",
+                    node, lapsed.Epoch, newest.State.Database is null ? "no majority of the voters acknowledged it in time" : "it could not renew its lease in the database");
                 break;
             case LeadershipNotice.Released released:
                 log.Info("{Node} hands leadership over to {Target} and sends no more commands at epoch {Epoch}", node, newest.NodeOf(released.Target), released.Epoch);
@@ -50,6 +51,9 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                 break;
             case LeadershipNotice.Admitted admitted:
                 log.Info("{Node} can now vote in leader elections (ballot {Incarnation})", node, admitted.Incarnation);
+                break;
+            case LeadershipNotice.DatabaseRegained:
+                log.Info("The fleet's database can be used again");
                 break;
             default:
                 WriteThrottled(notice, newest, now);
@@ -93,6 +97,9 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                 break;
             case LeadershipNotice.FenceRestored found:
                 log.Info("This worker's fence is set to epoch {Epoch}, the highest that a majority of the voters reported", found.Epoch);
+                break;
+            case LeadershipNotice.DatabaseLost lost:
+                log.Warning("The fleet's database cannot be used: {Reason}. Connections and groups continue, and this node keeps trying", lost.Reason);
                 break;
             case LeadershipNotice.Dropped:
                 log.Warning("Too many leadership messages are waiting for the disk. One was dropped and will be sent again");

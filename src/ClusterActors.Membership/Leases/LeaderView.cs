@@ -13,6 +13,9 @@ internal sealed record LeaderView(long? Epoch, TimeSpan Lease)
     /// <summary>If this node is a voter that has supported no leader for so long that none can act, the size of a majority; otherwise 0.</summary>
     public int LeaderlessQuorum { get; init; }
 
+    /// <summary>Whether no node can run an Akka.Cluster from before this leader: it is the first, or the database lists no other node.</summary>
+    public bool IsFirst { get; init; }
+
     /// <summary>Reads the current view.</summary>
     public static LeaderView Of(LeadershipGate gate)
     {
@@ -25,6 +28,7 @@ internal sealed record LeaderView(long? Epoch, TimeSpan Lease)
         return new LeaderView(gate.Epoch, settings.Lease < LeaseState.MaxDuration ? settings.Lease : LeaseState.MaxDuration)
         {
             Address = state.Leader?.Node,
+            IsFirst = gate.Epoch == 1 || state.Database?.View is { Others.IsEmpty: true },
             LeaderlessQuorum = isLeaderless ? state.Voters.Majority : 0,
         };
     }

@@ -137,6 +137,9 @@ internal sealed record VoterSet
     {
     }
 
+    /// <summary>The set of a fleet whose lease is in a database.</summary>
+    public static VoterSet None { get; } = new() { Voters = [], Lease = TimeSpan.Zero, Id = new VoterSetId(0, HashOf([], TimeSpan.Zero)) };
+
     /// <summary>Node ids, in ordinal order.</summary>
     public required ImmutableArray<string> Voters { get; init; }
 

@@ -10,7 +10,7 @@ internal static class LeaderRules
         if (state.LeaderState is not { } leader || now < leader.ExpiresAt(state.Settings))
             return step;
         step = step.With(state with { LeaderState = null, GaveUpAt = now }).Log(new LeadershipNotice.Expired(leader.Epoch));
-        return state.CandidateState is null ? Election.Start(step, now) : step;
+        return state.CandidateState is null ? state.Method.SeekHigherEpoch(step, now) : step;
     }
 
     /// <summary>Sends a renewal if one is due, and claims the workers that have not acknowledged yet.</summary>
@@ -115,7 +115,8 @@ internal static class LeaderRules
             .Send(request.Target, new Transfer(state.Self, state.Voters.Id, epoch));
     }
 
-    private static LeadershipStep ClaimWorkers(LeadershipStep step, TimeSpan now, string? only = null)
+    /// <summary>Claims the workers that have not acknowledged this epoch, or only one of them.</summary>
+    public static LeadershipStep ClaimWorkers(LeadershipStep step, TimeSpan now, string? only = null)
     {
         var state = step.State;
         if (!state.MayAct(now))
@@ -136,7 +137,7 @@ internal static class LeaderRules
     {
         if (newer <= leader.Epoch || step.State.CandidateState is not null)
             return step;
-        return Election.Start(step.Log(new LeadershipNotice.Outdated(leader.Epoch, newer, node)), now);
+        return step.State.Method.SeekHigherEpoch(step.Log(new LeadershipNotice.Outdated(leader.Epoch, newer, node)), now);
     }
 
     private static Renewal? Find(LeaderState leader, long seq)

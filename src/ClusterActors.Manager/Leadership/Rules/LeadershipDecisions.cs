@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ClusterActors.Actors.Leadership.Database;
 using static ClusterActors.Actors.Leadership.Rules.LeadershipInput;
 
 namespace ClusterActors.Actors.Leadership.Rules;
@@ -9,7 +10,7 @@ namespace ClusterActors.Actors.Leadership.Rules;
 /// </summary>
 internal static class LeadershipDecisions
 {
-    /// <summary>Creates the initial state. The node is not the leader and remembers no lease that it granted.</summary>
+    /// <summary>Creates the initial state in a fleet with voters. The node is not the leader and remembers no lease that it granted.</summary>
     public static LeadershipStep Start(LeadershipStart start, TimeSpan now)
     {
         var voters = start.Ballot is { } kept && !kept.IsSoleVoter && kept.Voters.Id.Version >= start.Voters.Id.Version ? kept.Voters : start.Voters;
@@ -31,7 +32,7 @@ internal static class LeadershipDecisions
             step = VoterRequestHandler.Open(step, ballot, start.FreshIncarnation, now, onDisk: ballot == start.Ballot, start.BallotDamaged);
         if (voters.Id.Hash != start.Voters.Id.Hash)
             step = step.Log(new LeadershipNotice.ConfigurationOverruled(start.Voters, voters));
-        return RunDue(step, now);
+        return state.Method.RunDue(step, now);
     }
 
     /// <summary>
@@ -42,49 +43,31 @@ internal static class LeadershipDecisions
         var step = LeaderRules.Expire(LeadershipStep.Of(state), now);
         step = input switch
         {
-            Received received => Inbox.HandleMessage(step, received, now),
-            BallotWritten written => VoterRequestHandler.Written(step, written, now),
-            BallotFailed failed => VoterRequestHandler.Failed(step, failed, now),
             FenceWritten written => Fencing.Written(step, written, now),
             FenceFailed failed => Fencing.Failed(step, failed, now),
             WorkerConnected connected => LeaderRules.AddWorker(step, connected, now),
             WorkerLeft left => LeaderRules.RemoveWorker(step, left),
             Order order => LeaderRules.Send(step, order, now),
             HandOver handOver => LeaderRules.HandOver(step, handOver, now),
-            TakeOver => Election.TakeOver(step, now),
-            LeadershipInput.Leave => step.With(step.State with { Leaving = true }),
             Outbid outbid => LeaderRules.HandleOutbid(step, outbid, now),
             LeaderReported reported => step.With(step.State.ObserveLeader(reported.Leader, reported.Epoch, now, secondHand: true)),
-            Readmit or Force => VoterRequestHandler.Receive(step, input, now),
-            _ => step,
+            _ => state.Method.Handle(step, input, now),
         };
-        return RunDue(step, now);
+        return state.Method.RunDue(step, now);
     }
 
     /// <summary>When the next <see cref="Tick"/> is due. An early or late tick is safe; a late one only adds delay.</summary>
-    public static TimeSpan? DueAt(LeadershipState state)
-    {
-        TimeSpan? due = null;
-        if (state.CandidateState is { } candidacy)
-            due = candidacy.Deadline;
-        if (state.LeaderState is { } leader)
-            due = Earlier(Earlier(due, leader.NextRenewalAt), leader.ExpiresAt(state.Settings));
-        if (state.Release is { } release)
-            due = Earlier(due, release.ElectionAt);
-        due = Earlier(due, Election.StartsAt(state));
-        due = Earlier(due, Admission.DueAt(state));
-        return Earlier(due, Fencing.DueAt(state));
-    }
+    public static TimeSpan? DueAt(LeadershipState state) =>
+        Earliest(state.LeaderState?.ExpiresAt(state.Settings), state.Release?.ElectionAt, state.Method.DueAt(state));
 
-    private static LeadershipStep RunDue(LeadershipStep step, TimeSpan now)
+    /// <summary>Returns the earliest of the times that are set.</summary>
+    public static TimeSpan? Earliest(params ReadOnlySpan<TimeSpan?> times)
     {
-        step = Election.RunDue(step, now);
-        step = LeaderRules.Renew(step, now);
-        step = Admission.RunDue(step, now);
-        return Fencing.RunDue(step, now);
+        TimeSpan? earliest = null;
+        foreach (var time in times)
+            earliest = earliest is null || time < earliest ? time : earliest;
+        return earliest;
     }
-
-    private static TimeSpan? Earlier(TimeSpan? one, TimeSpan? other) => one is null || other < one ? other ?? one : one;
 }
 
 /// <summary>An input to the leadership state machine.</summary>
@@ -118,6 +101,12 @@ internal abstract record LeadershipInput
     /// The fence write failed. <c>OnDisk</c> is the file's content now, or null if it is missing or unreadable.
     /// </summary>
     public sealed record FenceFailed(long Ticket, Fence? OnDisk) : LeadershipInput;
+
+    /// <summary>The database has replied to <see cref="LeadershipEffect.AskDatabase"/>.</summary>
+    public sealed record DatabaseReplied(DatabaseView View) : LeadershipInput;
+
+    /// <summary>That request has failed or timed out. It may still take effect.</summary>
+    public sealed record DatabaseFailed(string Reason) : LeadershipInput;
 
     /// <summary>A worker has connected.</summary>
     public sealed record WorkerConnected(string Node) : LeadershipInput;
@@ -189,6 +178,9 @@ internal abstract record LeadershipEffect
     /// <see cref="LeadershipInput.FenceFailed"/>.
     /// </summary>
     public sealed record WriteFence(long Ticket, Fence Fence) : LeadershipEffect;
+
+    /// <summary>Sends a request to the database. Reports <see cref="LeadershipInput.DatabaseReplied"/> or <see cref="LeadershipInput.DatabaseFailed"/>.</summary>
+    public sealed record AskDatabase(DatabaseRequest Request) : LeadershipEffect;
 
     /// <summary>
     /// Queues a command that passed the fence. It runs in turn if <see cref="LeadershipState.MayRun"/> is still true.

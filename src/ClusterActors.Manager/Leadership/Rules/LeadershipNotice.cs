@@ -19,7 +19,7 @@ internal abstract record LeadershipNotice
     /// <summary>This node may now act as leader.</summary>
     public sealed record BecameLeader(long Epoch) : LeadershipNotice;
 
-    /// <summary>No majority acknowledged in time. This node never acts at that epoch again.</summary>
+    /// <summary>The lease was not renewed in time. This node never acts at that epoch again.</summary>
     public sealed record Expired(long Epoch) : LeadershipNotice;
 
     /// <summary>This node handed leadership over. It never acts at that epoch again.</summary>
@@ -55,6 +55,12 @@ internal abstract record LeadershipNotice
 
     /// <summary>This worker's lost fence was restored.</summary>
     public sealed record FenceRestored(long Epoch) : LeadershipNotice;
+
+    /// <summary>A request to the database that holds the lease has failed.</summary>
+    public sealed record DatabaseLost(string Reason) : LeadershipNotice;
+
+    /// <summary>That database has replied after a failure.</summary>
+    public sealed record DatabaseRegained : LeadershipNotice;
 
     /// <summary>A message was dropped because too many were waiting for a slow disk.</summary>
     public sealed record Dropped : LeadershipNotice;

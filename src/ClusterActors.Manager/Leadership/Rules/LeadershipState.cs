@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ClusterActors.Actors.Leadership.Database;
 
 namespace ClusterActors.Actors.Leadership.Rules;
 
@@ -13,6 +14,12 @@ internal sealed record LeadershipState
 {
     /// <summary>An empty ordinal set. It is a set because a fleet may have thousands of workers.</summary>
     public static readonly ImmutableSortedSet<string> NoNames = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
+    /// <summary>How this node wins and keeps an epoch.</summary>
+    public ILeaderElection Method { get; init; } = VoterElection.Instance;
+
+    /// <summary>Null unless a database holds the lease. There are no voters then.</summary>
+    public DatabaseState? Database { get; init; }
 
     public required LeadershipRules Rules { get; init; }
 

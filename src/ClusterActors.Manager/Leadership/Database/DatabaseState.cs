@@ -1,0 +1,61 @@
+using System.Globalization;
+using System.Net;
+using ClusterActors.Actors.Configuration;
+
+namespace ClusterActors.Actors.Leadership.Database;
+
+/// <summary>What a node knows of the database that holds the lease. Times are on the node's own clock.</summary>
+/// <param name="Self">This node's row.</param>
+internal sealed record DatabaseState(ListedNode Self)
+{
+    /// <summary>The newest reply; null before the first.</summary>
+    public DatabaseView? View { get; init; }
+
+    /// <summary>When the first reply with the present server and token arrived.</summary>
+    public TimeSpan UnchangedSince { get; init; }
+
+    /// <summary>The request in flight. There is at most one.</summary>
+    public SentRequest? Pending { get; init; }
+
+    /// <summary>When the next heartbeat is due.</summary>
+    public TimeSpan NextAt { get; init; }
+
+    /// <summary>Why the last request failed; null if it succeeded.</summary>
+    public string? Failure { get; init; }
+
+    /// <summary>Since when all requests have succeeded; null after a failure and before the first reply.</summary>
+    public TimeSpan? ReachableSince { get; init; }
+
+    /// <summary>Whether another run with this node's address has been seen to renew the lease.</summary>
+    public bool SharesAddress { get; init; }
+
+    /// <summary>Whether this node has removed its row and released its lease.</summary>
+    public bool HasLeft { get; init; }
+
+    /// <summary>What keeps this node from its fleet, as far as the database shows; null if nothing does.</summary>
+    public string? Problem => this switch
+    {
+        { Failure: { } failure } => $"the fleet's database cannot be used: {failure}",
+        { View: null } => "the fleet's database has not replied yet",
+        { SharesAddress: true } => $"the leader has the same address as this node, {Self.Run.Node}; give each node its own host",
+        _ => null,
+    };
+
+    /// <summary>A remedy for a node that cannot reach a leader whose address is valid only on the leader's own machine.</summary>
+    public string? LoopbackHint =>
+        View?.Lease?.Holder is { } leader && leader != Self.Run
+        && HostAndPort.TryParse(leader.Node, out var address) && IPAddress.TryParse(address.Host, out var ip) && IPAddress.IsLoopback(ip)
+            ? $"this node has no contact with the leader at {leader.Node}; nodes on several machines need security.secretFile"
+            : null;
+
+    /// <summary>Explains why there is no leader, without a final period.</summary>
+    public string WhyNoLeader(TimeSpan now) => Problem ?? (View!.Lease is { } lease && UnchangedSince + lease.Duration - now is { Ticks: > 0 } left
+        ? string.Create(CultureInfo.InvariantCulture, $"the lease of epoch {lease.Epoch} expires in {left.TotalSeconds:0.#} s")
+        : "no manager has taken the lease yet");
+}
+
+/// <summary>A request to the database that has no outcome yet.</summary>
+/// <param name="Request">The request.</param>
+/// <param name="At">Read from the clock before it was sent.</param>
+/// <param name="IsRenewal">Whether it only extends this node's epoch.</param>
+internal sealed record SentRequest(DatabaseRequest Request, TimeSpan At, bool IsRenewal);

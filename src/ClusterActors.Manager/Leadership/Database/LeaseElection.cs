@@ -1,0 +1,188 @@
+using System.Globalization;
+using ClusterActors.Actors.Leadership.Rules;
+using static ClusterActors.Actors.Leadership.Rules.LeadershipInput;
+
+namespace ClusterActors.Actors.Leadership.Database;
+
+/// <summary>
+/// The election by a lease in a database (rules D1 to D6 in docs/contribute/leadership-rules.md). Every write is a compare-and-set,
+/// and every node measures time on its own clock. The virtual members let a test weaken a rule, and show that it is needed.
+/// </summary>
+internal class LeaseElection : ILeaderElection
+{
+    public static readonly LeaseElection Instance = new();
+
+    // A heartbeat is half as frequent as a renewal, which keeps twenty nodes near twenty statements a second.
+    private const int RenewalsPerHeartbeat = 2;
+    private const int LeasesUntilUnlisted = 2;
+
+    /// <summary>Creates the initial state of a node. Its fence stays unknown until the database has replied (D6).</summary>
+    public LeadershipStep Start(ListedNode self, bool isWorker, TimeSpan lease, TimeSpan now) => RunDue(
+        LeadershipStep.Of(new LeadershipState
+        {
+            Method = this,
+            Database = new DatabaseState(self) { NextAt = now },
+            Rules = LeadershipRules.Standard,
+            Self = self.Run,
+            Voters = VoterSet.None,
+            ConfiguredLease = lease,
+            Settings = LeadershipSettings.Of(lease),
+            Random = default,
+            GaveUpAt = now,
+            Fencing = isWorker ? new FencingState() : null,
+        }),
+        now);
+
+    public LeadershipStep Handle(LeadershipStep step, LeadershipInput input, TimeSpan now) => input switch
+    {
+        DatabaseReplied replied => HandleView(step, replied.View, now),
+        DatabaseFailed failed => HandleFailure(step, failed.Reason, now),
+        Received { Message: var foreign } when foreign.Set != VoterSet.None.Id => step.Log(new LeadershipNotice.OtherVoters(foreign.From.Node)),
+        Received { Message: WorkerRequest request } => Fencing.Receive(step, request, now),
+        Received { Message: WorkerReply reply } => LeaderRules.HandleWorkerReply(step, reply, now),
+        Received { Message: Transfer } => AskNow(step, now),
+        Leave => AskNow(step.With(step.State with { Leaving = true, LeaderState = null }), now),
+        TakeOver => step.Then(new LeadershipEffect.RefuseRequest(input, $"there is no leader to hand over: {step.State.Database!.WhyNoLeader(now)}")),
+        _ => step,
+    };
+
+    public LeadershipStep SeekHigherEpoch(LeadershipStep step, TimeSpan now) =>
+        step.State.LeaderState is { } leader ? step.With(step.State.ObserveEpoch(leader.Epoch + 1)) : step;
+
+    public LeadershipStep RunDue(LeadershipStep step, TimeSpan now)
+    {
+        if (step.State.Release is { } release && now >= release.ElectionAt)
+            step = step.With(step.State with { Release = null }).Log(new LeadershipNotice.SuccessorMissing(release.Epoch, release.Target));
+        if (!(now >= DueAt(step.State)))
+            return step;
+
+        var state = step.State.NextSeq();
+        var (database, change) = (state.Database!, ChangeOf(state, now));
+        var request = new DatabaseRequest(database.Self, state.HighestSeen, state.Settings.Lease * LeasesUntilUnlisted, state.Leaving, change);
+        var sent = new SentRequest(request, now, IsRenewal: change is not null && change.Next.Epoch == state.LeaderState?.Epoch);
+        var interval = state.Settings.RenewEvery * (change?.Next.Holder is null ? RenewalsPerHeartbeat : 1);
+        return step.With(state with { Database = database with { Pending = sent, NextAt = now + interval } }).Then(new LeadershipEffect.AskDatabase(request));
+    }
+
+    public TimeSpan? DueAt(LeadershipState state) => state.Database! switch
+    {
+        { Pending: not null } => null,
+        { Failure: not null } database => database.NextAt,
+        var database => LeadershipDecisions.Earliest(database.NextAt, MustRelease(state) ? database.UnchangedSince : MayTakeAt(state)),
+    };
+
+    /// <summary>Whether the lease shows every change that was ever acknowledged (D4).</summary>
+    protected virtual bool IsCurrent(DatabaseView view) => view.IsLeaseCurrent;
+
+    /// <summary>Whether two replies show that nobody has written the lease in between (D3).</summary>
+    protected virtual bool IsUnchanged(DatabaseView before, DatabaseView after) => before.Server == after.Server && before.Lease?.Token == after.Lease?.Token;
+
+    /// <summary>Until when a write lets its sender act. It counts from before the request, which may have been delayed (D2).</summary>
+    protected virtual TimeSpan ValidUntil(LeadershipSettings settings, TimeSpan sentAt, TimeSpan now) => sentAt + settings.Validity;
+
+    private static LeadershipStep AskNow(LeadershipStep step, TimeSpan now) => step.With(step.State with { Database = step.State.Database! with { NextAt = now } });
+
+    private static LeadershipStep HandleFailure(LeadershipStep step, string reason, TimeSpan now)
+    {
+        var (state, database) = (step.State, step.State.Database!);
+        var next = database with { Pending = null, Failure = reason, ReachableSince = null, NextAt = now + state.Settings.RenewEvery };
+        return step.With(state with { Database = next }).Log(new LeadershipNotice.DatabaseLost(reason));
+    }
+
+    /// <summary>Takes the epochs and the leader from a reply.</summary>
+    private static LeadershipState Learn(LeadershipState state, DatabaseView view, bool isRenewed, TimeSpan now)
+    {
+        state = state.ObserveEpoch(view.Epoch).ObserveEpoch(view.Lease?.Epoch ?? 0);
+        if (state.Fencing is { Fence: null } fencing)
+            state = state with { Fencing = fencing with { Fence = new Fence(view.Lease?.Epoch ?? 0, null) } };
+        if (isRenewed && view.Lease is { Holder: { } holder } lease && holder.Node != state.Self.Node)
+            state = state.ObserveLeader(holder.Node, lease.Epoch, now);
+
+        // A successor that has stopped meanwhile is not worth waiting for.
+        return state is { Leaving: true, Release: { } release } && !IsListed(view, release.Target) ? state with { Release = null } : state;
+    }
+
+    private static bool IsListed(DatabaseView view, string address) => view.Others.Any(other => other.Run.Node == address);
+
+    /// <summary>Whether this node has given up an epoch that the lease still shows, so that nobody needs to wait for it (D5).</summary>
+    private bool MustRelease(LeadershipState state) =>
+        state is { LeaderState: null, Database.View: { } view } && (state.Leaving || state.Release is not null) && view.Lease?.Holder == state.Self && IsCurrent(view);
+
+    /// <summary>Returns from when this node may take the lease at a higher epoch; null if it does not want to (D3, D4).</summary>
+    private TimeSpan? MayTakeAt(LeadershipState state)
+    {
+        if (state is not { Leaving: false, Release: null, LeaderState: null, Database: { View: { } view, Self.IsManager: var isManager, UnchangedSince: var since } })
+            return null;
+        if (view.Lease is not { } lease)
+            return isManager ? since + (state.HighestSeen == 0 ? TimeSpan.Zero : state.Settings.Lease) : null;
+        var isOwn = lease.Holder == state.Self || (lease.Holder is null && lease.Successor == state.Self.Node);
+        return lease switch
+        {
+            _ when !isManager && !isOwn => null,
+            _ when !IsCurrent(view) => since + (lease.Duration > state.Settings.Lease ? lease.Duration : state.Settings.Lease),
+            _ when isOwn => since,
+            { Holder: not null } => since + lease.Duration,
+            { Successor: { } successor } when IsListed(view, successor) => since + state.Settings.SuccessorWithin,
+            _ => since,
+        };
+    }
+
+    private LeaseChange? ChangeOf(LeadershipState state, TimeSpan now)
+    {
+        if (state.Database!.View is not { } view)
+            return null;
+        if (state.LeaderState is { } leader)
+            return To(state.HighestSeen > leader.Epoch ? state.HighestSeen + 1 : leader.Epoch, state.Self, null);
+        if (MustRelease(state))
+            return To(view.Lease!.Epoch, null, state.Release?.Target);
+        return now >= MayTakeAt(state) ? To(state.HighestSeen + 1, state.Self, null) : null;
+
+        LeaseChange To(long epoch, ManagerRun? holder, string? successor) => new(
+            view.Server,
+            view.Lease?.Token,
+            new LeaseRow(string.Create(CultureInfo.InvariantCulture, $"{state.Self.Run}-{state.Seq}"), view.Server, epoch, holder, successor, state.Settings.Lease));
+    }
+
+    private LeadershipStep HandleView(LeadershipStep step, DatabaseView view, TimeSpan now)
+    {
+        var (state, before) = (step.State, step.State.Database!);
+        if (before.Pending is not { } sent)
+            return step;
+        var isRenewed = before.View?.Lease?.Token != view.Lease?.Token;
+        var isTwin = before.View is not null && view.Lease?.Holder is { } holder && holder.Node == state.Self.Node && holder != state.Self;
+        var database = before with
+        {
+            View = view,
+            UnchangedSince = before.View is { } last && IsUnchanged(last, view) ? before.UnchangedSince : now,
+            Pending = null,
+            Failure = null,
+            ReachableSince = before.ReachableSince ?? now,
+            SharesAddress = isRenewed ? isTwin : before.SharesAddress,
+        };
+        step = step.With(Learn(state with { Database = database }, view, isRenewed, now));
+        if (before.Failure is not null)
+            step = step.Log(new LeadershipNotice.DatabaseRegained());
+        if (sent.Request.Change is { Next: var written } && written.Token == view.Lease?.Token)
+            step = HandleWritten(step, written, sent, now);
+        else if (step.State.LeaderState is { } leader)
+            step = view.Lease?.Holder == state.Self ? AskNow(step, now) : step.With(step.State with { LeaderState = null }).Log(new LeadershipNotice.Expired(leader.Epoch));
+
+        var hasLeft = sent.Request.IsLeaving && !MustRelease(step.State);
+        return step.With(step.State with { Database = step.State.Database! with { HasLeft = hasLeft } });
+    }
+
+    private LeadershipStep HandleWritten(LeadershipStep step, LeaseRow written, SentRequest sent, TimeSpan now)
+    {
+        var state = step.State;
+        if (written.Holder is null)
+            return written.Successor is { } successor ? step.Send(successor, new Transfer(state.Self, state.Voters.Id, written.Epoch)) : step;
+
+        // An epoch that has expired or was handed over is never revived.
+        var validUntil = ValidUntil(state.Settings, sent.At, now);
+        if (now >= validUntil || state.Leaving || state.Release is not null || (sent.IsRenewal && state.LeaderState is null))
+            return step;
+        var leader = sent.IsRenewal ? state.LeaderState! : new LeaderState { Epoch = written.Epoch, WonAt = now, NextRenewalAt = now };
+        step = step.With((state with { LeaderState = leader with { ValidUntil = validUntil } }).ObserveLeader(state.Self.Node, written.Epoch, now));
+        return LeaderRules.ClaimWorkers(sent.IsRenewal ? step : step.Log(new LeadershipNotice.BecameLeader(written.Epoch)), now);
+    }
+}

@@ -1,0 +1,81 @@
+using System.Globalization;
+using Akka.Event;
+using ClusterActors.Actors.Leadership.Database;
+using ClusterActors.Actors.Leadership.Files;
+using ClusterActors.Actors.Leadership.Rules;
+using ClusterActors.Store.Files;
+
+namespace ClusterActors.Actors.Leadership;
+
+/// <summary>Builds a node's first state from its files and new random ids.</summary>
+internal static class LeadershipLoader
+{
+    public static LeadershipStep Start(LeadershipOptions options, LeadershipCommands.Open open, ILoggingAdapter log, TimeSpan now)
+    {
+        if (options.Database is not null)
+        {
+            var self = new ListedNode(new ManagerRun(open.Name, NewId(options.Random)), options.Node, IsManager: options.Manager.Current is not null);
+            return LeaseElection.Instance.Start(self, options.IsWorker, options.Lease, now);
+        }
+
+        var step = LeadershipDecisions.Start(Of(options, open, log), now);
+        if (options.Manager.Current is not null && open.Rank is null && !step.State.Voters.IsFromChange)
+        {
+            log.Warning("{Name} is not in clustersServer ({Voters}): this manager does not vote and becomes leader only by a handover. Add it with 'voters add', or check whether its clustersHost or host is spelled differently there",
+                open.Name, string.Join(", ", open.Voters));
+        }
+
+        return step;
+    }
+
+    /// <summary>
+    /// Reads the files. A damaged file is logged, and its content is never guessed. A damaged ballot is set aside.
+    /// </summary>
+    private static LeadershipStart Of(LeadershipOptions options, LeadershipCommands.Open open, ILoggingAdapter log)
+    {
+        var ballot = options.Ballots.Load();
+        if (ballot is Stored<Ballot>.Damaged damagedBallot)
+        {
+            log.Error("The ballot {File} cannot be used: {Reason}. This server does not vote until you run 'readmit {Node}' (or force-authority, if there are fewer than two other voters). The damaged file is kept in the same directory.",
+                options.Ballots.FilePath, damagedBallot.Reason, options.Node);
+            if (!damagedBallot.IsUnreadable)
+                SetAside(options.Ballots, log);
+        }
+
+        var fence = options.IsWorker ? options.Fences.Load() : null;
+        if (fence is Stored<Fence>.Damaged damagedFence)
+        {
+            log.Error("The fence {File} cannot be used: {Reason}. This worker rejects commands until a majority of the voters has reported the newest epoch.",
+                options.Fences.FilePath, damagedFence.Reason);
+        }
+
+        return new LeadershipStart
+        {
+            Self = new ManagerRun(open.Name, NewId(options.Random)),
+            Voters = VoterSet.Create(open.Voters, options.Lease),
+
+            // A manager that is not configured as a voter may be added later.
+            Rank = open.Rank ?? (options.Manager.Current is not null && !open.Voters.Contains(open.Name) ? open.Voters.Length : null),
+            IsWorker = options.IsWorker,
+            Ballot = (ballot as Stored<Ballot>.Found)?.Value,
+            BallotDamaged = ballot is Stored<Ballot>.Damaged,
+            Fence = (fence as Stored<Fence>.Found)?.Value,
+            FreshIncarnation = NewId(options.Random),
+            Random = new RandomStream((ulong)options.Random.NextInt64()),
+        };
+    }
+
+    private static void SetAside(BallotFile ballots, ILoggingAdapter log)
+    {
+        try
+        {
+            log.Info("The damaged ballot is kept as {File}", ballots.SetAside());
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            log.Warning("The damaged ballot {File} cannot be moved and will be overwritten: {Reason}", ballots.FilePath, failure.Message);
+        }
+    }
+
+    private static string NewId(Random random) => random.NextInt64().ToString("x16", CultureInfo.InvariantCulture);
+}
