@@ -159,6 +159,8 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
     {
         if (message is PrimaryCommands.TakeOver order)
             HandleTakeOver(order);
+        else if (message is PrimaryEvents.Replaced stored)
+            Try(() => Yield(stored.By));
         else
             HandleCommon(message);
     }
@@ -322,10 +324,9 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             _options.Store.Refuse(DataRefusal.NotOwner($"{_options.Node} is no longer the primary of {_options.Origin}"));
     }
 
-    /// <summary>Another worker is the primary. Sets aside records that may be unacknowledged, and deletes the rest.</summary>
+    /// <summary>Another worker is the primary. A partition keeps its store until this worker has stored that fact (B14).</summary>
     private void StepDown(Ownership ownership)
     {
-        _directory.YieldTo(ownership);
         if (_options.Origin != _options.Node)
             _log.Info("The primary of {Origin} is now {Node}", _options.Origin, ownership.Primary.Node);
         else
@@ -335,6 +336,16 @@ internal sealed class PrimaryActor : UntypedActor, IWithTimers
             new OriginView(_options.Origin, OriginState.Elsewhere) { Owner = ownership.Primary.Node, Wanted = _options.Rules.Replicas },
             isSettled: true);
         Become(Idle);
+        if (_options.Rules.IsPlaced)
+            Context.Parent.Tell(new PrimaryEvents.Replaced(_options.Origin, ownership));
+        else
+            Yield(ownership);
+    }
+
+    /// <summary>Sets aside records that may be unacknowledged, and deletes the rest.</summary>
+    private void Yield(Ownership ownership)
+    {
+        _directory.YieldTo(ownership);
         Context.Parent.Tell(new PrimaryEvents.Lost(_options.Origin));
     }
 
@@ -477,6 +488,9 @@ internal static class PrimaryEvents
 
     /// <summary>The replica can be opened. It starts empty if it could not be seeded.</summary>
     public sealed record SeedingEnded(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
+
+    /// <summary>The register names another primary of a partition. The parent returns this message once it has stored the entry.</summary>
+    public sealed record Replaced(string Origin, Ownership By) : IOriginMessage, INoSerializationVerificationNeeded;
 
     /// <summary>This worker is no longer the primary of an origin, and has deleted its store.</summary>
     public sealed record Lost(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;

@@ -198,6 +198,10 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Parti
             case PrimaryEvents.SeedingEnded:
                 EndSeeding();
                 break;
+            case PrimaryEvents.Replaced:
+                _role = Role.Stopping;
+                _primary?.Tell(message);
+                break;
             case PrimaryEvents.Lost:
                 StopPrimary();
                 break;

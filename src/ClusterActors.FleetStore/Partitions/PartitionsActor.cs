@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Backup.Custody;
 using ClusterActors.Actors.Backup.Planner;
+using ClusterActors.Actors.Backup.Rules;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Logs;
@@ -119,6 +120,8 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
                 ExpediteReport();
                 break;
             case var change when SlotOf(change) is { } slot:
+                if (change is PrimaryEvents.Replaced replaced)
+                    Remember(Array.IndexOf(_slots, slot), replaced.By);
                 slot.Handle(change);
                 _registers.Add(Array.IndexOf(_slots, slot), slot.Ownership);
                 ExpediteReport();
@@ -323,6 +326,18 @@ internal sealed class PartitionsActor : UntypedActor, IWithTimers
         // A table with planned moves is about to change again, and the sync would lengthen their pause.
         if (_saved is not null && table.Rows.Any(row => row.IsRecovering || (row.Successor is not null && row.IsPlanned)))
             return;
+        Write(table);
+    }
+
+    /// <summary>A lost register would otherwise be restored to name a primary that has deleted its store.</summary>
+    private void Remember(int partition, Ownership successor)
+    {
+        _registers.Add(partition, successor);
+        Write(_saved!);
+    }
+
+    private void Write(PlacementTable table)
+    {
         try
         {
             _files.Save(_registers.Into(table));
